@@ -40,14 +40,14 @@ const WORKFLOW_VERBS = { created: 'save', updated: 'save a new version', removed
 interface ServiceDeployment {
   readonly request: Extract<Task, { kind: 'deploy' }>['request'];
   readonly plan: DeploymentPlan;
-  /** The removed services that hold its port. */
+  /** The names of the services that `--prune` removes and that use this service's port. */
   readonly displaced: readonly string[];
 }
 
 /** How the mesh differs from the file. */
 interface Difference {
   readonly file: MeshFile;
-  /** One line for each change. */
+  /** One line of text for each change that applying the file would make. */
   readonly lines: readonly string[];
   readonly settings: Awaited<ReturnType<typeof previewChange>>;
   readonly machines: MachinePlans;
@@ -56,7 +56,7 @@ interface Difference {
   readonly deployments: readonly ServiceDeployment[];
   readonly unchangedServices: readonly string[];
   readonly apps: readonly CommandRequest[];
-  /** Undefined for an app that no node can run before the other changes. */
+  /** The deployment plan of each app, by name. Undefined for an app that no node can run before the other changes. */
   readonly appPlans: ReadonlyMap<string, DeploymentPlan | undefined>;
   readonly workflows: readonly WorkflowChange[];
   readonly removals: readonly string[];
@@ -72,7 +72,7 @@ export function apply(invocation: Invocation, context: VerbContext, features: re
   return runLocalChange({ plan, run }, invocation, context);
 }
 
-/** `build` says whether the images of apps are built, or only checked. */
+/** Returns how the mesh differs from the apply file. `build` selects whether app images are built, or only checked. */
 async function compare(
   invocation: Invocation,
   context: VerbContext,
@@ -92,7 +92,7 @@ async function compare(
   }
   const workflowFiles = readWorkflows(file.workflows?.map((each) => resolve(folder, each)) ?? [], context);
   const prune = invocation.flag('prune');
-  // First, because an offline node may also fail the later checks.
+  // Plan the nodes first, because an offline node may also fail the later checks.
   const machines = await planMachines(client, file, folder, context);
   for (const line of machines.unchecked) output.complain(`Packages and files are left as they are on ${line}`);
   const settings = await previewChange(invocation, context, { edits: file.edits, prune });
@@ -112,7 +112,7 @@ async function compare(
     const mustRestart = current?.on.some((node) => replacements.includes(node)) === true;
     const generation = mustRestart ? (current.generation ?? 0) + 1 : current?.generation;
     const request = { name, target: { kind: 'spec', spec: { ...spec, env, generation } }, reason } as const;
-    // A removal may free its port.
+    // Removing another service may free this service's port.
     const displaced = removed
       .filter((other) => spec.port !== undefined && other.spec.port === spec.port)
       .map((other) => other.name);

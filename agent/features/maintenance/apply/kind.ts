@@ -11,7 +11,7 @@ const machineWork = z.object({
   name: z.string(),
   what: z.string(),
   manifest: z.string(),
-  /** What the node announces once it has the packages. */
+  /** The skills that the node announces once it has the packages. */
   skills: z.array(z.string()),
 });
 export type MachineWork = z.output<typeof machineWork>;
@@ -20,26 +20,31 @@ const input = z.object({
   file: z.string().max(200),
   /** The node through which the files were uploaded. */
   node: z.string(),
-  /** The digest of the upload with the tasks. It is sealed for that node, because the apps' sources hold passwords. */
+  /**
+   * The digest of the uploaded task list. The upload is sealed for `node`, because the apps' sources hold passwords.
+   */
   tasks: z.string().regex(/^[\da-f]{64}$/),
-  /** Of the tasks themselves, which become its private data. */
+  /** The digest of the unsealed tasks, which become the operation's private data. */
   privateDigest: z.string().length(64),
-  /** The digest of the change of settings. */
+  /** The digest of the change of settings. Null if the file changes no setting. */
   settings: z.string().nullable(),
   machines: z.array(machineWork),
-  /** The services and apps that it deploys or removes. */
+  /** The names of the services and apps that the operation deploys or removes. */
   names: z.array(z.string()),
-  /** Those that could be planned. */
+  /** The changes to those services and apps that could be planned before the operation starts. */
   changes: z.array(appChange),
 });
 export type Application = z.output<typeof input>;
 
 export const TASKS_LABEL = 'apply';
 
-/** Methods of the API, which no other node serves to a member. The running node takes their inputs from the signed upload. */
+/**
+ * The API methods that the operation may call with any input. No other node serves them to a member, and the node that
+ * runs the operation takes their inputs from the signed upload.
+ */
 const OWN_METHODS = ['config.change', 'workflows.apply', 'workflows.remove', 'services.stop', 'services.cancel'];
 
-/** A failed rollout shows the last lines of its log. */
+/** The methods that read a service's log. The operation needs them to show the last lines after a failed rollout. */
 const LOG_METHODS = ['services.logs', 'services.tail'];
 
 export const application: OperationKind<Application> = {

@@ -1,20 +1,20 @@
 import { MINUTE, SECOND } from '#core/time/time.ts';
 
 export const APPLY_LIMITS = {
-  /** Of the apply file. */
+  /** The largest file that `robonet apply` reads. */
   fileBytesMax: 256 * 1024,
-  /** Packages for one node; more are refused. */
+  /** The most packages that an apply file may give one node. */
   packagesMax: 200,
-  /** Files for one node; more are refused. */
+  /** The most files that an apply file may give one node. */
   filesMax: 100,
-  /** All files of one node together. Its agent holds them in memory. */
+  /** The largest total size of the files that an apply file gives one node, whose agent holds them in memory. */
   contentBytesMax: 8 * 1024 * 1024,
-  /** Time for comparing a node with its wanted state. */
+  /** The time allowed for comparing a node's packages and files with the apply file. */
   compareMsMax: 30 * SECOND,
   /** How long `apply` may go without progress before it counts as stuck. */
   installMsMax: 45 * MINUTE,
-  /** New labels reach the other members by gossip, after the configuration has changed. */
+  /** The longest wait for new labels to reach the other nodes by gossip after the configuration has changed. */
   gossipMsMax: 15 * SECOND,
-  /** A node looks for Podman and btrfs once a minute. */
+  /** The longest wait for a node to announce newly installed Podman or btrfs, which it looks for once a minute. */
   skillsMsMax: 75 * SECOND,
 } as const;

@@ -3,11 +3,14 @@ import * as z from 'zod';
 import { APPLY_LIMITS as LIMITS } from './limits.ts';
 
 export const digest = z.string().regex(/^[0-9a-f]{64}$/);
-/** apt would remove a package whose name ends with a minus. */
+/** The name of a Debian package. It may not end with a minus, because apt would then remove the package. */
 export const packageName = z
   .string()
   .regex(/^[a-z0-9][a-z0-9+.-]{0,63}(?<!-)$/, { error: 'expected the name of a Debian package' });
-/** The unit that writes a file has a /tmp of its own. */
+/**
+ * An absolute path that an apply file may write. Temporary folders are refused, because the systemd unit that writes
+ * the file has a private /tmp.
+ */
 export const filePath = z
   .string()
   .max(300)
@@ -44,7 +47,10 @@ export const machineDifference = z.object({
 });
 export type MachineDifference = z.infer<typeof machineDifference>;
 
-/** What a node is given after approval. Only its digest is in the log; `salt` keeps other members from testing guesses against that. */
+/**
+ * The packages and file contents that a node installs after approval. Only the manifest's digest is in the mesh log;
+ * `salt` keeps other nodes from testing guesses against that digest.
+ */
 export const manifestSchema = machineState.extend({
   salt: z.string(),
   files: z

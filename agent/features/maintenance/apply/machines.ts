@@ -39,13 +39,13 @@ export interface MachinePlan extends Wanted {
 }
 
 export interface MachinePlans {
-  /** Only nodes that differ. */
+  /** One plan for each node whose packages or files differ from the apply file. */
   readonly plans: readonly MachinePlan[];
   /** Nodes that could not be compared, with the reason. */
   readonly unchecked: readonly string[];
 }
 
-/** `folder` is that of the apply file. Changes nothing. */
+/** Returns the packages and files that each node lacks, and changes nothing. `folder` contains the apply file. */
 export async function planMachines(
   client: AgentClient,
   file: MeshFile,
@@ -109,7 +109,7 @@ export async function newReplacements(client: AgentClient, plans: readonly Machi
   return recent.filter((node) => replacements.some(({ aid }) => aid === node.aid)).map(({ name }) => name);
 }
 
-/** Each node receives only its own files. They wait there for the approval. */
+/** Uploads each node's manifest to that node only. The manifest stays staged there until the change is approved. */
 export async function uploadManifests(
   client: AgentClient,
   plans: readonly MachinePlan[],
@@ -129,7 +129,7 @@ export async function uploadManifests(
   return uploaded;
 }
 
-/** Returns the digest under which the node keeps it. */
+/** Uploads `value` as JSON to the node, and returns the digest under which the node stages it. */
 export async function upload(client: AgentClient, node: string, value: unknown, signal: AbortSignal): Promise<string> {
   const bytes = Buffer.from(JSON.stringify(value));
   const digest = hash('sha256', bytes);
@@ -171,7 +171,7 @@ function checkWanted({ name }: NodeView, { packages, files }: Wanted): void {
   throw invalid(printable(`${name} would get more than ${limits}`), 'Split the apply file, or use `robonet file put`.');
 }
 
-/** The members as they will be once the file's labels are set. */
+/** Returns the nodes as they will be once the apply file's labels are set. */
 function withLabels(nodes: readonly NodeView[], edits: MeshFile['edits']): readonly NodeView[] {
   return nodes.map((node) => {
     if (node.capabilities === null) return node;
@@ -188,7 +188,10 @@ function withLabels(nodes: readonly NodeView[], edits: MeshFile['edits']): reado
   });
 }
 
-/** A machine that joins under the name of a member gets a suffix. */
+/**
+ * Describes an offline node, and names its likely replacement: a newer node with the same name plus the suffix that a
+ * duplicate name gets on joining.
+ */
 function offlineText({ name, joinedAt }: NodeView, nodes: readonly NodeView[]): string {
   const namesake = nodes.find(
     (other) => other.name.startsWith(`${name}-`) && other.liveness === 'up' && (other.joinedAt ?? 0) > (joinedAt ?? 0),

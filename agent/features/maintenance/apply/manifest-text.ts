@@ -1,4 +1,4 @@
-/** What the plan and the approvers are told about a manifest. Pure. */
+/** Pure functions that describe a manifest in the plan and to the approvers. */
 import { SHOWN_CHARACTERS } from '#mesh/approvals/order-text.ts';
 import type { MachineDifference, Manifest } from './machine-state.ts';
 
@@ -20,7 +20,10 @@ export function summaryOf(lines: readonly string[]): string {
   return text.length > SHOWN_CHARACTERS.what ? `${text.slice(0, SHOWN_CHARACTERS.what)}…` : text;
 }
 
-/** The requester may not know which files exist, so any verb passes. A cut summary is flagged to the approvers. */
+/**
+ * Whether `summary` describes these changes. "create", "replace" and "write" count as equal, because the requester may
+ * not know which files exist. A truncated summary need only match the start, and is flagged to the approvers.
+ */
 export function isSummaryOf(summary: string, changes: Changes): boolean {
   const withOneVerb = (text: string): string => text.replaceAll(/(?<=^|; )(?:create|replace) /g, 'write ');
   const whole = withOneVerb(linesOf(changes, []).join('; '));

@@ -23,7 +23,7 @@ import { filesSection, type MachineSections, packagesSection } from './machine-s
 type Edit = ChangeRequest['edits'][number];
 
 export interface MeshFile extends MachineSections {
-  /** Undefined without that section. */
+  /** The paths of the workflow files. Undefined if the apply file has no `workflows` section. */
   readonly workflows: readonly string[] | undefined;
   readonly apps: ReadonlyMap<string, z.infer<typeof app>>;
   readonly edits: readonly Edit[];
@@ -162,7 +162,10 @@ export function readMeshFile(
   }
 }
 
-/** A feature's setting is written as `feature.name`, or nested under the feature. */
+/**
+ * Returns the schema of one block of settings. A feature's setting is written as `feature.name`, or nested under the
+ * feature.
+ */
 function layerSchema(settings: readonly Setting[]): z.ZodType {
   const fields = (group: readonly Setting[], skip: number): Record<string, z.ZodType> =>
     Object.fromEntries(group.map(({ name, schema }) => [name.slice(skip), schema.optional()]));

@@ -12,10 +12,13 @@ import { errors } from './errors.ts';
 import { type Application, application, TASKS_LABEL } from './kind.ts';
 import { describeTask, performTask, type Task } from './tasks.ts';
 
-/** Of the tasks that a failure names. */
+/** The most skipped tasks that a failure message names. */
 const SKIPPED_MAX = 20;
 
-/** It observes the tasks that remain, and its checkpoint counts the others. */
+/**
+ * Performs one task per step. The checkpoint is the number of finished tasks, and the observed state is the remaining
+ * tasks.
+ */
 const steps: OperationSteps<Application, readonly Task[], { task: Task; later: readonly Task[] }, number> = {
   kind: application,
   checkpoint: z.int().min(0),
@@ -32,7 +35,7 @@ const steps: OperationSteps<Application, readonly Task[], { task: Task; later: r
   },
 };
 
-/** They are part of the message, so that `status` names them too. */
+/** Adds the tasks that were skipped to the fault's message, so that `status` names them too. */
 function withSkipped(fault: Fault, later: readonly Task[]): Fault {
   const skipped = later.filter((task) => task.kind !== 'skills' && !(task.kind === 'deploy' && task.isUnchanged));
   if (skipped.length === 0) return fault;

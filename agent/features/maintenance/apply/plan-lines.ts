@@ -3,7 +3,7 @@ import type { DeploymentPlan } from '#agent/features/deploy/services/public/depl
 import { remarksOf, textsOf } from '#agent/features/deploy/services/public/plan-texts.ts';
 import { printable } from '#core/terminal/table.ts';
 
-/** What the owner confirms of an app. Empty if it is unchanged. */
+/** Returns the lines of an app's deployment plan that the owner must confirm. Empty if the app is unchanged. */
 export function linesOf(plan: DeploymentPlan): readonly string[] {
   const { name, spec, lines, needsApproval } = plan;
   if (lines.length + textsOf(plan, 'confirm').length === 0) return [];

@@ -22,7 +22,10 @@ import { isSummaryOf } from './manifest-text.ts';
 
 const MEMORY_BYTES = 1024 * 1024 * 1024;
 
-/** Prints one line for each path: `absent`, `is DIGEST MODE USER UID GROUP GID`, or why it cannot be written. */
+/**
+ * A shell script that prints one line for each path: `absent`, `is DIGEST MODE USER UID GROUP GID`, or why it cannot be
+ * written.
+ */
 const DESCRIBE = `${PLACING_FUNCTIONS}
 for each; do (
   test -e "\${each%/*}/" || { echo absent; exit; }
@@ -31,14 +34,16 @@ for each; do (
   echo "is $(sha256sum <"$place" | cut -c1-64) $(stat -c '%04a %U %u %G %g' -- "$place")"
 ) || test $? = 3 || echo "$each cannot be read"; done`;
 
-/** PATH DIGEST NEW_MODE MODE OWNER, and the content as input. */
+/** A shell script that writes its standard input to one file. Its arguments are PATH DIGEST NEW_MODE MODE OWNER. */
 const WRITE = `${PLACING_FUNCTIONS}
 umask 022; mkdir -p -- "\${1%/*}/" || exit 4
 enter "$1"; expect_file
 forced_rights=$4 forced_owner=$5
 install_file "$2" "$3" replace cat`;
 
-/** A written file may be a unit. */
+/**
+ * A shell script that restarts the given systemd units. It reloads systemd first, because a written file may be a unit.
+ */
 const RESTART =
   'systemctl daemon-reload && systemctl restart -- "$@" 2>/dev/null || { echo "it failed; see robonet logs --unit $1"; exit 1; }';
 
@@ -51,8 +56,8 @@ const failureOf =
 export function start(platform: Platform): Service<'apply'> {
   const { authority, workloads, state } = platform;
   /**
-   * The paths that were written, and whose units were restarted. Any other counts as different, so an interrupted run is repeated,
-   * and no member can test guesses about the content of other files.
+   * The list of paths that were written and whose units were restarted. Any other path counts as different, so an
+   * interrupted run is repeated, and no node can test guesses about the content of other files.
    */
   const record = state.file({ name: 'written.json', isCache: true });
   const written = new Set(record.readJson((json) => z.array(z.string()).parse(json)).value);
@@ -86,7 +91,10 @@ export function start(platform: Platform): Service<'apply'> {
   const missingOf = (packages: readonly string[]): Promise<string[]> =>
     apt.missing(packages).catch(failureOf('list of packages'));
 
-  /** It looks as root, so only an admin learns anything about a path that no apply file has written. */
+  /**
+   * Compares this node with the wanted state. Files are read as root, so only an admin learns anything about a path
+   * that no apply file has written.
+   */
   const compare = async ({ packages, files: wanted }: MachineState, isAdmin: boolean): Promise<MachineDifference> => {
     const files = wanted.filter(({ path }) => isAdmin || written.has(path));
     const paths = files.map(({ path }) => path);
@@ -144,7 +152,7 @@ export function start(platform: Platform): Service<'apply'> {
     operations: {
       'apply.provide': async ({ what, manifest }, { from }) => {
         const { staging } = await platform.use('files');
-        // After a failover of the operation, another node asks than the one that has uploaded it.
+        // After a failover of the operation, the requesting node is not the node that uploaded the manifest.
         const senders = [from, ...platform.members.list().map(({ aid }) => aid)];
         const sender = senders.find((each) => existsSync(staging.pathOf(manifest, each))) ?? from;
         const path = staging.pathOf(manifest, sender);

@@ -27,9 +27,12 @@ export type Task =
       readonly kind: 'deploy';
       readonly what: string;
       readonly request: DeployRequest;
-      /** The lines that the owner has confirmed. It stops before any other, unless this is null. */
+      /**
+       * The plan lines that the owner has confirmed. The task fails if a new plan has any other line. Null accepts any
+       * plan.
+       */
       readonly confirmed: readonly string[] | null;
-      /** It only stores a new source. */
+      /** True if the app stays as it is, so that the deployment only stores its new source. */
       readonly isUnchanged: boolean;
     }
   | {
@@ -39,7 +42,7 @@ export type Task =
     }
   | { readonly kind: 'remove'; readonly name: string };
 
-/** Its checkpoint counts the finished tasks. */
+/** The step context of the apply operation, whose checkpoint is the number of finished tasks. */
 type Context = StepContext<Application, number>;
 
 export function describeTask(task: Task): string {
@@ -81,7 +84,7 @@ type Of<Kind> = Extract<Task, { readonly kind: Kind }>;
 
 async function changeSettings(request: Of<'settings'>['request'], context: Context, work: WorkContext): Promise<void> {
   const { api } = context.platform;
-  // The reason tells this operation's change from another that has taken its version.
+  // The reason distinguishes this operation's change from another change that has taken the same version number.
   const reason = request.reason || `operation ${context.id}`;
   const history = await api.call('config.history', {});
   const change =
@@ -107,7 +110,10 @@ async function awaitSkills({ input, platform }: Context, { output, signal }: Wor
   while (!input.machines.every(hasSkills) && systemClock.mono() < deadline) await systemClock.sleep(SECOND, { signal });
 }
 
-/** It plans again, because the earlier tasks may have changed which nodes can run it, and so get its private values. */
+/**
+ * Deploys a service or app. Plans it again first, because the earlier tasks may have changed which nodes can run it,
+ * and therefore which nodes get its private values.
+ */
 async function deploy(
   { request, confirmed, isUnchanged }: Of<'deploy'>,
   context: Context,
@@ -151,7 +157,10 @@ async function remove(name: string, context: Context, { output, signal }: WorkCo
   output.line(printable(`Removed ${name}.${rest}`));
 }
 
-/** New labels and skills reach this node a moment after they are set. */
+/**
+ * Runs `work`, and retries for a short time while no node meets the requirements, because new labels and skills reach
+ * this node a moment after they are set.
+ */
 async function untilNodesFit(what: string, { input, signal }: Context, work: () => Promise<void>): Promise<void> {
   const changesNodes = input.settings !== null || input.machines.length > 0;
   const deadline = systemClock.mono() + (changesNodes ? LIMITS.gossipMsMax : 0);

@@ -8,7 +8,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 export interface WorkflowChange {
   readonly name: string;
   readonly change: 'created' | 'updated' | 'removed';
-  /** Undefined for a removal. */
+  /** The workflow to save. Undefined for a removal. */
   readonly definition?: WorkflowFile['workflow'];
 }
 
@@ -24,11 +24,14 @@ export function readWorkflows(paths: readonly string[], { output }: VerbContext)
 
 interface Options {
   readonly prune: boolean;
-  /** The same run may add labels and skills that a workflow needs, so the mesh checks it only when it is saved. */
+  /**
+   * True to defer the check of each workflow until it is saved, because the same run may add labels and skills that it
+   * needs.
+   */
   readonly checksLater: boolean;
 }
 
-/** Changes nothing. */
+/** Returns the workflows that the apply file creates, updates or removes. Changes nothing. */
 export async function planWorkflows(
   client: AgentClient,
   files: readonly WorkflowFile[],

@@ -14,13 +14,19 @@ type Candidate = AppRecord['available'][number] & ImagePin;
 type Version = OutputOf<Api['services.versions']>[number];
 type Deployment = NonNullable<OutputOf<Api['services.deployment']>>;
 
-/** Reproducible builds state a date from before there were images. */
+/**
+ * Image build dates before this time are ignored. Reproducible builds state a fixed date from before container images
+ * existed.
+ */
 const EARLIEST_BUILD = Date.UTC(2013, 0);
 
 const describe = (images: readonly Candidate[]): string =>
   images.map(({ container, image, digest }) => `${container} to ${image} (${digest.slice(7, 19)})`).join(', ');
 
-/** `platform` acts for the admin who asked for the schedule. */
+/**
+ * Installs the app's newer images that are due, and reports the result. `platform` acts for the admin who set the
+ * schedule.
+ */
 export async function updateApp(
   platform: Platform,
   records: Records,
@@ -63,7 +69,7 @@ export async function updateApp(
       return 'has run before, and was replaced';
     return now - since < minAgeMs ? 'is too young' : undefined;
   };
-  // The images of a catalogue's version belong together.
+  // The images of one catalogue version are installed together or not at all.
   const retagged = available.filter(({ container }) => container in tags);
   const withCatalog = retagged.length > 0 && retagged.every((each) => obstacleOf(each) === undefined);
   const due = available.filter((each) => (retagged.includes(each) ? withCatalog : obstacleOf(each) === undefined));
@@ -91,7 +97,8 @@ export async function updateApp(
   const installed = { version, digests, images: describe(due).slice(0, 500) };
   const remaining = available.filter((each) => !due.includes(each));
   if (isPostponed) {
-    // A window may be a week away. The deployment continues without this run, and `reportLateFailures` watches it.
+    // A weekly window may be a week away. The deployment continues without this run, and `reportLateFailures` watches
+    // it.
     await apps.put(name, { ...checked, available: remaining, installed: { ...installed, isPostponed } });
     return { text: `${name} will be updated: ${describe(due)}. ${progress.join(' ')}`.slice(0, 1_000) };
   }
@@ -117,7 +124,10 @@ export async function updateApp(
   return { text, isUndone: outcome === 'undone' };
 }
 
-/** Reports the end of each postponed update, and corrects the result of one that has failed after its success. */
+/**
+ * Notifies the owner when a postponed update ends, and corrects the result of an update that failed after it was
+ * reported as successful.
+ */
 export async function reportLateFailures({ api, clock }: Platform, { apps }: Records): Promise<void> {
   for (const { key: name, value } of apps.local.list('').entries) {
     const { installed, ...record } = value;
@@ -168,7 +178,10 @@ async function newerImages(
   return found;
 }
 
-/** The images of versions that ran and were replaced. Installing one again would undo the owner's rollback. */
+/**
+ * Returns the images of the app's versions that ran and were replaced. Installing such an image again would undo the
+ * owner's rollback.
+ */
 async function earlierImages({ api }: Platform, name: string): Promise<Version['images']> {
   const versions = await api.call('services.versions', { name });
   const replaced = versions.filter(
@@ -177,7 +190,7 @@ async function earlierImages({ api }: Platform, name: string): Promise<Version['
   return replaced.flatMap(({ images }) => images);
 }
 
-/** Also returns once all that remains is postponed. */
+/** Waits until the deployment has ended, or until all its remaining steps are postponed, and returns it. */
 async function endOf(
   { api, clock }: Platform,
   name: string,

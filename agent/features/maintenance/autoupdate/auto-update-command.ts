@@ -64,7 +64,9 @@ function sharedInput(invocation: Invocation): SharedInput {
   };
 }
 
-/** Ending a schedule needs no confirmation. */
+/**
+ * Returns the options for `runChange`. Setting a schedule always needs confirmation, and ending a schedule needs none.
+ */
 function optionsOf(invocation: Invocation): { readonly asks?: 'always'; readonly document: string } {
   return { document: 'auto-update', ...(!invocation.flag('off') && { asks: 'always' }) };
 }

@@ -1,4 +1,4 @@
-/** The approvals of unattended updates. Their workflows are restored like any other. */
+/** Backs up and restores the approvals of unattended updates. Their workflows are restored like any other workflow. */
 import * as z from 'zod';
 import { delegationWrite } from '#agent/features/deploy/services/public/restored-writes.ts';
 import type { StateKind } from '#agent/platform/feature.ts';

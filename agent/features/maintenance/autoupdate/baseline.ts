@@ -1,4 +1,4 @@
-/** What works on this node before a system update, and what of that has stopped working. */
+/** Records what works on this node before a system update, and detects what has stopped working afterwards. */
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
 import { SYSTEM_PARTS, SYSTEM_UNDO, type SystemPart } from '#agent/platform/system/undo.ts';
@@ -7,7 +7,7 @@ import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 
 export const baseline = z.object({
   parts: z.array(z.enum(SYSTEM_PARTS)),
-  /** The identities of the other members that were online. */
+  /** The identities of the other nodes that were online. */
   peers: z.array(z.string()),
   /** The services that were healthy here. */
   apps: z.array(z.string()),
@@ -16,7 +16,7 @@ export type Baseline = z.infer<typeof baseline>;
 
 export interface Regression {
   readonly text: string;
-  /** How long after the start of the checks it may last. */
+  /** How long after the start of the checks this regression is tolerated before the update counts as failed. */
   readonly graceMs: Millis;
 }
 
@@ -43,14 +43,20 @@ export async function takeBaseline(platform: Platform): Promise<Baseline> {
   return { parts, ...(await peersAndApps(platform)) };
 }
 
-/** For a node without an undo. The rollout sees its network and its apps, but not whether it could take over others. */
+/**
+ * Returns a baseline of Podman alone, for a node that cannot undo an update. The rollout checks the node's network and
+ * apps, but not whether the node could still start other apps.
+ */
 export async function takePodmanBaseline({ machine }: Platform): Promise<Baseline> {
   return { parts: (await machine.use(SYSTEM_UNDO).works('containers')) ? ['containers'] : [], peers: [], apps: [] };
 }
 
 /** Compares this node with a baseline. */
 export class Checks {
-  /** What the latest check found wrong with the system. Peers and apps have problems of their own in `status`. */
+  /**
+   * The system failure that the latest check found, if any. Peers and apps are left out, because `status` reports them
+   * separately.
+   */
   failure: string | undefined;
   readonly #platform: Platform;
 
@@ -58,7 +64,10 @@ export class Checks {
     this.#platform = platform;
   }
 
-  /** Causes come before their effects. */
+  /**
+   * Returns the first thing in the baseline that no longer works. The system is checked before peers and apps, which
+   * depend on it.
+   */
   async firstRegression(before: Baseline): Promise<Regression | undefined> {
     this.failure = await this.#failureOf(before.parts);
     if (this.failure !== undefined) return { text: this.failure, graceMs: LIMITS.systemMs };
@@ -80,7 +89,10 @@ async function regressionInMesh(platform: Platform, before: Baseline): Promise<R
   return app === undefined ? undefined : { text: `${app} was no longer healthy`, graceMs: LIMITS.recoveryMs };
 }
 
-/** An app that was stopped or removed since, or that another node runs now, says nothing about this system. */
+/**
+ * Returns the first of the named apps that is no longer healthy here. Ignores an app that was stopped, removed or moved
+ * to another node, because that is no evidence about this system.
+ */
 async function failedApp({ api, members, workloads }: Platform, names: readonly string[]): Promise<string | undefined> {
   if (names.length === 0) return undefined;
   for (const { name, state, replicas } of await api.call('services.list', {})) {
@@ -90,7 +102,7 @@ async function failedApp({ api, members, workloads }: Platform, names: readonly 
       if (state !== 'healthy' && replicas.length === 0) return name;
       continue;
     }
-    // The list may still show what was true before the reboot.
+    // The service list may still show the state from before the reboot.
     const process = await workloads.services.inspect(name);
     if (own.state !== 'healthy' || process === undefined || process.pid === 0) return name;
   }

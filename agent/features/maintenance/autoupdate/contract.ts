@@ -23,7 +23,10 @@ export const nodeProgress = z.object({
 });
 export type NodeProgress = z.infer<typeof nodeProgress>;
 
-/** A node whose hold or weekly window has postponed its update reports it as done, which is all that release 0.5 understands. */
+/**
+ * A node's report on its step of the rollout. An update that a hold or weekly window has postponed has the phase `done`
+ * and `isPostponed`, because release 0.5 understands no other phase for it.
+ */
 const turnReport = nodeProgress.extend({ isPostponed: z.boolean().optional(), isDownloading: z.boolean().optional() });
 export type TurnReport = z.infer<typeof turnReport>;
 
@@ -155,7 +158,7 @@ export const contract = {
   },
 } as const satisfies Contract;
 
-/** This node's update, for its operation. */
+/** This node's update of packages, as the `autoupdate.node` operation observes and advances it. */
 export interface OwnUpdate {
   readonly progress: NodeProgress | null;
   readonly preparation: 'downloading' | 'copying' | undefined;

@@ -1,4 +1,7 @@
-/** A scheduled run as a rollout. Each node remembers its part of a run, so asking it again repeats nothing. */
+/**
+ * Runs a scheduled update of the nodes' packages as a rollout. Each node records its step of a run, so a repeated
+ * request repeats no work.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { type ApprovedRollout, wasCancelled } from '#agent/features/cluster/members/public/rollout/approved.ts';
@@ -20,7 +23,7 @@ import { isCovered, isUnderWay, recordsOf, type Run, type RunStep, UPDATE_OF_PAC
 const input = z.object({ rollout: z.string().max(100) });
 type Input = z.output<typeof input>;
 
-/** As every release words these refusals of a node. */
+/** Patterns that match a node's refusals to update. Every release uses this wording. */
 const ANOTHER_IS_UPDATING = /is still being updated/;
 const OUTSIDE_SCHEDULE = /allows no update now/;
 
@@ -82,7 +85,7 @@ interface StoredRun {
   readonly revision: number;
 }
 
-/** The latest run, unless it was cancelled or its schedule has ended. */
+/** Returns the latest run. Undefined if it was cancelled or its schedule has ended. */
 function approvedRun({ store }: Platform): StoredRun | undefined {
   const { nodePolicy, runs } = recordsOf(store);
   const run = runs.local.get('run');
@@ -106,7 +109,10 @@ function participantOf(platform: Platform, run: Run, node: NodeView): Participan
   };
 }
 
-/** Also lists the nodes that are changing under their own keys, which the nodes and later runs read. */
+/**
+ * Stores the run's steps. Also writes an `unfinished/` key for each node that is being changed, which the nodes and
+ * later runs read.
+ */
 async function saveSteps(platform: Platform, { value, revision }: StoredRun, steps: readonly RunStep[]): Promise<void> {
   const unfinished = (node: string): string => `unfinished/${node}`;
   const changing = steps.filter(({ state }) => state === 'changing').map(({ node }) => node);
@@ -145,13 +151,13 @@ async function askNode(platform: Platform, run: Run, step: RunStep, signal: Abor
   }
 }
 
-/** How long a node may keep responding with this error. */
+/** Returns how long a node may keep responding with this error before its step fails. */
 function retryMsOf({ code, message }: Fault): number {
   if (code === ERROR_CODE.unattendedUpdateStopped && !ANOTHER_IS_UPDATING.test(message)) return 0;
   return code === ERROR_CODE.unexpectedError ? LIMITS.unexpectedErrorsMs : LIMITS.undoMsMax;
 }
 
-/** One sentence for each node whose step has ended well, in the order of the steps. */
+/** Returns one sentence for each node whose step is done or was skipped, in the order of the steps. */
 export function resultsOf({ members }: Platform, { steps }: Run): readonly string[] {
   return steps
     .filter(({ state }) => state === 'done' || state === 'excluded')

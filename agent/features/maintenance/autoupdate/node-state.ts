@@ -7,31 +7,34 @@ import { type NodeProgress, nodeProgress } from './contract.ts';
 import type { NodePolicy } from './records.ts';
 
 export const savedState = nodeProgress.extend({
-  /** The part of the phase `draining` that comes first. Agents of release 0.4 accept no further phase. */
+  /**
+   * The preparatory step in progress, at the start of the phase `draining`. A separate field, because agents of release
+   * 0.4 accept no new phase.
+   */
   preparation: z.enum(['downloading', 'copying']).optional(),
   run: z.string(),
-  /** The last scheduled time that an update has used up. */
+  /** The latest scheduled time for which an update has begun. Each scheduled time permits one update. */
   slot: z.number(),
   mayReboot: z.boolean(),
   /** The arguments of `update-packages`. Absent in a scheduled update. */
   packages: z.array(z.string()).optional(),
   /** The services that must be healthy afterwards, on any node. */
   healthy: z.array(z.string()),
-  /** What must work afterwards on this node. */
+  /** What worked on this node before the update, and must work afterwards. */
   before: baseline.optional(),
   isDrained: z.boolean(),
   /** An update has broken Podman, so the node stays drained, also after the update has ended. */
   isCordoned: z.boolean().optional(),
-  /** The boot in which the packages were downloaded. */
+  /** The ID of the boot in which the packages were downloaded. */
   boot: z.string().optional(),
   /** How often a boot has interrupted the installation or the checks. */
   interruptions: z.int().default(0),
   hasUpdates: z.boolean().default(true),
-  /** Identifies the packages that it installs. */
+  /** A digest that identifies the set of packages that this update installs. */
   digest: z.string().optional(),
   /** The packages that last failed here after their installation, and why. A schedule does not install them again. */
   rejected: z.object({ digest: z.string(), text: z.string() }).optional(),
-  /** It ends the update once the system has been judged. */
+  /** Why the installation or the reboot failed. The update ends with this failure once the system has been checked. */
   failure: z.string().optional(),
 });
 export type State = z.infer<typeof savedState>;
@@ -66,7 +69,7 @@ export function problemOf(state: State, policy: NodePolicy | undefined, node: st
   const again = remedy('repairs', `update-packages --on ${node}`, ['act', input], { role: 'admin-key' });
   return {
     code: 'PACKAGE_UPDATE_FAILED',
-    // A mesh without internet could never clear a warning about its download.
+    // A failed download is only a notice, because a mesh without internet could never clear a warning about it.
     severity: preparation === 'downloading' ? 'notice' : 'warning',
     text: `the update of packages failed: ${text}`,
     ...advise`Remove the cause or wait for corrected packages, then run ${again}.`,

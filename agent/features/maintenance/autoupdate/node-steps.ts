@@ -32,7 +32,7 @@ export class NodeSteps {
     const { phase, preparation } = state;
     const boot = this.#platform.machine.use(POWER).bootId();
     const hasRebooted = state.boot !== boot;
-    // A card's checks include its apps, which must be able to return first.
+    // On a node that can undo the update, the checks include its apps, so the apps must be able to return first.
     const needsApps = phase === 'checking' && this.#trial.isPossible;
     this.announce(state, state.isDrained && !needsApps);
     if (phase === 'checking') return this.#check(state, signal);
@@ -107,9 +107,9 @@ export class NodeSteps {
 
   async #reboot({ text }: State, hasRebooted: boolean): Change {
     const actions = await this.#platform.use('actions');
-    // The update may be why the other voters seem to be offline, so a refused reboot leads to the checks too.
+    // The update may be why the other voters seem to be offline, so the checks also run after a refused reboot.
     if (!hasRebooted) return { phase: 'checking', failure: await actions.reboot(false).catch(messageOf) };
-    // A power cut has served as well.
+    // Any restart counts as the reboot, also a power cut.
     await actions.reboot(true).catch(ignoreFault);
     return { phase: 'checking', text: `${text}; rebooted` };
   }
@@ -132,7 +132,10 @@ export class NodeSteps {
     return { phase: 'done', isCordoned: false };
   }
 
-  /** Returns false if the workloads stay, because they have nowhere to go or one would leave its data behind. */
+  /**
+   * Moves the workloads off this node. Returns false if they stay, because they have nowhere to go or a service would
+   * leave its data behind.
+   */
   async #drain(state: State, signal: AbortSignal): Promise<boolean> {
     const { workloads, members, clock } = this.#platform;
     const { aid } = members.self();
@@ -180,7 +183,7 @@ export class NodeSteps {
   }
 }
 
-/** `update-packages` moves no workloads. */
+/** Returns the phase that follows the preparation. `update-packages` skips draining, because it moves no workloads. */
 const afterPreparation = ({ packages }: State): State['phase'] => (packages === undefined ? 'draining' : 'installing');
 
 function outcomeOf(download: Download): string {

@@ -1,4 +1,7 @@
-/** This node's update of packages, scheduled or ordered. Each phase is saved, so the next agent continues it. */
+/**
+ * This node's update of packages, on a schedule or by `update-packages`. Each phase is saved, so a restarted agent
+ * continues it.
+ */
 import { quorumSurvives } from '#agent/features/cluster/members/public/rollout/rule.ts';
 import { dueOf } from '#agent/features/work/workflows/public/timing.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
@@ -20,8 +23,9 @@ import { isCovered, mustBeOnline, type NodePolicy, type Records, UPDATE_OF_PACKA
 import { SystemTrial } from './system-trial.ts';
 
 /**
- * The time that an update uses up, if the policy allows one after `used`. Any member can ask for an update, so the node checks.
- * `lateMsMax` is how long after a scheduled time the update may begin.
+ * Returns the scheduled time to record as used if the policy allows an update now, or else undefined. Any node can
+ * request an update, so the updated node checks this itself. `used` is the last time that was used, and `lateMsMax` is
+ * how long after a scheduled time the update may begin.
  */
 export function openSlot(
   { cron, timezone, setAt }: NodePolicy,
@@ -51,7 +55,7 @@ export class NodeUpdate {
   readonly #file: StateFile;
   readonly #trial: SystemTrial;
   readonly #steps: NodeSteps;
-  /** Steps and reviews both judge the system. */
+  /** Serializes `advance` and `review`, which both decide whether to keep the updated system. */
   readonly #oneAtATime = new Semaphore(1);
   #state: State | undefined;
 
@@ -79,7 +83,10 @@ export class NodeUpdate {
     return hasEnded(progress) ? progress : { ...progress, text: '' };
   }
 
-  /** Release 0.4 began its updates without an operation. */
+  /**
+   * Continues an unfinished update after the agent starts. Also starts its operation, because release 0.4 began updates
+   * without one.
+   */
   async resume(): Promise<void> {
     if (this.#state === undefined) return;
     if (hasEnded(this.#state)) this.#steps.announce(this.#state);
@@ -101,7 +108,7 @@ export class NodeUpdate {
     for (const { aid, name } of others) {
       const theirs = await rpc.call(aid, 'autoupdate.progress', {});
       if (theirs !== null && !hasEnded(theirs)) throw stopped(`${name} is still being updated`);
-      // A repeated run asks the nodes in another order if the voters have changed.
+      // A repeated run contacts the nodes in another order if the voters have changed.
       if (theirs?.phase === 'failed' && theirs.run === run) throw stopped(`it failed on ${name}: ${theirs.text}`);
     }
     if (!quorumSurvives(members.self(), members.list()))
@@ -129,12 +136,15 @@ export class NodeUpdate {
     return { ...progress, isDownloading: true };
   }
 
-  /** The same for an approved `update-packages`, which reboots only to undo itself. */
+  /**
+   * Begins the update for an approved `update-packages`, or reports on it if it has begun. Such an update reboots only
+   * to undo itself.
+   */
   async order(run: string, packages: readonly string[]): Promise<NodeProgress> {
     const state = this.#state;
     if (state?.run === run && state.packages !== undefined) return state;
     if (state !== undefined && !hasEnded(state)) throw stopped('another update of its packages is under way');
-    // An owner who has removed Podman ends the wait for it in this way.
+    // Once the owner has removed Podman, the update no longer requires Podman to work.
     const hasPodman = this.#platform.members.self().capabilities?.skills.includes(CONTAINERS_SKILL) === true;
     const before = hasPodman ? this.#unmetBaseline() : undefined;
     return this.#begin({ run, slot: state?.slot ?? 0, mayReboot: false, healthy: [], packages: [...packages], before });
@@ -148,7 +158,7 @@ export class NodeUpdate {
     return problem === undefined ? [] : [problem];
   }
 
-  /** Performs the present phase. */
+  /** Performs the update's current phase, and saves the resulting state. */
   advance(signal: AbortSignal): Promise<void> {
     return this.#oneAtATime.run(async () => {
       const state = this.#state;
@@ -165,7 +175,10 @@ export class NodeUpdate {
     });
   }
 
-  /** Judges the system after a cancelled update, and in the first boot after one that has ended. */
+  /**
+   * Checks the system after a cancelled update, and in the first boot after a finished update. Records a rejection as a
+   * failure.
+   */
   async review(): Promise<void> {
     const { machine, signal } = this.#platform;
     const state = this.#state;
@@ -173,7 +186,7 @@ export class NodeUpdate {
     await this.#oneAtATime.run(async () => {
       const rejection = await this.#trial.judge(signal);
       if (rejection === undefined || this.#state !== state) return;
-      // Its schedule may have changed since, so it is reported like an ordered update.
+      // The schedule may have changed since, so the failure is reported like that of `update-packages`.
       this.#save(
         withRejection({ ...state, phase: 'failed', text: rejection.text, preparation: undefined, packages: [] }),
       );
@@ -192,13 +205,13 @@ export class NodeUpdate {
     if (this.#state !== undefined && !hasEnded(this.#state)) this.#save({ ...this.#state, phase: 'failed', text });
   }
 
-  /** What an update of this node waits for. Undefined if the node may be interrupted now. */
+  /** Returns the text of the hold or window that postpones an update. Undefined if this node may be interrupted now. */
   async #hold(isUnattended: boolean): Promise<string | undefined> {
     const holds = await this.#platform.use('holds');
     return (await holds.check(this.#platform.members.self().aid, { what: UPDATE_OF_PACKAGES, isUnattended }))?.text;
   }
 
-  /** Whether this node can miss the scheduled time through no fault, and so may make up for it later. */
+  /** Whether this node may update after the scheduled time, because it is often offline or has a weekly window. */
   async #mayBeLate(): Promise<boolean> {
     const { api, members } = this.#platform;
     if (isOftenAway(this.#platform, members.self())) return true;
@@ -206,7 +219,10 @@ export class NodeUpdate {
     return own?.window != null;
   }
 
-  /** A program may take a hold after the update has begun. A scheduled update that has changed nothing then gives its step up, and any other waits. */
+  /**
+   * Whether a hold that was taken after the update began postpones the next phase. A scheduled update that has changed
+   * nothing yet then ends as postponed; any other update waits.
+   */
   async #isPostponed(state: State, signal: AbortSignal): Promise<boolean> {
     const { machine, clock } = this.#platform;
     const { phase, preparation, packages } = state;
@@ -216,13 +232,16 @@ export class NodeUpdate {
     const hasBegun = state.boot !== machine.use(POWER).bootId() || machine.use(PACKAGES).isUpgrading();
     const hold = hasBegun ? undefined : await this.#hold(false);
     if (hold === undefined) return false;
-    // Without its run and its slot, the next request begins the update again.
+    // Clearing `run` and `slot` lets the next request begin the update again.
     if (phase === 'draining') this.#save({ ...state, phase: 'done', text: postponed(hold), run: '', slot: 0 });
     else await clock.sleep(LIMITS.checkMs, { signal });
     return true;
   }
 
-  /** Without it, each further run would find nothing to update here, succeed, and break the next node. */
+  /**
+   * Returns the baseline of a failed update that could not be undone, so that the next update must meet it. Otherwise
+   * each further run would find nothing to update here, succeed, and break the next node.
+   */
   #unmetBaseline(): State['before'] {
     const mayBeBroken = this.#state?.phase === 'failed' && !this.#trial.isPossible;
     return mayBeBroken ? this.#state?.before : undefined;

@@ -1,4 +1,7 @@
-/** A node's update of packages as an operation. It reboots the node, and a mesh of one or two then has no quorum, so it is local. */
+/**
+ * A node's update of packages as an operation. The operation is local, because a mesh of one or two nodes has no quorum
+ * while the node reboots.
+ */
 import * as z from 'zod';
 import { approvedSteps } from '#agent/features/cluster/members/public/rollout/approved.ts';
 import { nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
@@ -20,7 +23,10 @@ const STEPS = {
   checking: 'checking its network and apps',
 } as const;
 
-/** It only continues what the node has accepted under an approved schedule or request. */
+/**
+ * The operation that runs a node's update. It only continues an update that the node has accepted under an approved
+ * schedule or request.
+ */
 export const nodeUpdate: OperationKind<Input> = {
   name: 'autoupdate.node',
   input,

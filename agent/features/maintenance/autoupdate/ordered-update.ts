@@ -1,4 +1,7 @@
-/** This node's turn in an approved `update-packages`. A restarted agent is asked again, and reports on the same update. */
+/**
+ * This node's step in an approved `update-packages`. A restarted agent gets the request again, and reports on the same
+ * update.
+ */
 import { wordsFault } from '#agent/features/work/actions/public/orderable.ts';
 import { actionOf } from '#agent/features/work/actions/public/registry.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -24,7 +27,7 @@ export async function takeTurn({ node, clock }: Platform, update: NodeUpdate, ar
     const progress = await update.order(`request ${request.id}`, words ?? []);
     if (progress.phase === 'failed') throw new Fault('RN-ACT-003', progress.text);
     if (hasEnded(progress)) return utf8(progress.text);
-    // Without the agent's signal: its stop must not be recorded as the outcome.
+    // The sleep ignores the agent's signal, so that a stop of the agent is not recorded as the update's outcome.
     await clock.sleep(SECOND / 2, { ref: false });
   }
 }

@@ -1,4 +1,4 @@
-/** The feature's keys in the replicated store. */
+/** The feature's keys in the key-value store. */
 import * as z from 'zod';
 import { AUTO_UPDATE_PREFIX } from '#agent/features/work/workflows/public/schedule-draft.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -20,19 +20,22 @@ export const UPDATE_OF_PACKAGES = 'the update of packages';
 export const nodePolicy = z.object({
   cron,
   timezone,
-  /** Identities. Empty for all nodes that do not sleep. */
+  /** The identities of the nodes to update. Empty means all nodes that do not sleep. */
   on: z.array(z.string()),
   mayReboot: z.boolean(),
   setAt: z.number(),
 });
 export type NodePolicy = z.infer<typeof nodePolicy>;
 
-/** For display and as defaults. The app's workflow holds the schedule that counts. */
+/**
+ * The stored state of an app's unattended updates. `cron` and `timezone` serve only for display and as defaults; the
+ * app's workflow holds the effective schedule.
+ */
 const appRecord = appUpdates.extend({
   cron: cron.optional(),
   timezone: timezone.optional(),
   failed: z.array(z.string()),
-  /** What the last run found in the app's catalogue, so that the owner hears of it once. */
+  /** What the last run found in the app's catalogue, kept so that the owner is notified of it only once. */
   notified: z.string().optional(),
   /** The last update, which the mesh still undoes if it fails during its probation. */
   installed: z
@@ -60,27 +63,27 @@ export type RunStep = z.infer<typeof runStep>;
 
 export const isUnderWay = ({ state }: RunStep): boolean => state === 'preparing' || state === 'changing';
 
-/** The latest run of the nodes' schedule. It gives no rights, because each node checks the policy. */
+/** The latest run of the nodes' schedule. The record grants no rights, because each node checks the policy itself. */
 const run = z.object({
   id: z.string(),
   startedAt: z.number(),
-  /** False if a person started it. */
+  /** True if the schedule started the run, and false if a person did. */
   isUnattended: z.boolean(),
   /** The identities of the nodes that the policy covered at the start. */
   nodes: z.array(z.string()),
   steps: z.array(runStep),
-  /** The owner's receivers have been told that it has stopped. */
+  /** True once the alert receivers have been notified that the run has stopped. */
   isStopReported: z.boolean().optional(),
 });
 export type Run = z.infer<typeof run>;
 
 export interface Records {
-  /** Under `nodes`. */
+  /** The approved schedule of the nodes, under the key `nodes`. */
   readonly nodePolicy: FeatureStore<NodePolicy>;
   readonly apps: FeatureStore<AppRecord>;
-  /** Under `run`. */
+  /** The latest run of the nodes' schedule, under the key `run`. */
   readonly runs: FeatureStore<Run>;
-  /** By identity: the run whose update a node has not ended yet. */
+  /** The ID of the run in which a node began an update that has not ended, keyed by the node's identity. */
   readonly unfinished: FeatureStore<string>;
 }
 
@@ -103,13 +106,19 @@ export function isLongOffline({ self, liveness, lastSeen }: NodeView, now: numbe
   return !self && liveness !== 'up' && now - (lastSeen ?? 0) > LIMITS.absenceMs;
 }
 
-/** A node that went offline in its update is not left out: the update may be why. */
+/**
+ * Whether updates continue without this offline node. A node that went offline during its update is never left out,
+ * because the update may be the cause.
+ */
 function isLeftOut(platform: Platform, { unfinished }: Records, node: NodeView): boolean {
   if (node.liveness === 'up' || unfinished.local.get(node.aid) !== undefined) return false;
   return isOftenAway(platform, node) || isLongOffline(node, platform.clock.wall());
 }
 
-/** For the update of another node: this one may be rebooting for its own, or be needed for the quorum. */
+/**
+ * Whether `node` must be online before another node updates, because it may be rebooting for its own update or be
+ * needed for the quorum.
+ */
 export function mustBeOnline(platform: Platform, records: Records, policy: NodePolicy, node: NodeView): boolean {
   const areBothRemote = isRemote(node) && isRemote(platform.members.self());
   if (areBothRemote || isLeftOut(platform, records, node)) return false;

@@ -18,7 +18,10 @@ import {
   type RunStep,
 } from './records.ts';
 
-/** Throws if the update stops at a node, or is cancelled. */
+/**
+ * Records a run of the nodes' schedule, and waits for its rollout. Throws if the update stops at a node, or is
+ * cancelled.
+ */
 export async function runNodes(
   platform: Platform,
   records: Records,
@@ -46,7 +49,8 @@ async function draftRun(platform: Platform, records: Records, policy: NodePolicy
   const workflowRun = await api.call('workflows.show', { run: id }).catch(ignoreFault);
   const isUnattended = workflowRun?.trigger.kind !== 'manual';
   const steps: RunStep[] = [];
-  // A node that went offline in an earlier update may be broken by it. Only a person lets the others go on without it.
+  // A node that went offline in an earlier update may be broken by it. Only a run that a person starts continues
+  // without that node.
   for (const { key: aid } of records.unfinished.local.list('').entries) {
     const node = members.get(aid);
     const isMissing = node !== undefined && isCovered(policy, node) && !isOnline(node);
@@ -72,7 +76,7 @@ async function outcomeOf(platform: Platform, records: Records, id: string, signa
   return { text, ...(isServerMissing && { isIncomplete: true }) };
 }
 
-/** Undefined unless the latest run has stopped. */
+/** Returns why the latest run has stopped. Undefined if it has not stopped. */
 function stopOf(platform: Platform): { readonly stop: Stop; readonly fault: Fault } | undefined {
   const input = nodeRollout.current(platform);
   const snapshot = input && nodeRollout.read(platform, input);
@@ -80,7 +84,10 @@ function stopOf(platform: Platform): { readonly stop: Stop; readonly fault: Faul
   return snapshot !== undefined && move?.kind === 'stop' ? { stop: move, fault: snapshot.faultOf(move) } : undefined;
 }
 
-/** Tells the owner once that a run has stopped, also long after its workflow. The source and the key are the workflow's, so that one message goes out. */
+/**
+ * Notifies the owner once that a run has stopped, even long after its workflow has ended. Uses the workflow's own alert
+ * source and key, so that only one message is sent.
+ */
 export async function notifyOfStop(platform: Platform, { runs }: Records): Promise<void> {
   const stored = runs.local.get('run');
   const fault = stopOf(platform)?.fault;
@@ -93,7 +100,7 @@ export async function notifyOfStop(platform: Platform, { runs }: Records): Promi
     .catch(ignoreFault);
 }
 
-/** A node reports its own failure, but one that was lost cannot. */
+/** Returns the problem for nodes that went offline during their update, which cannot report their own failure. */
 export function problemsOfRun(platform: Platform): readonly Problem[] {
   const stop = stopOf(platform)?.stop;
   if (stop?.cause !== 'lost') return [];

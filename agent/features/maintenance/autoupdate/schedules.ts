@@ -31,7 +31,7 @@ type AppSchedule = Overview['apps'][number];
 type Workflow = ParsedInputOf<Api['workflows.apply']>['definition'];
 
 export class Schedules {
-  /** It acts for the caller, who becomes the workflow's author. */
+  /** The platform that acts for the caller, who becomes the workflow's author. */
   readonly #platform: Platform;
   readonly #records: Records;
 
@@ -70,7 +70,7 @@ export class Schedules {
     return { ...saved, request, warnings: self.capabilities?.sleeps === true ? [...warnings, sleeps] : warnings };
   }
 
-  /** The approval has ended with the app. */
+  /** Deletes the schedule and the record of an app that was removed. Its approval has ended with the app. */
   async ofRemovedApp(name: string): Promise<void> {
     await this.#records.apps.delete(name);
     await this.#remove(APP_PREFIX + name, false);
@@ -98,7 +98,7 @@ export class Schedules {
     const policy = { ...trigger, on, mayReboot: input.mayReboot ?? before?.mayReboot ?? true, setAt: clock.wall() };
     const description = describePolicy(policy, (node) => members.get(node)?.name ?? node);
     const protections = await this.#protections(policy);
-    // The step's own node reboots too. A retry continues the run, and repeats no node's update.
+    // The node that runs this step reboots too. A retry continues the run, and repeats no node's update.
     const update = {
       call: 'autoupdate.run-nodes',
       with: { run: '${{ run.id }}' },
@@ -125,7 +125,10 @@ export class Schedules {
     return { ...saved, warnings: [...protections, ...warnings], request };
   }
 
-  /** One sentence for each kind of protection. Throws if a node has no room for its own. */
+  /**
+   * Returns sentences that state how the covered nodes would undo a failed update. Throws if a node lacks the disk
+   * space for that.
+   */
   async #protections(policy: NodePolicy): Promise<string[]> {
     const { members, rpc } = this.#platform;
     const ask = async ({ aid, name }: NodeView): Promise<{ name: string; text: string }> => {
@@ -197,7 +200,10 @@ export class Schedules {
     return { apps, nodes: { ...schedule, progress } };
   }
 
-  /** A run records no result itself if it fails before its deployment, or if its node restarts. */
+  /**
+   * Returns the app's last result, or the failure of a later workflow run. A run records no result itself if it fails
+   * before its deployment, or if its node restarts.
+   */
   async #lastResult({ workflow, last }: AppSchedule): Promise<AppSchedule['last']> {
     const { api } = this.#platform;
     const [run] = (await api.call('workflows.list', { name: workflow })).runs;
@@ -210,7 +216,10 @@ export class Schedules {
     };
   }
 
-  /** Such a run waits for its node, and every later run would be skipped meanwhile. */
+  /**
+   * Cancels the workflow's runs whose node is offline. Such a run waits for its node, and every later run would be
+   * skipped meanwhile.
+   */
   async #cancelOfflineRuns(workflow: string): Promise<void> {
     const { api, members } = this.#platform;
     const { runs } = await api.call('workflows.list', { name: workflow });

@@ -1,4 +1,4 @@
-/** Decides whether a card keeps its system update (docs/internals/system-updates.md). */
+/** Decides whether a node keeps or undoes an update of its system (docs/internals/system-updates.md). */
 import { posix } from 'node:path';
 import * as z from 'zod';
 import { describeShortage } from '#agent/features/work/actions/public/update-plan.ts';
@@ -13,7 +13,9 @@ import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 
 const savedTrial = z.object({
   before: baseline,
-  /** The boot in which the update passed its checks, while it awaits the next one. */
+  /**
+   * The ID of the boot in which the update passed its checks. Set while the update awaits its checks in the next boot.
+   */
   passedIn: z.string().optional(),
   /** The agent has run in the updated system's first boot. */
   hasStarted: z.boolean().optional(),
@@ -50,7 +52,7 @@ export class SystemTrial {
     return this.#system.protection() !== 'none';
   }
 
-  /** Copies the system. */
+  /** Saves the baseline and copies the system, so that the update can be undone. Throws if the disk lacks the space. */
   async begin(before: Baseline): Promise<Protection> {
     const shortage = await describeShortage(this.#system);
     if (shortage !== undefined) throw stopped(shortage);
@@ -59,8 +61,9 @@ export class SystemTrial {
   }
 
   /**
-   * Call it while apt does not run. It reboots the machine to undo an update, and then returns the rejection to the next
-   * agent, until `endIfRejected` is called. `aptFailure` is why the installation failed.
+   * Checks the updated system, and keeps or undoes the update. An undo reboots the machine; after the reboot, each call
+   * returns the rejection until `endIfRejected` is called. Call it only while apt is not running. `aptFailure` is why
+   * the installation failed.
    */
   async judge(signal: AbortSignal, aptFailure = 'the installation failed'): Promise<Rejection | undefined> {
     const trial = this.#trial;
@@ -83,7 +86,7 @@ export class SystemTrial {
     return undefined;
   }
 
-  /** Call it once a rejection is recorded. */
+  /** Ends the trial if `judge` has rejected the update. Call it once the rejection is recorded. */
   async endIfRejected(): Promise<void> {
     if (this.#isRejected) await this.#end();
   }
@@ -93,7 +96,7 @@ export class SystemTrial {
     return { text, wasInterrupted };
   }
 
-  /** The system stays as it is. */
+  /** Ends the trial, and keeps the system as it is now. */
   async #end(): Promise<void> {
     await this.#system.keep();
     this.#file.remove();
@@ -106,12 +109,15 @@ export class SystemTrial {
     if (regression !== undefined) return this.#undo(trial, regression, signal);
     if (hasBooted) return this.#end();
     await this.#system.postpone();
-    // The next boot may follow a blackout, which the internet connection outlasts.
+    // The next boot may follow a blackout, after which the internet connection returns later, so DNS is not checked
+    // then.
     const parts = trial.before.parts.filter((part) => part !== 'dns');
     this.#save({ before: { ...trial.before, parts }, passedIn: this.#power.bootId() });
   }
 
-  /** Everything must work at two checks in a row. */
+  /**
+   * Repeats the checks until two in a row pass. Returns the text of a regression that outlasts its grace time instead.
+   */
   async #lastingRegression(before: Baseline, signal: AbortSignal): Promise<string | undefined> {
     const { clock } = this.#platform;
     const beganAt = clock.mono();
@@ -128,14 +134,20 @@ export class SystemTrial {
     return undefined;
   }
 
-  /** The next boot may be months away. What fails before it is not that boot's fault. */
+  /**
+   * Updates the baseline's peers and apps while the trial awaits the next boot. That boot may be months away, and must
+   * not be blamed for earlier failures.
+   */
   async #refresh(trial: Trial): Promise<void> {
     const before = { ...trial.before, ...(await peersAndApps(this.#platform)) };
     if (JSON.stringify(before) === JSON.stringify(trial.before)) return;
     if (!(await this.#platform.workloads.services.isSystemStopping())) this.#save({ ...trial, before });
   }
 
-  /** It does not wait for a quorum, which a node without a network never sees. */
+  /**
+   * Reboots the machine to undo the update. Does not wait for a quorum, which a node without a network could never
+   * reach.
+   */
   async #undo(trial: Trial, reason: string, signal: AbortSignal): Promise<never> {
     this.#platform.log('warning', `rebooting to undo the system update, because ${reason}`);
     this.#save({ ...trial, undo: { reason, boot: this.#power.bootId() } });
@@ -145,7 +157,10 @@ export class SystemTrial {
     throw stopped(`the node did not reboot to undo it, although ${reason}`);
   }
 
-  /** What apps write among the system's folders. A mount of a whole one, such as /etc, is no app's data. */
+  /**
+   * Returns the host paths below /etc, /usr/share and /usr/src that apps write to. A mount of such a whole folder does
+   * not count as app data.
+   */
   async #dataPaths(): Promise<string[]> {
     const services = await this.#platform.api.call('services.list', {});
     return services

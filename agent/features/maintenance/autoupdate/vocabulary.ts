@@ -64,7 +64,7 @@ async function releasesWords(api: AnswerContext['api']): Promise<string> {
   return `roboNet itself ${channel?.cron == null ? 'does not update' : 'updates'} automatically.`;
 }
 
-/** The versions that were deployed in the period, by a person or a schedule. */
+/** Lists the app versions that were deployed in the period, by a person or a schedule. */
 async function updatesAnswer(
   overview: Overview,
   { app, range }: { readonly app: string | undefined; readonly range: TimeRange | undefined },

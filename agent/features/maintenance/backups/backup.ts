@@ -12,7 +12,7 @@ const saved = scheduleSettings.extend({ node: z.string().optional() });
 const schedules: StateKind<z.infer<typeof saved>> = {
   kind: BACKUP_SCHEDULE,
   schema: saved,
-  // It runs at once, and must find the mesh complete.
+  // A restored schedule runs at once, so the rest of the mesh must be restored first.
   isLast: true,
   list: (platform) => {
     const registry = new Registry(platform);

@@ -17,7 +17,7 @@ import { parseDuration } from '#core/terminal/duration.ts';
 import { parsed, problem } from '#core/terminal/parsed.ts';
 import { parseBytes } from '#core/terminal/size.ts';
 
-/** Only a restore needs the other features. */
+/** Loads all features of the agent. Only a restore needs them. */
 type LoadFeatures = () => Promise<readonly Feature[]>;
 
 const keyFile: OptionSpec = {
@@ -93,7 +93,7 @@ const backup: VerbSpec = {
       text: 'end the schedule and stop reporting on this backup; its files stay',
       conflicts: ['every', 'keep'],
     },
-    // An agent of version 0.4 or earlier passes these two, also after a package has replaced its executable.
+    // An agent of version 0.4 or earlier passes these two flags, also after a package has replaced its executable.
     { flags: '--scheduled', text: 'the agent has started this run', hidden: true },
     { flags: '--drill', text: 'the agent wants a drill after this run', hidden: true },
     dryRunOption,

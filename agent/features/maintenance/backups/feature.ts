@@ -52,7 +52,7 @@ export const backups: Feature = {
   operationKinds: () => import('./operations.ts'),
   backedUpFile: ({ api }, path, signal) => api.stream('backups.fetch', { path, asArchive: true }, { signal }),
   service: () => import('./service.ts'),
-  // `status` tells of data without a backup.
+  // Services and stored files wake the feature too, because `status` reports data that has no backup.
   background: ({ node: { store } }, wake) => {
     const prefixes = ['backups/', SERVICE_DEFINITIONS, 'objects/'];
     const check = (): void => {

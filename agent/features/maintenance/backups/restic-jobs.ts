@@ -13,10 +13,16 @@ import { type ExportPolicy, hostPathHere } from './state/exporter.ts';
 import { errors } from './storage/errors.ts';
 
 const INSTALL_AGAIN_MS = 10 * MINUTE;
-/** The run checks one volume's copy before it asks for the next of the same snapshot. */
+/**
+ * How long a volume snapshot is kept between two volumes. The run checks one volume's copy before it requests the next
+ * volume of the same snapshot.
+ */
 const BETWEEN_VOLUMES_MS = 30 * MINUTE;
 
-/** By port, so that twenty volumes on a node without the Internet do not each wait for apt. */
+/**
+ * The latest attempt to install restic, by port, so that twenty volumes on a node without the Internet do not each wait
+ * for apt.
+ */
 const installs = new WeakMap<Restic, { readonly at: number; readonly ended: Promise<void> }>();
 
 export async function* runJob(platform: Platform, job: Job, context: ApiContext): AsyncGenerator<Uint8Array> {
@@ -66,7 +72,10 @@ export async function* runJobHere(
   }
 }
 
-/** Only a schedule, which an admin has approved, installs a package. */
+/**
+ * Returns the restic port, or throws if restic is missing. Installs the package first if `mayInstall`, which only a
+ * schedule that an admin has approved may set.
+ */
 async function installed(platform: Platform, mayInstall: boolean): Promise<Restic> {
   const restic = platform.machine.use(RESTIC);
   if (!restic.isInstalled() && mayInstall) {

@@ -1,4 +1,4 @@
-/** The handlers of restores, and what `status` says about them. */
+/** The handlers of restores, and what `status` reports about them. */
 import { json } from 'node:stream/consumers';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
@@ -33,7 +33,10 @@ interface Handlers {
 export function restoreHandlers(parts: Parts): Handlers {
   const { platform, restores } = parts;
   const { authority, members } = platform;
-  /** Other nodes accept only a token that was signed for this one. */
+  /**
+   * Returns the admin that a restore acts as. Prefers the session token for this node, because other nodes accept only
+   * a token that was signed for this node.
+   */
   const adminOf = (by: Principal, session: string | undefined): Principal => {
     const own = authority.ofPeer(members.self().aid, session);
     return { ...(own.key !== undefined && own.key === by.key ? own : by), role: 'admin' };
@@ -76,7 +79,10 @@ async function* asLines(events: AsyncIterable<RestoreEvent>): AsyncGenerator<Uin
   for await (const event of events) yield Buffer.from(`${JSON.stringify(event)}\n`);
 }
 
-/** For `backups.restore-app`. It acts as the agent, so it reads only a backup that this node's schedule writes. */
+/**
+ * Restores volumes for `backups.restore-app`. Acts with the agent's rights, so it reads only a backup that this node's
+ * schedule writes.
+ */
 export async function restoreScheduled(
   parts: Parts,
   from: string,
@@ -108,7 +114,7 @@ async function locate(
   const { members } = platform;
   const online = members.online().filter(({ access }) => access?.rights.work !== false);
   const known = registry.readable(from);
-  // A scheduled backup has a removed app in an earlier generation.
+  // A scheduled backup may still have a removed app in an earlier generation.
   const rankOf = ({ host, schedule, lastGood }: (typeof known)[number]): number =>
     2 * Number(schedule !== null || lastGood?.apps?.includes(app ?? '') === true) +
     Number(host === ANY_NODE || online.some(({ name }) => name === host));

@@ -1,4 +1,4 @@
-/** What the methods of backups touch, and what the mesh believes about a backup of a protected service. */
+/** What the methods of backups touch, for the check of rights, and who may record a backup of a protected service. */
 import type { PolicyContext, Touch } from '#agent/platform/contract/effects.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { isProtected, protectedServices } from '#agent/platform/definitions/protected-services.ts';
@@ -21,7 +21,10 @@ interface Parts {
 const HOST_PATHS: Touch = { kind: 'admin', action: "read an app's host paths, except by an approved schedule" };
 
 export function touchesOf({ platform, registry, policy, whereOf, serviceKeys }: Parts): Touches<'backups'> {
-  /** A scheduled backup covers every service. An admin's reservation of an app does not close its backup to managers. */
+  /**
+   * Requires an admin if the backup covers a protected service. A scheduled backup covers every service. An admin's
+   * reservation of an app does not close its backup to managers.
+   */
   const ofBackup = (backup: Destination | undefined, verb: string): readonly Touch[] => {
     if (backup === undefined) return [];
     const apps = backup.schedule === null ? (backup.lastGood?.apps ?? []) : protectedServices(platform);
@@ -29,12 +32,18 @@ export function touchesOf({ platform, registry, policy, whereOf, serviceKeys }: 
     if (app === undefined) return [];
     return [{ kind: 'admin', action: `${verb} its backup in ${backup.path}`, reason: `${app} is protected` }];
   };
-  /** Each run can delete the oldest generation. */
+  /**
+   * Returns what starting a scheduled run touches. A run needs the rights to its backup, because it can delete the
+   * oldest generation.
+   */
   const ofRun = ({ path }: { readonly path: string }): readonly Touch[] => {
     const schedule = registry.schedules().find((each) => each.path === path);
     return ofBackup(schedule && registry.find(schedule), 'start');
   };
-  /** An app that is gone may have been protected. The empty path shows only the names of volumes and host paths. */
+  /**
+   * Returns what reading a path in a backup touches. A removed app needs an admin, because it may have been protected.
+   * The empty path shows only the names of volumes and host paths.
+   */
   const ofPath = async ({ path: typed }: { readonly path: string }): Promise<readonly Touch[]> => {
     const path = (await import('./browse/browse.ts')).normalPath(typed);
     const [name = ''] = path.split('/');
@@ -44,7 +53,10 @@ export function touchesOf({ platform, registry, policy, whereOf, serviceKeys }: 
   };
   const ofSource = (source: { readonly service: string } | { readonly node: string }): Touch =>
     'node' in source ? HOST_PATHS : { kind: 'app', name: source.service, action: 'export its volumes' };
-  /** The node with the data cannot tell another node's scheduled run from a user of that node's socket. */
+  /**
+   * Requires the right unless the calling node runs an approved schedule. The node with the data cannot distinguish
+   * another node's scheduled run from a user of that node's socket.
+   */
   const unlessScheduled = (touch: Touch, { from = '' }: PolicyContext): readonly Touch[] => {
     const isApproved = touch === HOST_PATHS ? policy.mayReadHostPaths(from) : policy.runsSchedule(from);
     return isApproved ? [] : [touch];
@@ -86,7 +98,10 @@ export function touchesOf({ platform, registry, policy, whereOf, serviceKeys }: 
   };
 }
 
-/** Only an admin or a scheduled run is believed that a protected service is backed up. */
+/**
+ * Returns the outcome to record. Removes the protected services from its apps, unless an admin or a scheduled run
+ * reports it.
+ */
 export function acceptedOutcome(platform: Platform, outcome: Outcome, by: Principal): Outcome {
   if (!('good' in outcome) || by.kind === 'agent' || platform.authority.actsAsAdmin(by)) return outcome;
   return { good: { ...outcome.good, apps: outcome.good.apps?.filter((name) => !isProtected(platform, name)) } };

@@ -63,7 +63,10 @@ const NOTIFICATION_CHARACTERS_MAX = 1_000;
 const CHECK_MS = 10 * SECOND;
 const LISTED_FILES = 20;
 
-/** Throws if the listing fails. A node that may not have the store's key leaves this to the others. */
+/**
+ * Whether the file store has files that need a backup. Throws if the listing fails. Returns false on a node that may
+ * not have the store's key, which leaves the check to other nodes.
+ */
 async function hasFiles({ api, node, members }: Platform): Promise<boolean> {
   if (!isStoreInUse(node) || members.self().access?.rights.work === false) return false;
   const { objects } = await api.call('objects.list', { limit: LISTED_FILES });
@@ -71,7 +74,10 @@ async function hasFiles({ api, node, members }: Platform): Promise<boolean> {
   return objects.length === LISTED_FILES || objects.some(({ name }) => !name.startsWith(RELEASES_PREFIX));
 }
 
-/** The newest backup whose files the store has lost. It keeps a record of those that were deleted. */
+/**
+ * Returns the newest backup if the file store has lost its files. Deleted files do not count as lost, because the store
+ * keeps a record of them.
+ */
 async function findLostFiles(platform: Platform, backups: readonly Destination[]): Promise<Destination | undefined> {
   const [newest] = backups.toSorted((a, b) => (b.lastGood?.at ?? 0) - (a.lastGood?.at ?? 0));
   const sample = newest?.lastGood?.sample;
@@ -153,7 +159,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
 
   return {
     touches: touchesOf({ platform, registry, policy, whereOf, serviceKeys }),
-    // A run calls the API, so none starts before it answers.
+    // A run calls the API, so no run starts before the API is ready.
     ready: () => {
       const wakeOn = [(wake: () => void): (() => void) => store.raw.onChange(DEFINITIONS, wake)];
       platform.loop('looking for data without a backup', { every: 3 * CHECK_MS, startNow: true, wakeOn }, findData);

@@ -1,4 +1,4 @@
-/** Sentences about backups of the object store. */
+/** Sentences about backups. */
 import { FILE } from '#agent/features/storage/objects/public/file-names.ts';
 import { counted, isWithin, listOf, momentWords, withLead } from '#agent/platform/contract/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
@@ -50,7 +50,10 @@ const STORED: NameType = {
   },
   unlisted: /^[^/.:][^:]*[/.]\w/,
 };
-/** Any other path may be a local one, which no backup covers. */
+/**
+ * A name type that matches only files that the file store lists. Any other path may be a local path, which no backup
+ * covers.
+ */
 const LISTED: NameType = { nouns: STORED.nouns, list: (api) => STORED.list(api) };
 const IN_VOLUME: NameType = { ...FOLDER, nouns: 'file, folder, photo', unlisted: /^\w[\w-]*\/[\w-]+(?:\/|$)/ };
 const IN_BACKUP =
@@ -62,7 +65,10 @@ const CONTENTS = 'store, object store, stored, data, file, everything, all, whol
 const folder = { type: FOLDER, isRequired: true } as const;
 const node = { type: 'node' } as const;
 
-/** People also call a workflow their backup. */
+/**
+ * Returns sentences about the latest runs of workflows with "backup" in their name, because people also call such a
+ * workflow their backup.
+ */
 async function workflowSentences(api: ApiCaller): Promise<readonly string[]> {
   if (!(await api.call('status.features', {})).includes('workflows')) return [];
   const runs = (await api.call('workflows.list', {})).runs
@@ -113,7 +119,10 @@ async function overview(backups: readonly Destination[], { api, now }: AnswerCon
   };
 }
 
-/** Only the latest success and a failure after it are kept. */
+/**
+ * Returns caveats about the node or period in the question. Only the latest success and a failure after it are
+ * recorded.
+ */
 function scopeOf(
   backups: readonly Destination[],
   { node, range }: { readonly node: string | undefined; readonly range: TimeRange | undefined },
@@ -128,7 +137,7 @@ function scopeOf(
   ];
 }
 
-/** A backup holds the whole store as it was when its run began. */
+/** Answers whether a stored file is backed up. A backup holds the whole file store as it was when its run began. */
 async function storedAnswer(
   backups: readonly Destination[],
   { path }: { readonly path: string },

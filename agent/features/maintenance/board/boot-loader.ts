@@ -5,17 +5,20 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { advise } from '#agent/platform/health/remedy.ts';
 
-/** `exclude_refused_shim` in core/node/shell/apt.sh writes it. */
+/** The apt pin that excludes a refused version of shim. `exclude_refused_shim` in core/node/shell/apt.sh writes it. */
 const SHIM_PIN = '/etc/apt/preferences.d/robonet-refused-shim';
-/** agent/platform/system/shell/boot-pc.sh writes both. The second holds the checksum of the loaders that were tried last. */
+/**
+ * The files that record a refused boot loader, which agent/platform/system/shell/boot-pc.sh writes. `TRIED_LOADERS`
+ * holds the checksum of the loaders that were tried last.
+ */
 const REFUSED_LOADERS = '/var/lib/robonet-system/refused-loaders';
 const TRIED_LOADERS = '/var/lib/robonet-system/tried-loaders';
 
 interface Refusal {
-  /** Another version is another risk, so an accepted warning returns for it. */
+  /** The refused version. The owner accepts the warning for one version, so it returns for another version. */
   readonly version: string;
   readonly cause: string;
-  /** While this file exists, the version is not tried again. */
+  /** The path of the file that records the refusal. While it exists, the version is not tried again. */
   readonly record: string;
 }
 

@@ -5,10 +5,10 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { advise } from '#agent/platform/health/remedy.ts';
 
-/** `refresh_lists` in core/node/shell/apt.sh writes it. */
+/** The file that lists the package sources that failed. `refresh_lists` in core/node/shell/apt.sh writes it. */
 const FAILED_SOURCES = '/var/lib/apt/robonet-failed-sources';
 
-/** The address and suite of each source. */
+/** Returns the address and suite of each package source that failed in the last update. */
 export function failedSources(facts: FactsRoot): readonly string[] {
   return (facts.text(FAILED_SOURCES) ?? '').split('\n').filter((line) => line !== '');
 }

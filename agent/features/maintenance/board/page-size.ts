@@ -5,22 +5,28 @@ import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { DAY, HOUR, type Millis } from '#core/time/time.ts';
 import type { BoardInterface } from './public/schemas.ts';
 
-/** A service that keeps failing records one event an hour. */
+/** How long after a crash it counts as ongoing. A service that keeps failing records one event an hour. */
 const ONGOING_MS = 2 * HOUR;
-/** An update that failed in the night is still explained in the morning. */
+/** How long a crash is reported, so that an update that failed in the night is still explained in the morning. */
 const REPORTED_MS = DAY;
 const LOG_LINES = 50;
 
-/** The complaints of jemalloc, glibc's loader, and programs that check the page size themselves. */
+/** Matches the page-size errors of jemalloc, glibc's loader, and programs that check the page size themselves. */
 const PAGE_SIZE_COMPLAINT =
   /unsupported (?:system |host )?page ?size|page ?size (?:mismatch|is not supported)|ELF load command .*not (?:page-|properly )aligned/i;
-/** SIGTRAP, SIGABRT, SIGBUS and SIGSEGV. A container reports a signal as 128 plus its number. */
+/** Matches an exit by SIGTRAP, SIGABRT, SIGBUS or SIGSEGV. A container reports a signal as 128 plus its number. */
 const MEMORY_FAULT = /exited with code 13[3459]\b|killed by signal (?:SIG)?(?:TRAP|ABRT|BUS|SEGV)\b/;
 
-/** `certain`: the program has named the page size. `possible`: it ended as such programs do, but other faults end that way too. */
+/**
+ * How sure it is that the page size caused a crash. `certain`: the program has named the page size. `possible`: it died
+ * of a memory fault, which has other causes too.
+ */
 type Evidence = 'certain' | 'possible';
 
-/** `failure` is why the service is failing, and `log` its last lines on this node. */
+/**
+ * Returns the evidence that the page size caused a failure, or undefined. `failure` is why the service is failing, and
+ * `log` has its last lines on this node.
+ */
 export function evidenceOf(failure: string, log: readonly string[]): Evidence | undefined {
   if ([failure, ...log].some((line) => PAGE_SIZE_COMPLAINT.test(line))) return 'certain';
   return MEMORY_FAULT.test(failure) ? 'possible' : undefined;
@@ -29,7 +35,7 @@ export function evidenceOf(failure: string, log: readonly string[]): Evidence | 
 export class PageSizeCrashes {
   readonly #platform: Platform;
   readonly #pageBytes: number;
-  /** By service, its last failure if that fits the cause. `at` is monotonic. */
+  /** Each service's last failure, if the page size may have caused it. `at` is monotonic time. */
   readonly #crashes = new Map<string, { readonly evidence: Evidence; readonly at: Millis }>();
 
   constructor(platform: Platform, pageBytes: number) {
@@ -37,7 +43,10 @@ export class PageSizeCrashes {
     this.#pageBytes = pageBytes;
   }
 
-  /** Takes the text of this node's event SERVICE_FAILING. */
+  /**
+   * Records whether the page size explains a failing service. `eventText` is the text of this node's event
+   * SERVICE_FAILING.
+   */
   async examine(eventText: string): Promise<void> {
     const { clock, workloads } = this.#platform;
     const [, name, failure = ''] = /^service (\S+) is failing: (.*)/s.exec(eventText) ?? [];

@@ -9,14 +9,14 @@ import { INTERFACES_SCRIPT } from './shell/scripts.ts';
 
 export interface Board {
   list(): Promise<readonly BoardInterface[]>;
-  /** Durable when it returns. */
+  /** Turns an interface on or off in the system's settings. The change is on disk when the call returns. */
   set(name: InterfaceName, isOn: boolean): Promise<void>;
 }
 
-/** The page size is a setting of few boards, so the others do not list it. */
+/** Whether to list an interface. Few machines can change their page size, so the rest do not list that setting. */
 const isListed = ({ name, state }: BoardInterface): boolean => name !== '4k-pages' || state !== 'unsupported';
 
-/** `root` precedes every path. It is empty for this machine. */
+/** Returns the port for the system under `root`, which precedes every path and is empty for this machine. */
 export function boardUnder(root: string, run: typeof runAsRoot): Board {
   return {
     list: async () => {

@@ -1,4 +1,4 @@
-/** What `status` says about this board's interfaces. */
+/** What `status` reports about this machine's hardware interfaces. */
 import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';

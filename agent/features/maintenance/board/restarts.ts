@@ -1,11 +1,11 @@
-/** Turns on a card's watchdog, and reports the boots that followed no shutdown. */
+/** Turns on the watchdog of a system that roboNet manages, and reports the boots that followed no shutdown. */
 import * as z from 'zod';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { POWER } from '#agent/platform/system/power.ts';
 import { RESTART_CAUSES, type RestartCause, WATCHDOG } from '#agent/platform/system/watchdog.ts';
 import { DAY } from '#core/time/time.ts';
 
-/** The owner may look only once a month. */
+/** How long an unexpected restart is reported, because the owner may look only once a month. */
 const REPORTED_DAYS = 35;
 const RESTARTS_MAX = 100;
 
@@ -45,7 +45,7 @@ function problemOf(cause: RestartCause, restarts: Restarts, now: number): Proble
   return {
     code: 'UNEXPECTED_RESTART',
     subject: cause,
-    // Pulling the plug is how most cards are turned off.
+    // An unknown cause is only a notice, because most such machines are turned off by pulling the plug.
     severity: cause !== 'unknown' && Math.abs(now - last.at) < DAY ? 'warning' : 'notice',
     text: `this machine ${TEXTS[cause]} (${count}on ${new Date(last.at).toISOString().slice(0, 10)})`,
     next: 'If it happens again, check its power supply, its cooling and its card.',

@@ -12,7 +12,10 @@ import type { BoardInterface, NodeInterfaces } from './public/schemas.ts';
 import { supportProblems } from './support-end.ts';
 import { unreliableBridges } from './usb-bridges.ts';
 
-/** An open page asks every few seconds, and reading starts many processes. */
+/**
+ * How long the list of interfaces is cached. An open page requests it every few seconds, and reading it starts many
+ * processes.
+ */
 const LIST_VALID_MS = MINUTE;
 
 export async function start(platform: Platform): Promise<Service<'board'>> {

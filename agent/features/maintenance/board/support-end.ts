@@ -22,12 +22,15 @@ const SUPPORT_ENDS: Readonly<Record<string, string>> = {
   'ubuntu 26.04': '2031-05-29',
   'ubuntu 26.10': '2027-07-15',
 };
-/** Backports close when long-term support begins. The Raspberry Pi image takes its kernel from them. */
+/**
+ * The last day of backports, which close when long-term support begins. The Raspberry Pi system image takes its kernel
+ * from them.
+ */
 const BACKPORTS_ENDS: Readonly<Record<string, string>> = { 'debian 13': '2028-08-09' };
 const KERNEL_PREFERENCES = '/etc/apt/preferences.d/kernel';
 
 interface SupportEnd {
-  /** Such as "Debian GNU/Linux 13 (trixie)". */
+  /** The system or kernel whose support ends, such as "Debian GNU/Linux 13 (trixie)". */
   readonly subject: string;
   readonly date: string;
 }
@@ -44,7 +47,7 @@ function supportEndOf(facts: FactsRoot): SupportEnd | undefined {
   return date === undefined ? undefined : { subject, date };
 }
 
-/** Undefined if the end is more than half a year away, or unknown. */
+/** Returns when this system's security updates end. Undefined if that is more than half a year away, or unknown. */
 export function nearSupportEnd(facts: FactsRoot, now: Millis): SupportEnd | undefined {
   const end = supportEndOf(facts);
   return end !== undefined && Date.parse(end.date) - now <= WARNING_MS ? end : undefined;
@@ -56,7 +59,7 @@ export function supportProblems(platform: Platform, facts: FactsRoot): readonly 
   const end = nearSupportEnd(facts, now);
   if (end === undefined) return [];
   const hasEnded = now > Date.parse(end.date) + DAY;
-  // An owner who has accepted the warning is told once more when the date has passed.
+  // An owner who has accepted the warning is warned once more when the date has passed.
   const risk = `${platform.members.self().name} ${hasEnded ? 'since' : 'until'} ${end.date}`;
   if (acceptedRisks(platform, code).includes(risk)) return [];
   return [

@@ -1,6 +1,9 @@
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 
-/** ASMedia, JMicron and VIA chips. images/raspberry-pi turns UAS off for the same ones. */
+/**
+ * The USB IDs of the ASMedia, JMicron and VIA disk adapters that are unreliable with UAS. images/raspberry-pi turns UAS
+ * off for the same IDs.
+ */
 export const UNRELIABLE_BRIDGES: readonly string[] = [
   '152d:0578',
   '152d:1561',

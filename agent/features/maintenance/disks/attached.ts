@@ -2,11 +2,17 @@ import { existsSync, lstatSync, readdirSync, readlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 
-/** udev links only hardware here, so no loop device or RAM disk is ever listed. */
+/**
+ * The folders in which disks are looked up. udev links only hardware here, so no loop device or RAM disk is ever
+ * listed.
+ */
 const LINK_FOLDERS = ['/dev/disk/by-id', '/dev/disk/by-path'];
 const OTHER_DEVICES = /^\/dev\/(?:dm-|md|sr|mmcblk\d+\D)/;
 
-/** The whole disks, each with a number that changes when it is plugged in again. Only the installed agent has any. */
+/**
+ * Returns the attached whole disks, each with a number that changes when it is plugged in again. Empty unless this is
+ * the installed agent.
+ */
 export function attachedDisks(stateDirectory: string): ReadonlyMap<string, number> {
   const disks = new Map<string, number>();
   if (stateDirectory !== STATE_DIRECTORY) return disks;

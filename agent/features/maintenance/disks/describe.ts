@@ -10,7 +10,10 @@ export function describeMove({ to, step, bytes, copiedBytes, failure }: Progress
   return `copying to ${to}: ${formatBytes(copiedBytes)} of ${formatBytes(bytes)}`;
 }
 
-/** `list` words the names; by default it gives the first few. */
+/**
+ * Describes what a move could not read from the old disk. `list` is the text for the affected names; by default it has
+ * the first few.
+ */
 export function describeLoss(
   { kind, service = '', names, count }: DiskMoveLoss,
   list = describePaths(names, count),
@@ -25,7 +28,7 @@ export function describeLoss(
   return `the old disk had bad blocks: ${outcomes[kind]}`;
 }
 
-/** With all names that are known. */
+/** Describes a loss like `describeLoss`, but with all the recorded names. */
 export function describeLossFully(loss: DiskMoveLoss): string {
   const others = loss.count - loss.names.length;
   return describeLoss(loss, loss.names.join(', ') + (others > 0 ? ` and ${String(others)} more` : ''));

@@ -16,7 +16,7 @@ export function parseDevices(text: string): readonly Device[] {
     const withContents = own.filter((line) => fieldsOf(line)['NAME'] !== device || signature.test(line));
     return {
       device,
-      // shell/format.sh computes the same.
+      // shell/format.sh computes the same ID.
       id: hash('sha256', own.join('')).slice(0, 8),
       name: `${MODEL.trim() || 'without a name'} (${formatBytes(Number(SIZE))})`,
       bytes: Number(SIZE),

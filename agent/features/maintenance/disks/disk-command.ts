@@ -51,7 +51,10 @@ const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: fal
 const list = (invocation: Invocation, context: VerbContext): Promise<NodeDisks> =>
   clientFor(invocation).call('disks.list', { node: invocation.text('on') }, patient(context));
 
-/** `known` are the losses of earlier moves. Any other loss makes the command fail. */
+/**
+ * Prints the node's disks, and returns the exit code. `known` lists the losses of earlier moves; any other loss makes
+ * the command fail.
+ */
 function show(report: NodeDisks, context: VerbContext, known = report.losses): ExitCode {
   context.output.document('store-disk', report);
   printReport(report, context);
@@ -70,7 +73,10 @@ function printReport(report: NodeDisks, { output }: VerbContext): void {
   if (rows.length > 0) output.line('', ...renderTable(columns, cells, output.palette.dim));
 }
 
-/** Each move has entries of its own in the list of losses, so a longer list means that this move has lost something. */
+/**
+ * Returns the exit code after a move. Each move adds its own entries to the list of losses, so a list longer than
+ * `known` means that this move has lost something.
+ */
 export function exitCodeAfterMove({ problem, losses = [] }: NodeDisks, known: NodeDisks['losses'] = []): ExitCode {
   if (problem !== null) return EXIT.unavailable;
   return losses.length > known.length ? EXIT.partlyFailed : EXIT.ok;
@@ -79,11 +85,14 @@ export function exitCodeAfterMove({ problem, losses = [] }: NodeDisks, known: No
 interface Move {
   readonly asks: Asking<unknown>;
   readonly known: NodeDisks['losses'];
-  /** Undefined if there is nothing to wait for. */
+  /** Whether a report shows that the move has finished. Undefined if there is nothing to wait for. */
   readonly hasArrived: ((report: NodeDisks) => boolean) | undefined;
 }
 
-/** Unlike the page, the command waits for the move, and then shows the node's disks. */
+/**
+ * Runs a change that moves the node's data. Unlike the page, the command waits for the move, and then shows the node's
+ * disks.
+ */
 function runMove<Given, Input>(
   change: Change<Given, Input, null, undefined>,
   given: Given,
@@ -132,7 +141,10 @@ function useDevice(device: string, report: NodeDisks, invocation: Invocation, co
   return runMove(useDisk, input, { asks, known: report.losses, hasArrived }, invocation, context);
 }
 
-/** A device's name can pass to another disk, so a script must name the contents. */
+/**
+ * Asks for confirmation before a disk is erased. A device name can pass to another disk, so a script must give the ID
+ * of the contents.
+ */
 async function confirmErasure({ id, contents }: Device, invocation: Invocation, context: VerbContext): Promise<void> {
   if (invocation.flag('yes') && invocation.text('confirm') === undefined && contents.length > 0)
     throw refusal('--yes erases only a blank disk', `To erase this one, add --confirm ${id}.`);
@@ -189,7 +201,10 @@ async function useFolder(
   return runLocalChange({ plan, run }, invocation, context);
 }
 
-/** The agent has no capabilities, so it cannot create a folder on a disk that belongs to another user. */
+/**
+ * Creates the agent's folder on the disk, and lets the agent write there. The agent has no capabilities, so it cannot
+ * create a folder on a disk that belongs to another user.
+ */
 async function grantAccess(path: string, isWritable: boolean, { output }: VerbContext): Promise<void> {
   try {
     if (!isWritable) mkdirSync(join(path, 'robonet'), { recursive: true, mode: STATE_FOLDER_MODE });

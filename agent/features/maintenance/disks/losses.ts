@@ -1,4 +1,7 @@
-/** What moves could not save from this node's former disks. `status` reports each loss until the owner accepts it. */
+/**
+ * Records the data that moves could not read from this node's former disks. `status` reports each loss until the owner
+ * accepts it.
+ */
 import * as z from 'zod';
 import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -9,12 +12,15 @@ import { describeLoss } from './describe.ts';
 import { type DiskMoveLoss, loss } from './public/schemas.ts';
 
 const CODE = 'DATA_DISK_LOSS';
-/** For each kind and service. Further ones are only counted. */
+/** The most names that are recorded for each kind of loss and service. Further names are only counted. */
 const NAMES_MAX = 100;
 
 const stored = z.object({
   losses: z.array(loss.extend({ move: z.string() })),
-  /** A move has left chunks of stored files behind, and no scrub has replaced or named them yet. */
+  /**
+   * The ID of a move that has left chunks of stored files behind, until a scrub has replaced them or named the lost
+   * files.
+   */
   unscrubbedMove: z.string().optional(),
 });
 type Stored = z.infer<typeof stored>;
@@ -40,7 +46,7 @@ export class Losses {
     return this.#open().map(({ move: _move, ...rest }) => rest);
   }
 
-  /** Durable when it returns. */
+  /** Records the items that a move has lost. The record is on disk when the call returns. */
   add(move: string, items: readonly LostItem[]): void {
     if (items.length === 0) return;
     const losses = structuredClone(this.#open());
@@ -59,7 +65,10 @@ export class Losses {
     this.#save({ ...this.#stored, unscrubbedMove: move });
   }
 
-  /** A scrub copies the chunks again from other nodes, and names the files of which no copy is left. */
+  /**
+   * Runs the scrub that a move has requested, if any. A scrub copies the missing chunks from other nodes, and names the
+   * files of which no copy is left.
+   */
   async scrubIfRequested(): Promise<void> {
     const { api, signal } = this.#platform;
     const move = this.#stored.unscrubbedMove;
@@ -94,7 +103,10 @@ export class Losses {
     return this.#stored.losses.filter((each) => !accepted.includes(this.#riskOf(each)));
   }
 
-  /** With the count, so that an acceptance does not cover what the same move loses later. */
+  /**
+   * Returns the key under which the owner accepts a loss. It includes the count, so that an acceptance does not cover
+   * what the same move loses later.
+   */
   #riskOf({ move, kind, service = '', count }: StoredLoss): string {
     return `${move} ${kind} ${service} ${String(count)}`;
   }

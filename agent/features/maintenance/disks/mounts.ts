@@ -1,4 +1,7 @@
-/** The disks that are plugged in. The agent mounts its own by their UUID, so the boot depends on none. */
+/**
+ * Tracks and mounts the disks that are plugged in. The agent mounts its own disks by their UUID, so the boot depends on
+ * none of them.
+ */
 import * as z from 'zod';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -11,14 +14,14 @@ import type { Device } from './public/schemas.ts';
 import { mountPointOf } from './public/use-disk.ts';
 import { DISKS, type Disks } from './port.ts';
 
-/** By it, a new mesh recognises a disk that was formatted for backups. */
+/** The file system label of a disk that was formatted for backups, by which a new mesh recognises it. */
 export const BACKUP_LABEL = 'robonet-backup';
 const RETRY_MS = 20 * SECOND;
 
 const mounted = z.object({ path: z.string(), device: z.object({ uuid: z.string(), name: z.string() }) });
 export type Mounted = z.infer<typeof mounted>;
 
-/** False for the root file system. */
+/** Whether the folder is at or below the mount point. Never true for the root file system. */
 const isBelow = (folder: string, mountPoint: string | null): boolean =>
   mountPoint !== null && `${folder}/`.startsWith(`${mountPoint}/`);
 
@@ -27,7 +30,7 @@ export class Mounts {
   failure: string | undefined;
   readonly #platform: Platform;
   readonly #port: Disks;
-  /** By the UUID of a replaced disk, the services whose volumes it held. */
+  /** The file that lists, by the UUID of each replaced disk, the services whose volumes that disk held. */
   readonly #abandoned: StateFile;
   readonly #backupDisks: StateFile;
   readonly #queue = new Semaphore(1);
@@ -41,7 +44,10 @@ export class Mounts {
     this.#backupDisks = platform.state.file({ name: 'backup-disks.json', isCache: true });
   }
 
-  /** A backup's folder names its disk's UUID, so that disk is also recognised on another node, or with a new card. */
+  /**
+   * The attached disks, with those that hold a backup marked. A backup's folder contains its disk's UUID, so that disk
+   * is also recognised on another node, or with a new SD card.
+   */
   get devices(): readonly Device[] {
     const folders = this.#platform.backupFolders();
     const holdsBackup = ({ uuid, mountedAt }: Device['contents'][number]): boolean =>
@@ -52,7 +58,10 @@ export class Mounts {
     return this.#devices.map((disk) => (disk.contents.some(holdsBackup) ? { ...disk, isForBackups: true } : disk));
   }
 
-  /** The name of the disk that has this folder, unless that is the system's. A disk for backups may be unplugged. */
+  /**
+   * Returns the name of the disk that has this folder, or undefined for the system disk. Also finds a disk for backups
+   * that is unplugged.
+   */
   nameOf(folder: string): string | undefined {
     const mountedDisk = this.#devices.find(({ contents }) =>
       contents.some(({ mountedAt }) => isBelow(folder, mountedAt)),
@@ -60,7 +69,10 @@ export class Mounts {
     return mountedDisk?.name ?? this.#kept().find(({ path }) => isBelow(folder, path))?.device.name;
   }
 
-  /** Reading a disk starts processes and wakes it, so that happens only after a change, or after `ageMsMax`. */
+  /**
+   * Reads the attached disks, and mounts those that are needed. Reading a disk starts processes and wakes it, so this
+   * happens only after a change, or after `ageMsMax`.
+   */
   refresh(ageMsMax = Infinity): Promise<void> {
     const { clock, dataDisk, stateDirectory } = this.#platform;
     return this.#queue.run(async () => {
@@ -93,7 +105,7 @@ export class Mounts {
     await this.refresh(0);
   }
 
-  /** Mounts it from now on. */
+  /** Records a disk for backups, and mounts it now and whenever it is plugged in. */
   keep(disk: Mounted): Promise<void> {
     this.#backupDisks.writeJson([...this.#kept().filter(({ path }) => path !== disk.path), disk]);
     return this.refresh(0);

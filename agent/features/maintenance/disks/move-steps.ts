@@ -1,4 +1,7 @@
-/** A move to another disk as an operation. It is local, because the node stops its apps and its store for it. */
+/**
+ * A move to another disk as an operation. The operation is local, because the node stops its apps and its file store
+ * for the move.
+ */
 import * as z from 'zod';
 import type { Next, OperationKind } from '#agent/platform/contract/operation.ts';
 import type { DiskMove } from '#agent/platform/state/data-disk.ts';
@@ -7,7 +10,10 @@ import { DAY } from '#core/time/time.ts';
 const input = z.object({ node: z.string(), name: z.string(), move: z.string(), to: z.string() });
 export type MoveInput = z.output<typeof input>;
 
-/** It only carries out the move that this node has stored, after `disks.use` or `objects.move` has checked the caller. */
+/**
+ * The operation that moves a node's data. It only carries out the move that this node has stored, after `disks.use` or
+ * `objects.move` has checked the caller.
+ */
 export const diskMove: OperationKind<MoveInput> = {
   name: 'disks.move',
   input,
@@ -23,7 +29,7 @@ export const diskMove: OperationKind<MoveInput> = {
 
 export interface Observed {
   readonly move: DiskMove | null;
-  /** A disk that the next step needs, in words. */
+  /** The description of a disk that the next step needs and that is missing, if any. */
   readonly missingDisk: string | undefined;
 }
 

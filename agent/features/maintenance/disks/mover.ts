@@ -16,7 +16,7 @@ import { refusal } from './public/use-disk.ts';
 import { abandon, cleanUp, copyAndSwitch } from './switch.ts';
 
 const RETRY_MS = 5 * SECOND;
-/** A pass can fail because an app changed its volumes meanwhile. */
+/** The most attempts to copy before the move stops. A pass can fail because an app changed its volumes meanwhile. */
 const ATTEMPTS_MAX = 3;
 
 type Context = StepContext<MoveInput, number>;
@@ -25,12 +25,12 @@ export class Mover {
   readonly #platform: Platform;
   readonly #mounts: Mounts;
   readonly #losses: Losses;
-  /** For everything that writes the stored move. */
+  /** Serializes everything that writes the stored move. */
   readonly #queue = new Semaphore(1);
-  /** For storing a move and starting its operation, which no other start may come between. */
+  /** Serializes storing a move and starting its operation, so that no other start comes between the two. */
   readonly #starts = new Semaphore(1);
   #operations: Operations | undefined;
-  /** The stored move whose operation was last started or found. */
+  /** The ID of the stored move whose operation was last started or found. */
   #started: string | undefined;
   #step: Progress['step'] = 'waiting';
   #cleaningFailure: string | undefined;
@@ -56,7 +56,10 @@ export class Mover {
     };
   }
 
-  /** Returns once the move is stored and runs. One to the same disk continues. */
+  /**
+   * Begins a move, and returns once it is stored and running. If a move to the same disk is in progress, that move
+   * continues.
+   */
   async begin(request: MoveRequest, device?: ChosenDisk['device']): Promise<void> {
     const { dataDisk } = this.#platform;
     if (this.progress()?.failure === null) {
@@ -69,7 +72,10 @@ export class Mover {
     });
   }
 
-  /** Call it repeatedly. Release 0.4 stored a move without an operation, and a power cut can leave one so. */
+  /**
+   * Starts the operation of a stored move that has none. Call it repeatedly. Release 0.4 stored moves without an
+   * operation, and a power cut can leave a move in that state.
+   */
   adopt(): Promise<void> {
     return this.#starts.run(async () => {
       const { move } = this.#platform.dataDisk;
@@ -85,7 +91,7 @@ export class Mover {
     return this.#starts.run(() => this.#run());
   }
 
-  /** Leaves one open operation, that of the stored move, and lets it run. */
+  /** Starts or resumes the stored move's operation, and cancels any other open move operation. */
   async #run(): Promise<void> {
     const { authority, dataDisk, members } = this.#platform;
     const operations = await this.#useOperations();
@@ -103,7 +109,7 @@ export class Mover {
     this.#started = move.id;
   }
 
-  /** Returns once the partial copy is deleted. */
+  /** Cancels the move, and returns once its partial copy is deleted. Throws if the move has already switched disks. */
   async cancel(): Promise<void> {
     const operations = await this.#useOperations();
     const { move } = this.#platform.dataDisk;
@@ -115,7 +121,10 @@ export class Mover {
     if (this.#platform.dataDisk.move?.id === move.id) throw tooLate;
   }
 
-  /** A move that has switched cannot be undone, and so goes on. */
+  /**
+   * Abandons a move whose operation was cancelled. A move that has switched disks cannot be undone, and is resumed
+   * instead.
+   */
   async onCancel(id: string): Promise<void> {
     const { dataDisk } = this.#platform;
     await this.#queue.run(async () => {
@@ -173,13 +182,13 @@ export class Mover {
     return this.#operations;
   }
 
-  /** Oldest first. */
+  /** Returns this node's move operations, oldest first. */
   #ownOf(operations: Operations | undefined): readonly OperationView[] {
     const own = operations?.list().filter(({ kind }) => kind === diskMove.name) ?? [];
     return own.sort((a, b) => a.startedAt - b.startedAt);
   }
 
-  /** Undefined unless it is open. */
+  /** Returns the move's open operation, or undefined if it has none. */
   #operationOf({ id }: DiskMove): OperationView | undefined {
     return this.#ownOf(this.#operations).find((each) => isOpen(each) && (each.input as MoveInput | null)?.move === id);
   }
@@ -199,7 +208,10 @@ export class Mover {
     return absent === undefined ? undefined : describeDisk(absent);
   }
 
-  /** Returns false if it is to be repeated, and throws to stop the operation. */
+  /**
+   * Copies the data and switches to the new disk. Returns false if the step must be repeated, and throws to stop the
+   * operation.
+   */
   async #copy(move: DiskMove, context: Context): Promise<boolean> {
     const { dataDisk, log, workloads } = this.#platform;
     let failures = context.checkpoint ?? 0;

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { OperationSteps } from '#agent/platform/feature.ts';
 import { diskMove, type MoveInput, type MoveStep, nextStep, type Observed } from './move-steps.ts';
 
-/** The checkpoint counts the attempts that have failed in a row. */
+/** The steps of a move to another disk. The checkpoint counts the attempts that have failed in a row. */
 const steps: OperationSteps<MoveInput, Observed, MoveStep, number> = {
   kind: diskMove,
   checkpoint: z.int(),

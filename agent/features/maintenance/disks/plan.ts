@@ -13,15 +13,15 @@ import { DISKS, type FolderCopy } from './port.ts';
 import type { Device } from './public/schemas.ts';
 import { refusal, mountPointOf } from './public/use-disk.ts';
 
-/** From statfs(2): ext4, XFS and btrfs. */
+/** The statfs(2) types of the file systems that can hold container images: ext4, XFS and btrfs. */
 const TYPES_FOR_IMAGES = [0xef53, 0x58465342, 0x9123683e];
-/** FAT, exFAT, NTFS and FUSE. */
+/** The statfs(2) types of the file systems that keep no file owners: FAT, exFAT, NTFS and FUSE. */
 const TYPES_WITHOUT_OWNERS = [0x4d44, 0x2011bab0, 0x5346544e, 0x7366746e, 0x65735546];
-/** For the file systems' own data, and what apps write meanwhile. */
+/** The margin on the space that a move needs, for the file system's own data and for what apps write meanwhile. */
 const SPACE_FACTOR = 1.1;
-/** What a new ext4 leaves of a disk. */
+/** The share of a disk that is free after it was formatted with ext4. */
 const FORMATTED_SHARE = 0.95;
-/** For an empty btrfs and its reserve. */
+/** The least space that a new disk needs, for an empty btrfs pool and its reserve. */
 const POOL_BYTES_MIN = 200 * 2 ** 20;
 
 export interface Plan extends MovePlan {
@@ -40,7 +40,7 @@ export function freeBytesOn({ stateDirectory }: Platform, path: string | null): 
   return bavail * bsize;
 }
 
-/** The folders that exist, and are not in their new place yet. */
+/** Returns the folders of volumes and container images that exist and are not in their new place yet. */
 export async function copiesFor(platform: Platform, path: string | null, hasImages: boolean): Promise<FolderCopy[]> {
   const { dataDisk } = platform;
   const volumes = await volumesOf(platform);
@@ -57,7 +57,7 @@ export async function copiesFor(platform: Platform, path: string | null, hasImag
   return copies;
 }
 
-/** Changes nothing. */
+/** Plans a move, and throws if the new disk is unsuitable or too small. Changes nothing. */
 export async function planMove(platform: Platform, { path, replace }: MoveRequest): Promise<Plan> {
   const { api, dataDisk, machine, stateDirectory } = platform;
   const store = await api.call('objects.plan-move', { path, replace });

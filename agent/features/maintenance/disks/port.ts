@@ -17,22 +17,25 @@ export interface FolderCopy {
 
 export interface Disks {
   describe(devices: readonly string[]): Promise<readonly Device[]>;
-  /** Erases the disk, and makes one ext4 on it. Throws if it is in use, or has another ID by now. */
+  /** Erases the disk, and makes one ext4 file system on it. Throws if the disk is in use, or has another ID by now. */
   format(device: string, id: string, label?: string): Promise<void>;
-  /** Until the next boot. Null unmounts. */
+  /** Mounts the device at `path` until the next boot. A null device unmounts the path. */
   mount(path: string, device: string | null): Promise<void>;
-  /** False if the owner also uses Podman. */
+  /** Whether Podman's images may be moved. False if the owner also uses Podman. */
   mayMoveImages(): Promise<boolean>;
   size(folders: readonly string[]): Promise<number>;
-  /** Makes an empty folder for volumes, marked as this move's, unless it has one. Other contents are set aside. */
+  /**
+   * Makes an empty folder for volumes and marks it as this move's, unless it already has that mark. Other contents are
+   * set aside.
+   */
   claim(folder: string, move: string): Promise<void>;
-  /** Removes that mark. */
+  /** Removes the mark that `claim` has put on the folder. */
   completeClaim(folder: string): Promise<void>;
   /** Empties the folder only if it has this move's mark. */
   discard(folder: string, move: string): Promise<void>;
   /**
-   * One pass, which is durable when it returns. It leaves out the pool. Nothing may write during a final one. It is
-   * incomplete if a file on the old disk was `unreadable`, and throws for any other failure.
+   * Makes one copying pass, which is on disk when the call returns. Leaves out the btrfs pool. Nothing may write during
+   * a final pass. Returns `unreadable` if a file on the old disk could not be read, and throws for any other failure.
    */
   copy(folders: FolderCopy, isFinal: boolean, signal: AbortSignal): Promise<'copied' | 'unreadable'>;
   /** Empties the folder. */

@@ -1,4 +1,4 @@
-/** What `status` says about this node's disks. */
+/** What `status` reports about this node's disks. */
 import { statfsSync } from 'node:fs';
 import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -10,7 +10,10 @@ import type { Device, Progress, UseRequest } from './public/schemas.ts';
 import { describeMove } from './describe.ts';
 import { describeContents, isMounted, requestFor, usableOn } from './public/use-disk.ts';
 
-/** A disk is somewhat larger than a file system of the same nominal size. */
+/**
+ * The factor by which an unused disk must exceed the present file system to be offered. A disk is somewhat larger than
+ * a file system of the same nominal size.
+ */
 const LARGER = 1.2;
 
 export function problemsOf(platform: Platform, devices: readonly Device[], move: Progress | null): readonly Problem[] {
@@ -21,7 +24,7 @@ export function problemsOf(platform: Platform, devices: readonly Device[], move:
     .filter((disk) => !isMounted(disk) && !isOwn(disk) && disk.isForBackups !== true)
     .sort((a, b) => b.bytes - a.bytes);
   const moves = move === null ? [] : [moving(members.self().name, move)];
-  // A disk that the owner mounts has no recorded UUID, so one that needs erasing could be the missing one.
+  // A disk that the owner mounts has no recorded UUID, so a disk that needs erasing could be the missing disk.
   const isSpare = (disk: Device): boolean =>
     dataDisk.choice?.device !== undefined || disk.contents.length === 0 || usableOn(disk) !== undefined;
   if (kind === 'missing' || kind === 'unknown') return [missing(platform, unused.find(isSpare), move), ...moves];

@@ -1,4 +1,7 @@
-/** The steps of a stored move. The former disk stays whole until one write switches, so each can be repeated. */
+/**
+ * The steps of a stored move. The former disk stays whole until a single write switches to the new disk, so each step
+ * can be repeated.
+ */
 import { dirname } from 'node:path';
 import type { Rescue } from '#agent/features/deploy/volumes/public/relocation.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -8,7 +11,10 @@ import type { Losses, LostItem } from './losses.ts';
 import { copiesFor, volumesFolderOn, volumesOf } from './plan.ts';
 import { DISKS, type FolderCopy } from './port.ts';
 
-/** The last pass before the pause follows one as short as this, or one that took over half as long as the one before. */
+/**
+ * A copying pass that is shorter than this ends the passes before the apps are paused. So does a pass that took over
+ * half as long as the previous pass.
+ */
 const SHORT_PASS_MS = 10 * SECOND;
 const PASSES_MAX = 4;
 
@@ -44,7 +50,7 @@ export async function copyAndSwitch(
     },
     onLoss: (loss) => losses.add(move.id, [loss]),
   };
-  /** Unlike a mended file, these are lost only with the switch. */
+  /** The snapshots that could not be copied. Unlike a mended file, they are lost only when the move switches disks. */
   let lostSnapshots: readonly LostItem[] = [];
   let hasLostImages = false;
   const copyVolumes = async (copy: FolderCopy, isFinal: boolean): Promise<void> => {
@@ -114,7 +120,7 @@ export async function copyAndSwitch(
 
 async function stopContainers({ workloads: { services } }: Platform): Promise<void> {
   const stop = async (name: string): Promise<void> => {
-    // It throws for containers that could not start, as without their disk.
+    // `inspect` throws for containers that could not start, for example without their disk.
     const hasContainers = await services.inspect(name).then(
       (state) => state?.containers !== undefined,
       () => true,
@@ -144,7 +150,9 @@ export async function cleanUp(platform: Platform, { from, to, vacated = [] }: Di
   node.record({ code: 'DATA_DISK_CHANGED', severity: 'info', text });
 }
 
-/** Gives up a move that has not switched. Its partial copy stays if the original is missing. */
+/**
+ * Abandons a move that has not switched disks, and deletes its partial copy. The copy stays if the original is missing.
+ */
 export async function abandon(platform: Platform, { id, to }: DiskMove): Promise<void> {
   const { dataDisk, machine } = platform;
   const volumes = await volumesOf(platform);

@@ -7,7 +7,10 @@ import { type Change, outcomes } from './model/schemas.ts';
 import { checkPassword } from './model/settings.ts';
 import { planChange } from './plan.ts';
 
-/** The agent that plans the change must not learn the password. Only the nodes that use it can unseal it. */
+/**
+ * The placeholder for the Wi-Fi password in the request for a plan. The agent that plans must not learn the password;
+ * only the nodes that use it can unseal it.
+ */
 const PASSWORD_STAND_IN = 'withheld';
 
 export const changeNetwork = defineChange({

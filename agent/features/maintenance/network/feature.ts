@@ -9,7 +9,7 @@ import type { Recovery } from './recovery/recovery.ts';
 
 const RADIO_STATE = '/sys/class/net/wlan0/operstate';
 const CHECK_MS = 60_000;
-/** A driver that is loaded again turns power saving back on. */
+/** The interval at which the radio is tuned again, because a reloaded driver turns power saving back on. */
 const RETUNE_MS = 3_600_000;
 
 export const network: Feature = {

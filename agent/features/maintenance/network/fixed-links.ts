@@ -1,4 +1,4 @@
-/** The interfaces to which roboNet has given a fixed address. Only those return to DHCP by themselves. */
+/** The interfaces to which roboNet has given a fixed address. Only these interfaces return to DHCP by themselves. */
 import type { FeatureState } from '#agent/platform/state/state.ts';
 
 const FILE = { name: 'fixed.json', isCache: true };

@@ -6,7 +6,10 @@ import { nodeLock, type OperationKind } from '#agent/platform/contract/operation
 import { NETWORK_LIMITS } from './model/limits.ts';
 import { change } from './model/schemas.ts';
 
-/** No stored secret can have this name, so none can be passed off as a Wi-Fi password. */
+/**
+ * The label under which a Wi-Fi password is sealed. No stored secret can have this name, so none can be passed off as a
+ * Wi-Fi password.
+ */
 export const PASSWORD_LABEL = 'Wi-Fi password';
 
 const input = z.object({
@@ -19,7 +22,7 @@ const input = z.object({
 });
 export type ChangeInput = z.infer<typeof input>;
 
-/** Drops undefined fields, as the signature does. */
+/** Returns the value after a round trip through JSON, which drops undefined fields as the signature does. */
 const asJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
 
 export const networkChange: OperationKind<ChangeInput> = {

@@ -8,7 +8,7 @@ import { type Outcomes, outcomes, type Trial } from './model/schemas.ts';
 
 interface Observed {
   readonly finished: Outcomes;
-  /** Differs after a resumption, so that the node tries again. */
+  /** The ID for this operation's trials. It changes when the operation is resumed, so that the node tries again. */
   readonly id: string;
   /** The last trial of the first unfinished node. */
   readonly trial: Trial | null;
@@ -31,7 +31,7 @@ const steps: OperationSteps<ChangeInput, Observed, Step, Outcomes> = {
     const retry = `${id}-again`;
     if (trial === null || ![id, retry].includes(trial.id))
       return { kind: 'step', step: { node: node.aid, id }, text: `changing ${node.name}` };
-    // Only once, because the change itself may be what stops the node.
+    // Retry only once, because the change itself may be what stops the node.
     if (trial.state === 'interrupted' && trial.id === id)
       return { kind: 'step', step: { node: node.aid, id: retry }, text: `changing ${node.name}` };
     if (trial.state !== 'kept')

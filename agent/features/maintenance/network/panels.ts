@@ -31,7 +31,10 @@ export const panels: readonly Panel[] = [
   },
 ];
 
-/** It asks no node before a dialog opens, because each answer takes a root script. */
+/**
+ * Returns the list of nodes and the buttons for all nodes. Contacts no node before a dialog opens, because each
+ * response needs a root script.
+ */
 function overview(api: ApiCaller, nodes: readonly NodeView[]): readonly Block[] {
   const rows = nodes
     .toSorted((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
@@ -98,7 +101,7 @@ const given = (text: string | undefined): string | undefined => text?.trim() || 
 const choicesOf = (labels: Readonly<Record<string, string>>): NonNullable<Field['choices']> =>
   Object.entries(labels).map(([value, label]) => ({ value, label }));
 
-/** Without a state, it is for all nodes. */
+/** Returns the form that sets a node's address. Without a state, the form is for all nodes. */
 function addressForm(state: NetworkState | undefined): Form {
   const modes = {
     ...(state && { 'fixed-other': 'A fixed address' }),

@@ -11,18 +11,18 @@ import { describeSetting, obstacleTo, settingOf } from './model/settings.ts';
 
 export interface ChangeRequest {
   readonly nodes: readonly string[] | 'all';
-  /** As typed. */
+  /** The change as the user gave it, not yet validated. */
   readonly change: unknown;
   readonly password?: string | undefined;
 }
 
 export interface Plan {
   readonly input: ChangeInput;
-  /** Each completes "Would …". */
+  /** One step for each node, worded to complete "Would …". */
   readonly steps: string[];
   /** A sentence for each node that is left out. */
   readonly skipped: string[];
-  /** Those of `skipped` whose nodes did not answer. */
+  /** The sentences of `skipped` whose nodes did not respond. */
   readonly unreached: string[];
   readonly warnings: string[];
 }
@@ -40,7 +40,7 @@ export async function planChange(api: ApiCaller, request: ChangeRequest): Promis
   const obstacles: string[] = [];
   for (const { node, aid, isRemote, network, error } of await withHeldNodesLast(api, listed)) {
     const obstacle = network === null ? error : obstacleTo(change, network);
-    // It must not get the password of this site's network unasked.
+    // A remote device must not get the password of this site's network unless it is named.
     if (isRemote && named === 'all') obstacles.push(`${node} is at another site, and changes only by name`);
     else if (network === null || obstacle !== undefined) obstacles.push(`${node} ${obstacle ?? ''}`);
     else {
@@ -64,7 +64,10 @@ export async function planChange(api: ApiCaller, request: ChangeRequest): Promis
   return { input, steps, skipped, unreached, warnings: isFixed ? [TRIAL, FIXED] : [TRIAL] };
 }
 
-/** The nodes change one at a time, so one that waits for a hold would keep the later ones waiting. */
+/**
+ * Sorts the nodes with an active hold last. The nodes change one at a time, so a node that waits for a hold would delay
+ * all later nodes.
+ */
 async function withHeldNodesLast<Row extends { readonly node: string }>(
   api: ApiCaller,
   rows: readonly Row[],

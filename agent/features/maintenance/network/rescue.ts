@@ -1,4 +1,7 @@
-/** A card has no shell, so a fixed address must not strand it after a move or behind a new router. */
+/**
+ * Returns a node to DHCP if its fixed address no longer fits, as after a move or with a new router. A node that runs a
+ * roboNet system image has no shell from which to repair that.
+ */
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE } from '#core/time/time.ts';
@@ -7,7 +10,10 @@ import { NETWORK_LIMITS } from './model/limits.ts';
 import { NETWORK } from './port.ts';
 import type { Trials } from './trials.ts';
 
-/** Acts once after a start, so that a router that is off for a month causes only one interruption. */
+/**
+ * Tries DHCP if a node with a fixed address reaches no gateway. Acts only once after a start, so that a router that is
+ * off for a month causes only one interruption.
+ */
 export function rescueIfMoved({ state, loop, machine, health }: Platform, trials: Trials): void {
   if (fixedLinks(state).length === 0) return;
   const dueAt = systemClock.mono() + NETWORK_LIMITS.rescueMs;

@@ -13,7 +13,7 @@ export function start(platform: Platform): Service<'network'> {
   const { members, rpc, machine } = platform;
   const trials = new Trials(platform);
   rescueIfMoved(platform, trials);
-  /** Callers that ask at the same time share one root script. */
+  /** The description in progress, which concurrent callers share so that only one root script runs. */
   let describing: Promise<NetworkState> | undefined;
   return {
     api: {

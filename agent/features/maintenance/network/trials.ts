@@ -18,7 +18,10 @@ export class Trials {
   readonly #platform: Platform;
   readonly #network: NetworkCalls;
   readonly #oneStart = new Semaphore(1);
-  /** While this agent runs a trial, or if the system could not begin it. Otherwise the system's record counts. */
+  /**
+   * The trial that this agent is running, or that the system could not begin. If undefined, the system's record
+   * applies.
+   */
   #own: Trial | undefined;
 
   constructor(platform: Platform) {
@@ -30,7 +33,7 @@ export class Trials {
     return this.#own ?? this.#network.lastTrial();
   }
 
-  /** Returns before the network changes. Repeating an id does nothing. */
+  /** Starts a trial of the change, and returns before the network changes. Repeating an ID does nothing. */
   start(id: string, change: Change, password: string | undefined): Promise<void> {
     return this.#oneStart.run(async () => {
       const { members, log } = this.#platform;
@@ -47,7 +50,10 @@ export class Trials {
     });
   }
 
-  /** Keeps DHCP only if it leads to another gateway. Resolves to the outcome if so. */
+  /**
+   * Tries DHCP on an interface, and keeps it only if it leads to another gateway. Returns the outcome if it was kept,
+   * or else undefined.
+   */
   async tryDhcp(link: string, before: Probe): Promise<string | undefined> {
     const id = randomUUID();
     await this.#oneStart.run(async () => {
@@ -58,7 +64,10 @@ export class Trials {
     return last?.id === id && last.state === 'kept' ? last.text : undefined;
   }
 
-  /** Remote devices come and go, and have lasting links only to the voters. */
+  /**
+   * Returns the identities of the nodes that must stay reachable. Leaves out remote devices, which are often offline;
+   * on a remote device, only the voters count, since its only lasting links are to them.
+   */
   #peers(): readonly string[] {
     const { members } = this.#platform;
     const others = members.online().filter((each) => !each.self && !isRemote(each));
@@ -126,7 +135,10 @@ export class Trials {
     }
   }
 
-  /** `peers` are identities, and `devices` are names. */
+  /**
+   * Probes the network, and pings the given nodes. `peers` are identities, and `devices` are the names of remote
+   * devices.
+   */
   async #reach(peers: readonly string[], devices: readonly string[]): Promise<Reach> {
     const deviceIds = this.#platform.members.list().flatMap(({ aid, name }) => (devices.includes(name) ? aid : []));
     const [probe, answeringPeers, answeringDevices] = await Promise.all([
@@ -137,7 +149,7 @@ export class Trials {
     return { ...probe, peers: answeringPeers, devices: answeringDevices };
   }
 
-  /** The names of those of these members that answer a ping. */
+  /** Returns the names of the given nodes that respond to a ping. */
   async #answering(peers: readonly string[]): Promise<readonly string[]> {
     const { node, members } = this.#platform;
     const answering = peers.map(async (aid) => {

@@ -9,7 +9,10 @@ import { DIAGNOSTICS, TOPICS } from './port.ts';
 
 type Lines = readonly string[];
 
-/** Masks before it cuts, because a part of a secret would not be recognized. */
+/**
+ * Collects one section, or its error, with secrets masked. Masks before it cuts the text, because a part of a secret
+ * would not be recognized.
+ */
 export async function section({ redactor }: Platform, title: string, read: () => Promise<Lines>): Promise<Section> {
   const masked = (text: string): string => maskCredentials(redactor.mask(text)).slice(-LIMITS.sectionCharactersMax);
   try {
@@ -36,13 +39,13 @@ export async function* meshSections(platform: Platform): AsyncGenerator<Section>
       ({ startedAt, title, state, activity }) => `${timeOf(startedAt)} ${title}: ${state} ${activity}`,
     ),
   );
-  // It has the last events of an offline node, from that node's peers.
+  // The timeline has the last events of an offline node, from that node's peers.
   yield await section(platform, 'timeline', async () =>
     (await api.call('logs.timeline', { limit: LIMITS.linesMax })).lines.map(logLine),
   );
 }
 
-/** Each node masks its own sections, because only it knows its secrets. */
+/** Yields this node's sections. Each node masks its own sections, because only that node has its secrets. */
 export async function* ownSections(platform: Platform): AsyncGenerator<Section> {
   const { api, machine, members } = platform;
   await platform.use('secrets');

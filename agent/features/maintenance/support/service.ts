@@ -30,7 +30,7 @@ export function start(platform: Platform): Service<'support'> {
   };
 }
 
-/** Keeps what arrived before a failure. */
+/** Collects a node's sections. After a failure, returns those that arrived, and one section with the error. */
 async function sectionsOf(platform: Platform, node: NodeView, signal: AbortSignal): Promise<readonly Section[]> {
   const sections: Section[] = [];
   const outcome = await section(platform, node.name, async () => {

@@ -11,12 +11,12 @@ const SOURCES: Readonly<Record<Source, string>> = {
   jumped: 'another program',
 };
 
-/** Completes "set by". */
+/** Names what has set a clock, in words that complete "set by …". */
 export const sourceText = ({ source, canBeSet }: Reading): string => (canBeSet ? SOURCES[source] : 'its host');
 
 export const utcText = (time: Millis): string => new Date(time).toUTCString().replace('GMT', 'UTC');
 
-/** Completes "the clock is". */
+/** Describes a clock's offset in words that complete "the clock is …". */
 export function offsetText(offsetMs: Millis): string {
   const size = Math.abs(offsetMs);
   if (size < SECOND) return 'within a second';

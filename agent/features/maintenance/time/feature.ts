@@ -3,7 +3,7 @@ import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
 import { SYSTEM_TIME } from './port.ts';
 
-/** Leaves a time server the chance to answer first. */
+/** The delay before the first check, which gives a time server the chance to respond first. */
 const FIRST_CHECK_MS = 15_000;
 const CHECK_MS = 3_600_000;
 

@@ -1,4 +1,4 @@
-/** Compares this node's clock with the others', and corrects it. */
+/** Compares this node's clock with those of the other nodes, and corrects it. */
 import { askMembers } from '#agent/platform/calls/ask-members.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -10,7 +10,10 @@ import { TIME_LIMITS as LIMITS } from './limits.ts';
 import type { OwnClock } from './own-clock.ts';
 import type { NodeTime } from './schemas.ts';
 
-/** All as of the moment of the return. As in NTP, a clock counts as read halfway through its round trip. */
+/**
+ * Reads the nodes' clocks, and adjusts all readings to the moment of the return. As in NTP, a clock counts as read
+ * halfway through its round trip.
+ */
 export async function readClocks({ rpc }: Platform, nodes: readonly NodeView[]): Promise<NodeTime[]> {
   const answers = await askMembers(nodes, async (aid) => {
     const askedAt = systemClock.mono();

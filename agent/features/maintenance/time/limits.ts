@@ -2,22 +2,25 @@
 import { DAY, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const TIME_LIMITS = {
-  /** Clocks that differ by less agree. */
+  /** The largest difference at which two clocks count as agreeing. */
   toleranceMs: 10 * SECOND,
-  /** Time between comparisons with the other nodes. */
+  /** The time between the comparisons of a node's clock with the other nodes' clocks. */
   compareMs: 10 * MINUTE,
-  /** That time during the first ten minutes of an agent, or after a member has come or gone. */
+  /**
+   * The time between the comparisons of clocks during an agent's first ten minutes, or after a node has come online or
+   * gone offline.
+   */
   earlyCompareMs: 30 * SECOND,
-  /** Largest correction of drift in one comparison. */
+  /** The largest correction of clock drift in one comparison. */
   driftStepMs: 250,
-  /** Difference below which drift is left alone. */
+  /** The difference between clocks below which drift is not corrected. */
   driftMsMin: SECOND,
   /** Largest step towards a single other node that has no time server. */
   loneStepMs: 90 * DAY,
-  /** Time after an admin has set a clock in which it follows no other. */
+  /** The time after an admin has set a clock during which it follows no other clock. */
   holdMs: 10 * MINUTE,
-  /** Nodes that are asked for their time, voters first. */
+  /** The most nodes whose clocks are read in one comparison, voters first. */
   peersMax: 8,
-  /** A reading that takes longer is not used. */
+  /** The longest time that reading another node's clock may take. A slower reading is not used. */
   readMs: 4 * SECOND,
 } as const;

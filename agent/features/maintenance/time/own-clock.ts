@@ -15,15 +15,15 @@ const record = z.object({
   source,
   /** The wall time minus the uptime. It changes only when the clock is set. */
   bootedAt: z.number(),
-  /** An uptime. */
+  /** The uptime until which the clock follows no other clock, because an admin has set it. */
   heldUntil: z.number(),
 });
 
 export class OwnClock {
   readonly #system: SystemTime;
-  /** In the run folder, so it outlives the agent but not the boot. */
+  /** The file of the clock's record. It is in the run folder, so it outlives the agent but not the boot. */
   readonly #file: StateFile;
-  /** A reading during a change would take it for a jump. */
+  /** Serializes readings and changes of the clock, because a reading during a change would mistake it for a jump. */
   readonly #inTurn = new Semaphore(1);
   #record: z.infer<typeof record>;
 
@@ -47,7 +47,10 @@ export class OwnClock {
     });
   }
 
-  /** False if the clock has changed since that reading, or an admin has just set it. */
+  /**
+   * Adds `stepMs` to the clock. Returns false without a change if the clock was set since the given reading, or an
+   * admin has just set it.
+   */
   follow({ wall, uptimeMs }: Reading, stepMs: Millis): Promise<boolean> {
     return this.#inTurn.run(async () => {
       if (uptimeMs < this.#record.heldUntil || this.#differsFrom(wall - uptimeMs)) return false;
@@ -58,7 +61,7 @@ export class OwnClock {
     });
   }
 
-  /** For an admin. */
+  /** Sets the clock at an admin's request. Throws if the node has restarted since the time was given. */
   set(name: string, { boot, bootedAt }: ClockSetting): Promise<void> {
     return this.#inTurn.run(async () => {
       if (this.#system.control() === 'none') throw refusal(`the clock of ${name} belongs to its host`);

@@ -11,15 +11,15 @@ const LATEST_WALL = Date.UTC(2100, 0, 1);
 
 interface Plan {
   readonly input: TimeInput;
-  /** Each completes "Would …". */
+  /** One step for each clock, worded to complete "Would …". */
   readonly steps: string[];
-  /** A sentence for each node that does not answer. */
+  /** A sentence for each node that does not respond. */
   readonly unreached: string[];
   /** A sentence for each node that gets its time elsewhere. */
   readonly synchronized: string[];
 }
 
-/** `time` is the right time at the moment of the call. */
+/** Plans how to set the nodes' clocks. `time` is the right time at the moment of the call. */
 export async function planTime(api: ApiCaller, time: Millis): Promise<Plan> {
   const isPlausible = time >= EARLIEST_WALL && time < LATEST_WALL;
   if (!isPlausible) throw refusal(`${utcText(time)} cannot be the present time`);

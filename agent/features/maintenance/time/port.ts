@@ -7,9 +7,9 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { DAY, type Millis, MINUTE, SECOND } from '#core/time/time.ts';
 
 export interface SystemTime {
-  /** `follows`: the agent also sets the clock by itself. */
+  /** Returns whether the agent may set the clock: never, at an admin's request, or (`follows`) also by itself. */
   control(): 'none' | 'on-request' | 'follows';
-  /** The uptime includes any sleep. */
+  /** Returns the ID of the current boot and the uptime, which includes any sleep. */
   boot(): { readonly id: string; readonly uptimeMs: Millis };
   hasServer(): Promise<boolean>;
   /** Whether a hardware clock shows about the same time. */
@@ -18,7 +18,7 @@ export interface SystemTime {
   set(bootedAt: Millis): Promise<void>;
 }
 
-/** systemd-timesyncd touches `synchronized` in this folder after each response. */
+/** The run folder of systemd-timesyncd, which touches the file `synchronized` there after each response. */
 const TIMESYNC = '/run/systemd/timesync';
 
 const isRecent = (time: Millis): boolean => Math.abs(systemClock.wall() - time) < DAY;

@@ -22,6 +22,9 @@ export const nodeTime = z.object({
 });
 export type NodeTime = z.infer<typeof nodeTime>;
 
-/** Names the time at which a boot began, so it stays right however late or often it is applied. */
+/**
+ * A node's new time, given as the time at which its boot began, so that it stays right however late or often it is
+ * applied.
+ */
 export const clockSetting = z.object({ node: z.string(), boot: z.string(), bootedAt: z.int() });
 export type ClockSetting = z.infer<typeof clockSetting>;

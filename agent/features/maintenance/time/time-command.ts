@@ -25,7 +25,10 @@ export async function show(invocation: Invocation, { output, signal }: VerbConte
   return undefined;
 }
 
-/** It must be complete, because this computer's date may be wrong too. */
+/**
+ * Parses a typed time, which defaults to now. It must have both a date and a time, because this computer's date may be
+ * wrong too.
+ */
 export function timeOf(typed: string | undefined): Millis {
   if (typed === undefined || typed === 'now') return systemClock.wall();
   const moment = parseMoment(typed);

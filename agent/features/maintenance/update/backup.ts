@@ -1,4 +1,4 @@
-/** A restored mesh goes on following its releases. */
+/** Backs up the address at which the mesh looks for releases, so that a restored mesh continues to follow it. */
 import type { StateKind } from '#agent/platform/feature.ts';
 import { type Channel, channel } from './public/schemas.ts';
 import { describeChannel } from './rollout/describe.ts';

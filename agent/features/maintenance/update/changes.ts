@@ -12,7 +12,7 @@ import { statusLines } from './status-lines.ts';
 
 const POLL_MS = 2 * SECOND;
 
-/** The same change for a client that waits until the rollout has ended. */
+/** The change `startUpdate` for a client that waits until the rollout has ended. */
 export const startAndFollow = {
   ...startUpdate,
   async run(...[resolved, context]: Parameters<typeof startUpdate.run>): Promise<Outcome<UpdateStatus>> {
@@ -50,7 +50,10 @@ function outcomeOf(status: UpdateStatus): Outcome<UpdateStatus> {
   return { message, details, result: status };
 }
 
-/** Reads the status and not the operation, because a leader of release 0.5 starts none. */
+/**
+ * Waits until the rollout has ended, and returns its status. Polls the status rather than the operation, because a
+ * leader of release 0.5 starts no operation.
+ */
 async function waitForRollout({ api, output, signal }: Runner): Promise<UpdateStatus> {
   const told = new Set<string>();
   let answeredAt = systemClock.mono();

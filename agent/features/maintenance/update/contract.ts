@@ -165,7 +165,7 @@ declare module '#agent/platform/contract/contract.ts' {
     update: typeof contract;
   }
   interface Provided {
-    /** This node's turn, for its operation. */
+    /** This node's step in the rollout of a release, as the `update.install` operation observes and advances it. */
     update: {
       readonly state: Installation | undefined;
       advance(signal: AbortSignal): Promise<void>;

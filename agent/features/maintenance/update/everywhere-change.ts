@@ -73,7 +73,10 @@ function refusal(release: Release, outdated: readonly Skipped[]): Fault {
   );
 }
 
-/** For an agent from before release 0.5, which has no operations. It restarts during the request, so the wait begins again. */
+/**
+ * Updates the nodes with one request, for an agent from before release 0.5, which has no operations. That agent
+ * restarts during the request, so the wait is retried.
+ */
 async function pushInOneRequest(
   input: { readonly nodes: string[]; readonly release: Release },
   { api, approved, signal }: Runner,

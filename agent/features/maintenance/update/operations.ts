@@ -14,7 +14,7 @@ import { releaseRollout } from './rollout/release-rollout.ts';
 
 const input = z.object({
   release: z.object({ version: z.string().max(64), build: z.string().max(64) }),
-  /** Identities, in rollout order. */
+  /** The identities of the nodes to update, in rollout order. */
   nodes: z.array(z.string()),
 });
 type Input = z.output<typeof input>;
@@ -32,7 +32,9 @@ export const agentUpdate: OperationKind<Input> = {
     [call['nodes']].flat().every((node) => nodes.includes(String(node))),
 };
 
-/** A request lasts an hour, and one download takes ten minutes at 512 kbit/s. */
+/**
+ * The most remote devices in one request. A request lasts an hour, and one download takes ten minutes at 512 kbit/s.
+ */
 const REMOTE_TARGETS_MAX = 3;
 
 export function nextBatch(ready: readonly Participant[]): readonly Participant[] {
@@ -41,7 +43,10 @@ export function nextBatch(ready: readonly Participant[]): readonly Participant[]
   return excess === undefined ? batch : batch.slice(0, batch.indexOf(excess));
 }
 
-/** A node that has the release does nothing when it is asked again. */
+/**
+ * The steps of `update --everywhere`. They can be repeated, because a node that has the release ignores a further
+ * request.
+ */
 const pushSteps = requestedSteps<Input, number>({
   kind: agentUpdate,
   verb: 'updating',

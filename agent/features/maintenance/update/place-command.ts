@@ -14,7 +14,9 @@ import { buildIdentity } from '#core/node/build-identity.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { replaceFile } from '#core/node/disk.ts';
 
-/** If verification fails, nothing changes and the current agent starts. */
+/**
+ * Verifies and installs the downloaded release. If verification fails, nothing changes and the current agent starts.
+ */
 export async function placePushed(): Promise<undefined> {
   const pushed = takePushed(STATE_DIRECTORY);
   const [executable = '', ...words] = selfCommand();

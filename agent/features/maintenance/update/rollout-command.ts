@@ -89,7 +89,10 @@ function sourceOf(word: string | undefined): { readonly source?: Source; readonl
   });
 }
 
-/** The upload may yet be refused or declined, so it must not replace the file that a late node still needs. */
+/**
+ * Uploads a release's archive to the file store. The update may yet be refused or declined, so the upload never
+ * replaces the file that the current rollout still needs.
+ */
 async function store(client: AgentClient, path: string, { output, signal }: VerbContext): Promise<Source> {
   const { rollout } = await client.call('update.status', {}, { signal });
   const isInUse = rollout !== null && 'file' in rollout.source && rollout.source.file === UPLOADED;

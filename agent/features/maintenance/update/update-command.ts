@@ -32,7 +32,10 @@ interface Found {
   readonly release: Release;
   readonly comment: string | null;
   readonly neighbours: readonly string[];
-  /** The keys that verified it, if this node trusts none yet. Their file may have changed since. */
+  /**
+   * The keys that verified the release, if this node trusts no key yet. They are kept here because their file may have
+   * changed since.
+   */
   readonly firstKeys?: string | undefined;
   /** The file to offer to peers after the trial; null for a rollback. */
   readonly source: { readonly file: string; readonly offer: Offer } | null;
@@ -108,7 +111,7 @@ async function install(
   return runLocalChange({ plan: { steps: [step] }, run }, invocation, context);
 }
 
-/** Updates are often run by scripts, whose output nobody reads. */
+/** Reports a refused release to the mesh, because updates are often run by scripts whose output nobody reads. */
 async function tellMesh({ message }: Fault, { output, signal }: VerbContext): Promise<void> {
   try {
     await createClient(SOCKET_PATH).call(
@@ -138,7 +141,7 @@ async function checked(
   return { release, comment: printable(comment), neighbours: [], firstKeys, source: { file, offer } };
 }
 
-/** A full disk only stops this node from offering the release; the update continues. */
+/** Keeps a copy of the release to offer to peers. A full disk only prevents that offer; the update continues. */
 async function bring({ source }: Found, { output }: VerbContext): Promise<void> {
   if (source === null || keptRelease(STATE_DIRECTORY)?.digest === source.offer.digest) return;
   const { file, offer } = source;
@@ -206,7 +209,7 @@ function fetched(
     try {
       return { ...(await checked({ file, signatureFile }, fresh, invocation)), neighbours: namesOf(holders) };
     } catch (error) {
-      // It was signed but does not match its offer, so it is deleted.
+      // The download was signed but does not match its offer, so it is deleted.
       removeFile(file);
       throw error;
     } finally {
@@ -232,7 +235,9 @@ async function previous(executable: string): Promise<Found> {
   };
 }
 
-/** The executable that the service runs, which is this one, if it may be replaced. */
+/**
+ * Returns the path of the executable that the service runs. Throws unless that is this program, and it may be replaced.
+ */
 function ownExecutable(): string {
   const executable = replaceableExecutable();
   if (!isThisProgram(executable))

@@ -53,7 +53,7 @@ export async function upgradeAgent(invocation: Invocation, context: VerbContext)
   return runLocalChange({ plan, run }, invocation, context);
 }
 
-/** The executable of the service, if this process may replace it. */
+/** Returns the path of the service's executable. Throws unless this process may replace it. */
 export function replaceableExecutable(): string {
   if (!buildIdentity.packaged)
     throw new Fault('RN-AGENT-027', 'this agent runs from source', { next: 'Build it with `npm run build`.' });

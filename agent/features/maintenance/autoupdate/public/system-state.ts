@@ -1,4 +1,6 @@
-/** A node announces the state of its system among its skills, so that a list of nodes needs to ask none of them. */
+/**
+ * A node announces the state of its system among its skills, so that listing the nodes needs no request to any of them.
+ */
 import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
@@ -7,7 +9,7 @@ const UPDATE_SKILL = /^system-update=(running|failed|done)-(\d{1,11})$/;
 
 export interface SystemState {
   readonly needsReboot: boolean;
-  /** Its latest update of packages. */
+  /** The node's latest update of packages, if it has had one. */
   readonly update?: { readonly state: string; readonly startedAt: number } | undefined;
 }
 

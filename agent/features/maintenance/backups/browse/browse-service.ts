@@ -23,9 +23,14 @@ interface Caller {
   readonly signal: AbortSignal;
 }
 
-/** A larger one lists archives of some 100 GB. Parsing it would keep the agent from renewing its leases. */
+/**
+ * The largest generation file that a node reads for browsing. A larger file lists archives of some 100 GB, and parsing
+ * it would keep the agent from renewing its leases.
+ */
 const GENERATION_BYTES_MAX = 1024 ** 2;
-/** A person opens one folder after another, and the index of 500 GB has 30 MB. */
+/**
+ * How long the restic index stays cached. A person opens one folder after another, and the index of 500 GB has 30 MB.
+ */
 const INDEX_CACHE_MS = 5 * MINUTE;
 const indexCaches = new WeakMap<Registry, IndexCache>();
 
@@ -36,7 +41,7 @@ function indexCacheOf(registry: Registry): IndexCache {
   return cache;
 }
 
-/** Yields the content, or the listing as JSON. */
+/** Reads from the newest backup that an online node can read. Yields the file content, or the listing as JSON. */
 export async function* browse(
   platform: Platform,
   registry: Registry,
@@ -67,7 +72,7 @@ export async function* browseHere(
   const selection = { ...request, generationBytesMax: GENERATION_BYTES_MAX };
   if (!isListing) platform.activity.record(principal.node, 'files', accountedTo(principal));
   const address = addressOf(target);
-  // Credentials can make rclone run a program, so they count only with an approved schedule.
+  // Credentials can make rclone run a program, so they are used only with an approved schedule.
   const known = address === undefined ? registry.list() : registry.schedules();
   if (!known.some(({ path }) => path === target))
     throw new Fault(errors['RN-BACKUP-004'], `no backup to ${target} is known`);

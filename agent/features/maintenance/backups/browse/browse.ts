@@ -16,21 +16,21 @@ import { paced } from '../restic/repository.ts';
 import { hostPathOf } from '../state/manifest.ts';
 
 export interface Selection {
-  /** `APP/VOLUME/…` or `/HOST/PATH/…`. A listing also takes what comes before those, down to the empty path. */
+  /** `APP/VOLUME/…` or `/HOST/PATH/…`. A listing also accepts a parent of these paths, including the empty path. */
   readonly path: string;
   readonly asOf?: number | undefined;
-  /** A generation with a larger file is not read. */
+  /** The largest generation file to read. Generations with a larger file are skipped. */
   readonly generationBytesMax?: number;
 }
 
-/** A volume or a host path. */
+/** The copy of one volume or host path in one generation of the backup. */
 interface Root {
   readonly path: string;
   readonly folder: BackupFolder;
   readonly entries: readonly Entry[];
-  /** When it was copied. */
+  /** The time at which the volume or host path was copied. */
   readonly time: number;
-  /** Never an archive, whose entries take much memory. */
+  /** The next older copy. Copies that are archives are skipped, because their entries take much memory. */
   readonly previous: Root | undefined;
 }
 
@@ -40,7 +40,7 @@ const ARCHIVE = 'archive.tar';
 const LARGE_ADVICE = 'For large copies that were made without restic, run `robonet backup ls --from TARGET`.';
 const TYPES: Partial<Record<TreeNode['type'], FileListing['type']>> = { file: 'file', dir: 'folder', symlink: 'link' };
 
-/** No `..` is left unless it leads, and then it matches nothing. */
+/** Normalizes a path and drops a trailing slash. A `..` remains only at the start, where it matches nothing. */
 export const normalPath = (path: string): string => posix.normalize(path).replace(/^\.?\/?$|\/$/, '');
 const isWithin = (path: string, folder: string): boolean => folder === '' || `${path}/`.startsWith(`${folder}/`);
 const isArchive = ({ entries }: Root): boolean => !entries.some(snapshotOf);
@@ -80,7 +80,10 @@ export async function listFiles(backup: BackupFolder, selection: Selection): Pro
   return listing;
 }
 
-/** A file's content, or else a tar archive whose top member has the path's last name. */
+/**
+ * Yields a file's content. For a folder, or with `asArchive`, yields a tar archive whose top entry has the path's last
+ * name.
+ */
 export async function* fetchFiles(
   backup: BackupFolder,
   selection: Selection & { readonly asArchive?: boolean | undefined },
@@ -100,7 +103,10 @@ export async function* fetchFiles(
   else yield* archiveOf(repository, node, posix.basename(path));
 }
 
-/** Those above or below the path, each from the newest generation up to the time that has it. */
+/**
+ * Returns the volumes and host paths that contain `path` or lie below it, each in its newest copy up to `asOf`, and the
+ * times of all their copies.
+ */
 async function rootsOf(
   backup: BackupFolder,
   path: string,
@@ -146,7 +152,9 @@ async function rootsOf(
   };
 }
 
-/** The error for a deleted file names the last date that has it. */
+/**
+ * Returns the restic tree node at `path`. The error for a deleted file names the last date at which the backup has it.
+ */
 async function findNode(root: Root, path: string): Promise<TreeNode> {
   if (isArchive(root))
     throw notFound(

@@ -1,4 +1,4 @@
-/** The options that say what a backup holds. */
+/** The options that select what a backup contains. */
 import { posix } from 'node:path';
 import { OPTIONAL_PARTS, type OptionalPart } from '#agent/platform/contract/backup.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -6,7 +6,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { printable } from '#core/terminal/table.ts';
 import { excludes as schema } from '../restic/job.ts';
 
-/** What `--include` names. Undefined if it is not given. */
+/** Returns the parts that `--include` names. Undefined if the option is not given. */
 export function partsOf(invocation: Invocation): OptionalPart[] | undefined {
   const words = invocation.text('include')?.split(/[\s,]+/);
   const unknown = words?.find((word) => word !== 'none' && !OPTIONAL_PARTS.some((part) => part === word));
@@ -17,7 +17,7 @@ export function partsOf(invocation: Invocation): OptionalPart[] | undefined {
   return words && OPTIONAL_PARTS.filter((part) => words.includes(part));
 }
 
-/** What `--exclude` names. Undefined if it is not given. */
+/** Returns the paths that `--exclude` names, normalized and sorted. Undefined if the option is not given. */
 export function excludesOf(invocation: Invocation): string[] | undefined {
   const typed = invocation.texts('exclude');
   const paths = typed.filter((path) => path !== 'none').map((path) => posix.normalize(path).replace(/\/$/, ''));

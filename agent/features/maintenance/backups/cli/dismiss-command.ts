@@ -6,7 +6,7 @@ import { printable } from '#core/terminal/table.ts';
 import { describeRestore, subjectOf } from '../public/restore.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
-/** `--dismiss` ends the reports on restores that have stopped, and `--cancel` also ends those that run. */
+/** Runs `--dismiss`, which ends the reports on stopped restores, and `--cancel`, which also ends running restores. */
 export async function dismiss(invocation: Invocation, context: VerbContext): Promise<number> {
   const client = clientFor(invocation);
   const app = invocation.text('app');

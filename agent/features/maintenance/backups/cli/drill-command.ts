@@ -49,7 +49,10 @@ function drillHere(target: string, invocation: Invocation, context: VerbContext)
   };
 }
 
-/** A disk is preferred, because a provider may bill the download. */
+/**
+ * Returns the change that runs a scheduled backup and then its backup drill. Prefers a backup on a disk, because a
+ * provider may bill the download.
+ */
 async function drillScheduled(invocation: Invocation, context: VerbContext): Promise<LocalChange> {
   const client = clientFor(invocation);
   const { signal } = context;

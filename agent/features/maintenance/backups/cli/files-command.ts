@@ -51,7 +51,7 @@ export async function listBackedUp(invocation: Invocation, context: VerbContext)
   await withFiles(invocation, context, (path, listing) => {
     const { type: pathType, ...rest } = listing;
     output.document('backup-files', { path, pathType, ...rest });
-    // Rounded up, so that --as-of with that text chooses it.
+    // Times are rounded up to the second, so that --as-of with the printed text selects that copy.
     if (invocation.flag('dates'))
       return output.line(...new Set(listing.times.map((time) => formatLocal(time + 999).slice(0, 19))));
     const rows = listing.entries.map(({ name, type, bytes, modifiedAt }) => [
@@ -77,7 +77,7 @@ export function getBackedUp(invocation: Invocation, context: VerbContext): Promi
     if (target !== '-') requireFree(target);
     const what = printable(`${path} to ${target} from ${describeTime(listing)}`);
     const plan = async (): Promise<LocalPlan> => {
-      // The first piece shows that it can be read.
+      // Reading the first piece shows that the content is readable.
       for await (const _ of fetch()) break;
       return { steps: [`copy ${what}`] };
     };
@@ -107,7 +107,7 @@ function requireFree(target: string): void {
     throw new Fault('RN-CLI-001', printable(`there is no folder ${folder}`), { next: 'Create it.' });
 }
 
-/** The target appears only when it is complete. */
+/** Writes the fetched file or folder to `target`, which appears only when it is complete. */
 async function save(
   content: AsyncIterable<Uint8Array>,
   { type, entries, time }: FileListing,

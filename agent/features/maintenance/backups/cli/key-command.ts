@@ -27,7 +27,10 @@ export async function recoveryFileOfMesh(client: AgentClient, context: VerbConte
   return ownRecoveryFile(await keyOfBackups(client, context), context.env);
 }
 
-/** Before a backup: creates the key if the mesh has none, and adds a target's credentials to its file. */
+/**
+ * Prepares the recovery key before a backup: creates it if the mesh has none, and adds the target's credentials to its
+ * file.
+ */
 export async function handOverKey(
   client: AgentClient,
   context: VerbContext,
@@ -42,7 +45,7 @@ export async function handOverKey(
     const path = await replaceKey(client, context, file);
     context.output.note(printable(`Your recovery key is in ${path}. ${ADVICE}`));
   } else if (Object.entries(targets).some(([address, credentials]) => own.targets[address] !== credentials)) {
-    // A file without the key would pass for the whole.
+    // Without the secrets key, no file is written, because it would be mistaken for a complete recovery key.
     const text =
       own.secretsKeys.length === 0
         ? "This computer does not have the recovery key. Keep the target's credentials with it; a restore needs both."
@@ -51,7 +54,10 @@ export async function handOverKey(
   }
 }
 
-/** After a restore: saves the key on this computer if it is now the mesh's, so that later commands need no --key-file. */
+/**
+ * Saves the recovery key of a restore on this computer if it is now the mesh's key, so that later commands need no
+ * --key-file.
+ */
 export async function keepInherited(client: AgentClient, given: RecoveryFile, context: VerbContext): Promise<void> {
   try {
     const own = await recoveryFileOfMesh(client, context);
@@ -69,7 +75,7 @@ export async function keepInherited(client: AgentClient, given: RecoveryFile, co
   }
 }
 
-/** `backup key`. */
+/** Runs `backup key`, which creates, checks or replaces the recovery key. */
 export async function recoveryKey(invocation: Invocation, context: VerbContext): Promise<number> {
   const client = clientFor(invocation);
   const own = await recoveryFileOfMesh(client, context);
@@ -87,7 +93,7 @@ export async function recoveryKey(invocation: Invocation, context: VerbContext):
     });
   if (rotates) context.output.note(ROTATION_EFFECT);
   const run = async (): Promise<undefined> => {
-    // The mesh forgets the old key.
+    // Save the old key, because the mesh forgets it.
     if (rotates)
       context.output.note(
         printable(`What this computer has of the old key is in ${saveRecoveryFile(own, context.env, PLAIN_RESTIC)}.`),
@@ -124,7 +130,10 @@ function misfitOf(name: string, file: RecoveryFile, storeKey: string): Fault {
   return fault(`the secrets key in ${name} has a typing error, or was replaced with --new`);
 }
 
-/** The private half is on the disk before anything is sealed to it. Returns the file's path. */
+/**
+ * Creates a new secrets key, and returns the path of the recovery key's file. The private key is saved there before
+ * anything is sealed to it.
+ */
 async function replaceKey(
   client: AgentClient,
   context: VerbContext,

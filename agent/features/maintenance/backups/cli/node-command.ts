@@ -51,7 +51,10 @@ export async function restoreNode(
   });
 }
 
-/** The secrets key leaves this computer only if secrets return. */
+/**
+ * Returns the text of the recovery key, only if the plan restores secrets. Otherwise the secrets key does not leave
+ * this computer.
+ */
 async function keyFor(
   { needsKey }: ReplacementPlan,
   invocation: Invocation,
@@ -61,7 +64,7 @@ async function keyFor(
   return keys?.secretsKeys.length ? recoveryLines({ ...keys, targets: {} }).join('\n') : undefined;
 }
 
-/** Restores the parts whose backup no node could read, since it may be on this computer. False if none has returned. */
+/** Restores, from this computer, the parts whose backup no node could read. Returns whether any part was restored. */
 async function restoreFromHere(
   features: () => Promise<readonly Feature[]>,
   { input }: ReplacementPlan,

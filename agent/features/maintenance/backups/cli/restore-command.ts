@@ -37,7 +37,10 @@ import { errors } from '../storage/errors.ts';
 import { credentialsOf } from '../target/target.ts';
 import { serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
-/** `store restore` replaces no intact app, does not ask before `--volume`, and in a script leaves out what needs --yes. */
+/**
+ * The command that the user typed. `store restore` replaces no intact app, needs no confirmation for `--volume`, and in
+ * a script skips what needs --yes.
+ */
 type Spelling = 'backup restore' | 'store restore';
 
 interface Command {
@@ -99,7 +102,7 @@ async function confirmPlan(
   if (asks && (summary.steps.length > 0 || replacesFiles) && !invocation.flag('yes')) await confirm(context.signal);
 }
 
-/** The node that can read the backup, with the path and the credentials that it needs. */
+/** Returns the node that can read the backup, with the path and the credentials that it needs. */
 async function findRunner(
   { request, invocation, context }: Command,
   keys: RecoveryFile,
@@ -116,7 +119,7 @@ async function findRunner(
       : undefined;
   const { self } = await client.call('status', {});
   if (address === undefined) {
-    // A node's worker has temporary folders of its own.
+    // A node's worker has private temporary folders, so it cannot read this computer's /tmp.
     const isOnNode = (await client.remote()) === undefined && !/^(?:\/var)?\/tmp\//.test(resolve(from));
     return isOnNode ? { node: self, from: resolve(from) } : undefined;
   }
@@ -127,7 +130,7 @@ async function findRunner(
   return credentials && { node: self, from: address.text, targets: { [address.text]: JSON.stringify(credentials) } };
 }
 
-/** Undefined if no node can run it. */
+/** Has a node run the restore, and returns the exit code. Undefined if no node can run it. */
 async function restoreInMesh(command: Command): Promise<number | undefined> {
   const { isDryRun: verifies, invocation, context } = command;
   const client = clientFor(invocation);
@@ -160,7 +163,7 @@ async function restoreInMesh(command: Command): Promise<number | undefined> {
     const input = { node, request, key, verifies: readsAll, session: await follower.session() };
     return collect(client.stream('backups.plan-restore', input, patient(context)), follower.show).catch(giveUp);
   };
-  // The secrets key leaves this computer only if secrets return, or to be inherited.
+  // The secrets key leaves this computer only if secrets are restored, or if the mesh adopts the key as its own.
   const inherits =
     subjectOf(request) === undefined &&
     invocation.text('keyFile') !== undefined &&
@@ -173,7 +176,7 @@ async function restoreInMesh(command: Command): Promise<number | undefined> {
   if (found.end !== null || found.plan === undefined)
     return giveUp(found.end ?? new Fault(errors['RN-BACKUP-011'], 'its process ended without a result'));
   const { id, summary: planned } = found.plan;
-  // The admin signs what this command asked for, whatever the node has answered.
+  // The admin signs the request of this command, whatever the node has responded.
   const summary = { ...planned, order: planned.order && { ...planned.order, node, plan: id, request } };
   await confirmPlan(summary, true, command);
   return showResult(
@@ -200,7 +203,7 @@ function followerFor(node: string, { invocation, context }: Command): Follower {
   };
 }
 
-/** `--resume`. */
+/** Runs `backup restore --resume`, which follows a running restore or continues a stopped restore. */
 export async function resume(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const app = invocation.text('app');
   const operations = await clientFor(invocation).call('backups.restores', {});
@@ -221,7 +224,7 @@ async function resumeOne({ node, id, failure }: RestoreOperation, command: Comma
   const { invocation, context } = command;
   const client = clientFor(invocation);
   const summary = await summaryOf(client, { node, id });
-  // One that is running was confirmed, but this computer signs no new operator unseen.
+  // A running restore was already confirmed, but this computer signs no new operator without a confirmation.
   await confirmPlan(summary, failure !== null || summary.operators.length > 0, command);
   return showResult(
     await runRestore(client, { node, id }, summary, followerFor(node, command)),

@@ -37,7 +37,10 @@ import { backupSetUp } from '../public/set-up-kind.ts';
 const FOLLOW_MS = 30 * SECOND;
 const POLL_MS = 250;
 
-/** `backup run`. A folder that a node's schedule writes needs no --on, and the only schedule no name. */
+/**
+ * Runs `backup run`. A folder that has a schedule needs no --on, and the target may be omitted if there is only one
+ * schedule.
+ */
 export async function runBackup(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const typed = invocation.argument(0);
   const on = invocation.text('on');
@@ -72,7 +75,10 @@ function isForHere(invocation: Invocation): boolean {
   );
 }
 
-/** A node runs a remote target that has a schedule, unless an option asks for something else than that schedule. */
+/**
+ * Backs up once, or sets, ends or runs a schedule. A remote target that has a schedule is run by a node, unless an
+ * option requests other settings.
+ */
 export async function backupOrSchedule(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const address = addressOf(invocation.argument(0) ?? '');
   const hasInterval = invocation.number('every') !== undefined;
@@ -101,7 +107,10 @@ function hasSettings(invocation: Invocation): boolean {
   return invocation.flag('systemDisk') || values.some((value) => value !== undefined);
 }
 
-/** Returns the readers of the credentials. Without credentials, it is a single request. */
+/**
+ * Stores a schedule and its credentials, and returns the nodes that may read the credentials. Without credentials, this
+ * takes one request instead of an operation.
+ */
 async function setUp(
   client: AgentClient,
   input: InputOf<Api['backups.set-up']>,
@@ -183,7 +192,7 @@ async function runScheduled(scheduled: Scheduled): Promise<number> {
   };
   const run = async (): Promise<number | undefined> => {
     let before = await client.call('backups.list', {});
-    // That run has listed the store already, so its result says nothing about what was stored since.
+    // A run in progress has already listed the file store, so its result does not cover files that were stored since.
     if (await isRunning(scheduled)) {
       const note = systemClock.after(2 * SECOND, () =>
         context.output.note(printable(`waiting for the run that is under way on ${runner}; another one follows`)),
@@ -238,7 +247,7 @@ async function setSchedule(scheduled: Scheduled, everyMs: number, address: Addre
   return runLocalChange({ plan: { steps: [`back up ${what}`] }, run }, invocation, context);
 }
 
-/** Prints the result of the first run that `before` does not have. */
+/** Waits for the first result of a run that is not in `before`, and prints it. */
 async function followRun(scheduled: Scheduled, before: readonly Destination[]): Promise<number | undefined> {
   const { node, path, invocation, context } = scheduled;
   const { output } = context;
@@ -262,7 +271,7 @@ async function followRun(scheduled: Scheduled, before: readonly Destination[]): 
   output.document('store-backups', { backups: await client.call('backups.list', {}) });
   // The run has just ended, whatever this computer's clock says.
   const problem = result && problemOf(result, (result.lastFailure ?? result.lastGood)?.at ?? systemClock.wall());
-  // This run clears it, and it may not have been seen.
+  // This run clears the finding of the earlier run, which the user may not have seen.
   const earlier = before.find(({ host, path: folder }) => host === result?.host && folder === path);
   const found = earlier && findingOf(earlier);
   if (found !== undefined && !output.json) output.complain(printable(`an earlier run ${found}`));
@@ -298,7 +307,7 @@ async function followRun(scheduled: Scheduled, before: readonly Destination[]): 
 
 type Place = Pick<Destination, 'host' | 'path'>;
 
-/** The result of a run that `before` does not have. Undefined if none has come when `isOver` says so. */
+/** Polls for the result of a run that is not in `before`. Undefined if none has arrived when `isOver` returns true. */
 async function nextResult(
   client: AgentClient,
   place: Place,
@@ -309,7 +318,7 @@ async function nextResult(
   const runOf = ({ host, lastGood, lastFailure }: Destination): string => `${host} ${lastGood?.at} ${lastFailure?.at}`;
   const known = new Set(before.map(runOf));
   for (; ; await systemClock.sleep(POLL_MS)) {
-    // Asked first, so that a result which arrives meanwhile is seen.
+    // `isOver` is called first, so that a result which arrives meanwhile is not missed.
     const isLastLook = await isOver();
     const backups = await client.call('backups.list', {}, { signal });
     const found = matching(backups, place).find(
@@ -319,7 +328,10 @@ async function nextResult(
   }
 }
 
-/** Several nodes may use the same path. A node that was not given by its name matches any of them. */
+/**
+ * Returns the backups at the place's path, which several nodes may use. If no backup has the place's host name, all of
+ * them match.
+ */
 function matching(backups: readonly Destination[], place: Place): Destination[] {
   const atPath = backups.filter(({ path }) => path === place.path);
   const named = atPath.filter(({ host }) => host === place.host);

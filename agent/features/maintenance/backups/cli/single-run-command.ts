@@ -13,14 +13,20 @@ import type { RunReport } from '../run/run-report.ts';
 import { addressOf } from '../storage/address.ts';
 import { isTargetFault } from '../storage/errors.ts';
 
-/** The node may not use the credentials, has no rclone, or lost its process. */
+/**
+ * The error codes after which this computer tries the backup itself: the node may not use the credentials, has no
+ * rclone, or lost its process.
+ */
 const OF_THE_NODE: readonly string[] = [
   ERROR_CODE.operatorNotPermitted,
   ERROR_CODE.rcloneUnavailable,
   ERROR_CODE.backupFailed,
 ];
 
-/** Undefined if this computer must run it. Null if the run was good, and its report was lost. */
+/**
+ * Has a node run the backup once, and returns its report. Undefined if this computer must run the backup. Null if the
+ * run succeeded but its report was lost.
+ */
 export async function backUpOnNode(
   input: BackupInput,
   here: BackupContext,
@@ -50,7 +56,10 @@ export async function backUpOnNode(
   return null;
 }
 
-/** A remote of rclone may name this computer's folders, and SFTP without credentials uses its SSH key. */
+/**
+ * Starts the backup as an operation on the node. Undefined if only this computer can run it: an rclone remote may name
+ * local folders, and SFTP without credentials uses the local SSH key.
+ */
 async function start(
   input: BackupInput,
   here: BackupContext,

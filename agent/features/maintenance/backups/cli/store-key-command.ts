@@ -7,14 +7,17 @@ import { grouped, recoveryLines } from '#agent/features/storage/objects/public/r
 import { recoveryFileOfMesh } from './key-command.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
-/** A comment to earlier releases, and to a restore from a backup, which needs only the first key. */
+/**
+ * The prefix of a data key's line in the key file. Earlier releases read such a line as a comment, and so does a
+ * restore from a backup, which needs only the first key.
+ */
 const DATA_KEY_LABEL = '# data key:';
 
 export async function key(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const file = invocation.text('import');
   const secret = file === undefined ? await client.call('objects.key', {}, patient(context)) : readKey(file);
-  // An older agent has no data keys, and knows neither the method nor the field.
+  // An older agent has no data keys, and supports neither the method nor the field.
   const none = (error: unknown): string[] | Promise<never> =>
     isUnsupportedByPeer(error) ? [] : Promise.reject(error as Error);
   const dataKeys =

@@ -49,7 +49,9 @@ export async function withBackup<Result>(
   }
 }
 
-/** A folder in which this computer has no backup may be on a node. */
+/**
+ * Opens the target on this computer or, if this computer has no backup in that folder, on the node that has the disk.
+ */
 async function findTarget(
   typed: string,
   keys: RecoveryFile,

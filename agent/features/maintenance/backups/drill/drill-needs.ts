@@ -1,6 +1,7 @@
 /**
- * The secrets and images of a drill's copy. A node runs an image by its digest, so content with that digest is the
- * same image. Only the recovery key opens the secrets; without it, the copy gets the mesh's if they have not changed.
+ * Checks the secrets and images that a backup drill's copy of an app needs. A node runs an image by its digest, so
+ * content with that digest is the same image. Only the recovery key opens the backed-up secrets; without it, the copy
+ * gets the mesh's secrets if they have not changed.
  */
 import { createHash } from 'node:crypto';
 import type { AgentClient } from '#agent/api/client.ts';
@@ -14,20 +15,23 @@ import { keyOf, type SavedItem, titleOf, withNeeds } from '../state/manifest.ts'
 interface Sources {
   readonly client: AgentClient;
   readonly saved: SavedState;
-  /** The state of the mesh. */
+  /** The mesh's current state, in the form in which a backup saves it. */
   readonly current: readonly SavedItem[];
   readonly recoveryKey: string | null;
-  /** Undefined on a computer without the recovery key. */
+  /** The private keys that open the backup's secrets. Undefined on a computer without the recovery key. */
   readonly secretsKeys: readonly string[] | undefined;
 }
 
 interface Needs {
   readonly secrets: DrillCopy['secrets'];
-  /** What the drill does not prove. */
+  /** Notes on what the backup drill cannot prove about a real restore. */
   readonly caveats: readonly string[];
 }
 
-/** Throws if the app could not be restored as the drill starts it. */
+/**
+ * Checks that the backup has all that the app needs, and returns the secrets for its copy. Throws if the app could not
+ * be restored as the drill starts it.
+ */
 export async function checkNeeds(app: SavedItem, sources: Sources): Promise<Needs> {
   const items = withNeeds(app, sources.saved.manifest.items);
   const absent = app.needs.find((need) => !items.some((item) => keyOf(item) === need));
@@ -72,7 +76,7 @@ async function checkBlobs(item: SavedItem, { saved, recoveryKey, secretsKeys }: 
   }
 }
 
-/** Only for a secret's present readers, so that the node that relays the upload learns nothing. */
+/** Seals each backed-up secret for its current readers only, so that the node that relays the upload cannot read it. */
 async function sealForNodes(secrets: readonly SavedItem[], sources: Sources): Promise<DrillCopy['secrets']> {
   const { client, saved, secretsKeys = [] } = sources;
   const online = (await client.call('status', {})).nodes.filter(({ self, liveness }) => self || liveness === 'up');

@@ -47,7 +47,10 @@ export async function planDrill(
   return { folder, saved, apps, damage };
 }
 
-/** Records each result for `status`. Without `secretsKeys`, the copies get the mesh's present secrets. */
+/**
+ * Runs the backup drill of each app, and records its result for `status`. Without `secretsKeys`, the copies get the
+ * mesh's current secrets.
+ */
 export async function drillApps(
   client: AgentClient,
   { folder, saved, apps, damage }: DrillPlan,
@@ -82,7 +85,7 @@ export async function drillApps(
     context.output.note(printable(`starting a copy of ${app.name} from the backup`));
     const outcome = await start(app).catch((error: unknown) => {
       context.signal.throwIfAborted();
-      // None of these says anything about the backup.
+      // These errors are no evidence about the backup, so they are not recorded as a failed drill.
       if (
         isTargetFault(error) ||
         isFault(error, ERROR_CODE.wrongRecoveryKey) ||

@@ -1,4 +1,4 @@
-/** Cuts a tar archive where its content says, so that a changed or inserted file changes only the chunks around it. */
+/** Content-defined chunking of a tar archive, so that a changed or inserted file changes only the chunks around it. */
 const BLOCK_BYTES = 512;
 const CHUNK_BYTES_MIN = 1024 * 1024;
 const CHUNK_BYTES_MAX = 8 * CHUNK_BYTES_MIN;
@@ -6,7 +6,10 @@ const CHUNK_BYTES_MAX = 8 * CHUNK_BYTES_MIN;
 const BOUNDARY_BITS = 11;
 const SAMPLED_OFFSETS = [0, 148, 256, 508];
 
-/** Each chunk is valid until the next is requested. Files in an archive start at block boundaries, so no rolling hash is needed. */
+/**
+ * Splits a tar archive into chunks. Each chunk is valid only until the next is requested. Files in an archive start at
+ * block boundaries, so no rolling hash is needed.
+ */
 export async function* chunksOf(archive: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const buffer = Buffer.allocUnsafe(CHUNK_BYTES_MAX);
   let length = 0;

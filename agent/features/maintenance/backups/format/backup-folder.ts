@@ -22,18 +22,26 @@ import { Repository } from '../restic/repository.ts';
 import type { Storage } from '../storage/storage.ts';
 
 const FORMAT = 2;
-/** Each file that is read back from a remote target is a request. */
+/** The most files that one run reads back from a remote target to verify them, because each file costs a request. */
 const REMOTE_READS_MAX = 16;
 const COPIES = ['a', 'b'];
-/** The one index of format 1 counts as this generation. */
+/** The generation number given to the single index file of a format 1 backup. */
 const FORMAT_1_GENERATION = 1;
-/** An empty file for each generation, apart from `generations/` so that its loss shows. */
+/**
+ * The folder that holds an empty file for each generation. It is separate from `generations/`, so that a lost
+ * generation can be detected.
+ */
 const EXPECTED = 'expected';
-/** In that folder: an earlier backup at this path is gone, and no good run has reported that yet. */
+/**
+ * A marker file in `expected/`: an earlier backup at this path is gone, and no successful run has reported that yet.
+ */
 const RESTARTED = 'restarted';
-/** In that folder: generations have expired, and restic has not freed their space yet. */
+/** A marker file in `expected/`: generations have expired, and restic has not freed their space yet. */
 const UNPRUNED = 'unpruned';
-/** What file systems and desktops put on an empty disk, and what a run that was cut off at once leaves. */
+/**
+ * Matches the names that an empty folder may contain: what file systems and desktops put on an empty disk, and what a
+ * run leaves if it is interrupted at its start.
+ */
 const LITTER =
   /^(?:lost\+found|System Volume Information|\$RECYCLE\.BIN|\.Trash.*|\.Spotlight-V100|\.fseventsd|\.DS_Store|backup\.json\.part)$/;
 
@@ -46,16 +54,19 @@ const unusable = (text: string, next?: string): Fault =>
 export class BackupFolder {
   readonly storage: Storage;
   readonly data: DataFiles;
-  /** Has the snapshots that the generations of a subfolder list. */
+  /** The restic repository with the snapshots that this folder's generations list. */
   readonly repository: Repository;
   /** The text of `backup.json`. */
   readonly marker: string;
-  /** For messages. */
+  /** The folder's location, as messages show it. */
   readonly path: string;
   readonly #key: StoreKey;
-  /** Empty for the top folder. */
+  /** This folder's path within the storage. Empty for the top folder. */
   readonly #subfolder: string;
-  /** Generations whose second copy may be damaged. It is rewritten first, so that one is intact at all times. */
+  /**
+   * The generations whose second copy may be damaged. That copy is rewritten first, so that one copy is intact at all
+   * times.
+   */
   readonly #onlyFirstCopy = new Set<number>();
 
   constructor(storage: Storage, key: StoreKey, subfolder = '') {
@@ -65,16 +76,16 @@ export class BackupFolder {
     this.#subfolder = subfolder;
     this.marker = `${JSON.stringify({ format: FORMAT, key: key.id })}\n`;
     this.repository = new Repository(storage, key, subfolder === 'mesh' ? 'restic/host-paths' : 'restic/volumes');
-    // The metadata of an object is its owner's, and never names a snapshot.
+    // The top folder holds stored files, whose metadata comes from users and must never be read as naming a snapshot.
     this.data = new DataFiles(storage, key, this.#at(''), subfolder === '' ? undefined : this.repository);
   }
 
-  /** The backup of volumes within this one. */
+  /** Returns the subfolder that holds the backup of the volumes. */
   volumes(): BackupFolder {
     return this.#within('volumes');
   }
 
-  /** The backup of the features' state within this one. */
+  /** Returns the subfolder that holds the backup of the features' state. */
   mesh(): BackupFolder {
     return this.#within('mesh');
   }
@@ -83,12 +94,18 @@ export class BackupFolder {
     return this.#key.id;
   }
 
-  /** A version that equal content shares. It is keyed, so the names of files reveal nothing. */
+  /**
+   * Returns the version ID of a chunk, which is the same for equal content. The hash is keyed, so file names reveal
+   * nothing about the content.
+   */
   versionOf(content: Uint8Array): string {
     return createHmac('sha256', this.#key.derive('backup chunk')).update(content).digest().toString('hex', 0, 16);
   }
 
-  /** Without an intact marker, a backup is recognised by a generation that the key opens. */
+  /**
+   * Reports what the folder holds: nothing, a backup with this key or another key, or other files. Without an intact
+   * marker, a backup is recognised by a generation that the key opens.
+   */
   async identify(): Promise<'empty' | 'ours' | 'other-key' | 'other-files'> {
     const numbers = await this.numbers();
     const found = marker.safeParse(jsonOf((await this.#get('backup.json'))?.toString())).data;
@@ -112,7 +129,7 @@ export class BackupFolder {
     for (const number of await this.numbers()) if (!expected.includes(String(number))) await this.#expect(number);
   }
 
-  /** The generations whose files are gone although no run has deleted them. Oldest first. */
+  /** Returns the numbers of the generations whose files are gone although no run has deleted them, oldest first. */
   async vanished(): Promise<number[]> {
     const expected = await this.#expected();
     const found = new Set(await this.numbers());
@@ -121,7 +138,10 @@ export class BackupFolder {
       .sort((a, b) => a - b);
   }
 
-  /** For a generation that another folder refers to: it counts as vanished even if its marker was lost with it. */
+  /**
+   * Marks a generation that another folder refers to as expected, so that it counts as vanished even if its marker was
+   * lost with it.
+   */
   async expectGeneration(number: number): Promise<void> {
     if (number < (await this.nextNumber())) return;
     await this.prepare();
@@ -145,18 +165,21 @@ export class BackupFolder {
     return isNeeded ? this.#expect(UNPRUNED) : this.#stopExpecting(UNPRUNED);
   }
 
-  /** Call when a run has reported them. */
+  /**
+   * Clears the markers of vanished generations and of a restarted backup. Call it once a run has reported those losses.
+   */
   async forgetLosses(vanished: readonly number[]): Promise<void> {
     for (const name of [...vanished, RESTARTED]) await this.#stopExpecting(name);
   }
 
-  /** Oldest first. */
+  /** Returns the numbers of the folder's generations, oldest first. */
   async numbers(): Promise<number[]> {
     const names = await this.#names('generations');
     let numbers = names.flatMap((name) => (/^\d+\.[ab]$/.test(name) ? [Number.parseInt(name, 10)] : []));
     if (this.storage.isRemote) {
       const expected = await this.#names(EXPECTED);
-      // A first copy alone may be an upload that was cut off. Without deletes, the names of damaged copies stay.
+      // A first copy alone may be an interrupted upload. On a target that refuses deletes, damaged copies keep their
+      // names.
       const wasWritten = (number: number): boolean => names.includes(`${number}.b`) || expected.includes(`${number}`);
       const isSetAside = (number: number): boolean => names.some((name) => name.startsWith(`${number}.damaged-`));
       numbers = numbers.filter((number) => wasWritten(number) && !isSetAside(number));
@@ -164,19 +187,25 @@ export class BackupFolder {
     return [...new Set(numbers)].sort((a, b) => a - b);
   }
 
-  /** Also counts generations that were set aside or have vanished, so that no number is used twice. */
+  /**
+   * Returns the number for a new generation. Generations that were set aside or have vanished count too, so that no
+   * number is used twice.
+   */
   async nextNumber(): Promise<number> {
     const names = [...(await this.#names('generations')), ...(await this.#names(EXPECTED))];
     return Math.max(0, ...(await this.numbers()), ...names.map((name) => Number.parseInt(name, 10) || 0)) + 1;
   }
 
-  /** The generations that were set aside, and whose files nobody has deleted. */
+  /** Returns how many generations were set aside as damaged and still have their files. */
   async countSetAside(): Promise<number> {
     return new Set((await this.#names('generations')).flatMap((name) => /^\d+(?=\.damaged-\d+$)/.exec(name)?.[0] ?? []))
       .size;
   }
 
-  /** No generation if no copy is intact. `needsRepair` if one is not. */
+  /**
+   * Reads a generation from its two copies. `generation` is undefined if neither copy is intact, and `needsRepair` is
+   * true if either is missing or damaged.
+   */
   async readGeneration(number: number): Promise<{ readonly generation?: Generation; readonly needsRepair: boolean }> {
     const copies = await this.#readCopies(number);
     const sealed = copies.map((copy) => (copy.status === 'fulfilled' ? copy.value : undefined));
@@ -187,7 +216,7 @@ export class BackupFolder {
       if (needsRepair && copy === sealed[0]) this.#onlyFirstCopy.add(number);
       return { generation: generationRecord.parse(JSON.parse(gunzipSync(plain).toString())), needsRepair };
     }
-    // A read error may pass, so it is not damage.
+    // A read error may be temporary, so it does not count as damage.
     for (const copy of copies) if (copy.status === 'rejected') throw copy.reason;
     const index = number === FORMAT_1_GENERATION ? await this.#get('index') : undefined;
     const plain = index && this.#key.open('backup index', index);
@@ -227,7 +256,7 @@ export class BackupFolder {
       await this.storage.rename(this.#at(path), `${prefix}.damaged-${index + 1}`);
   }
 
-  /** This run's share of the files to read back. */
+  /** Returns this run's share of the files to read back for verification. */
   async dueForVerification(files: readonly Entry[], verifiesAll: boolean): Promise<Entry[]> {
     const cursor = await this.#cursor('verified');
     if (verifiesAll) return dueForVerification(files, cursor, Infinity);
@@ -249,17 +278,26 @@ export class BackupFolder {
     );
   }
 
-  /** The last version that was read back. */
+  /**
+   * Records the last version that was read back, so that the next run continues after it. Does nothing on a remote
+   * target.
+   */
   async writeCursor(version: string, name: Cursor = 'verified'): Promise<void> {
     if (!this.storage.isRemote) await this.#put(name, Buffer.from(version));
   }
 
-  /** A remote target may refuse to overwrite a cursor, so its sample is random. */
+  /**
+   * Returns the version after which verification continues. It is random for a remote target, which may refuse to
+   * overwrite a cursor file.
+   */
   async #cursor(name: Cursor): Promise<string> {
     return this.storage.isRemote ? randomBytes(16).toString('hex') : ((await this.#get(name))?.toString() ?? '');
   }
 
-  /** From a remote target, the second copy is downloaded only if there is a doubt. */
+  /**
+   * Reads both copies of a generation. From a remote target, the second copy is downloaded only if the first is damaged
+   * or their sizes differ.
+   */
   async #readCopies(number: number): Promise<PromiseSettledResult<Buffer | undefined>[]> {
     const [first = '', second = ''] = this.#copiesOf(number);
     if (!this.storage.isRemote) return Promise.allSettled([this.#get(first), this.#get(second)]);
@@ -283,7 +321,10 @@ export class BackupFolder {
     if (!(await this.#isExpected(name))) await this.#put(`${EXPECTED}/${name}`, Buffer.alloc(0));
   }
 
-  /** Where the file cannot be deleted, it gets content instead. */
+  /**
+   * Removes a marker from `expected/`. If the target refuses deletes, the marker gets content instead, because only an
+   * empty file counts.
+   */
   async #stopExpecting(name: number | string): Promise<void> {
     if (!(await this.#isExpected(name))) return;
     if (await this.storage.canDelete()) await this.#delete(`${EXPECTED}/${name}`);

@@ -15,7 +15,10 @@ export interface Chosen {
   readonly skipped: readonly Skipped[];
 }
 
-/** The newest generation that fits, and the others that might have fitted too. */
+/**
+ * Returns the newest intact generation that matches `wanted` and `asOf`, and the skipped generations that might have
+ * matched too. Throws if there is none.
+ */
 export async function chooseGeneration(
   folder: BackupFolder,
   wanted: number | undefined,
@@ -58,7 +61,10 @@ export async function chooseGeneration(
   );
 }
 
-/** The last generation before the chosen one whose date has passed and is after the time. Nothing tells which of the two dates is right. */
+/**
+ * Returns the last generation numbered before `chosen` but dated between `asOf` and now, if any. A clock was wrong
+ * then, and nothing shows which of the two dates is right.
+ */
 async function datedLater(folder: BackupFolder, chosen: number, asOf: number): Promise<Skipped[]> {
   const now = systemClock.wall();
   for (const number of asOf >= now ? [] : (await folder.numbers()).filter((each) => each < chosen).toReversed()) {

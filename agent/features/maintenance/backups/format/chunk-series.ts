@@ -1,4 +1,7 @@
-/** Generations whose entries are snapshots of restic, or the chunks of streams in order. Equal chunks share a file. */
+/**
+ * A series of generations whose entries are restic snapshots, or the ordered chunks of streams. Equal chunks share a
+ * file.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -16,36 +19,47 @@ import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
 import { archiveOf } from '../restic/archive.ts';
 import { type Files, type SnapshotOptions, Snapshots } from './snapshots.ts';
 
-/** Transfers overlap, so that the latency of a remote target does not limit them. */
+/**
+ * The number of chunks that are transferred at once, so that the latency of a remote target does not limit the speed.
+ */
 const CHUNKS_AT_ONCE = 4;
-/** The only member of the archive of a host path that is a file. */
+/** The name of the only entry in the archive of a host path that is a single file. */
 const SINGLE_FILE = '.robonet-file';
 
 export interface SeriesOptions extends SnapshotOptions {
   readonly policy: HistoryPolicy;
-  /** The schedule started the run because its interval had passed. */
+  /** True if the schedule started the run because its interval had passed. */
   readonly isDue: boolean;
   readonly allowsShrink: boolean;
-  /** For the volumes: the generations of the folder `mesh`. Each needs the volumes of its run. */
+  /**
+   * Returns the generations of the folder `mesh`, each of which needs the volumes of its run. Given only for the series
+   * of volumes.
+   */
   readonly referrers?: () => readonly Head[];
 }
 
 export interface SeriesOutcome {
   readonly hasFailures: boolean;
-  /** The series lacks something current. Default: `hasFailures`. */
+  /** True if the series lacks some current data. Default: `hasFailures`. */
   readonly isPartial?: boolean;
-  /** The same holds for no earlier part of the run. Default: the opposite of `isPartial`. */
+  /**
+   * True if neither this series nor an earlier part of the run lacks current data. Default: the opposite of
+   * `isPartial`.
+   */
   readonly isRunComplete?: boolean;
-  /** For the folder `mesh`. */
+  /** The additional fields that a generation of the folder `mesh` records. */
   readonly details?: Pick<Generation, 'volumes' | 'apps' | 'holds'>;
 }
 
 export interface SeriesResult {
-  /** Undefined until something has been copied. */
+  /** The number of the newest generation. Undefined until something has been copied. */
   readonly generation: number | undefined;
   readonly copiedBytes: number;
   readonly verifiedBytes: number;
-  /** Damaged chunks and snapshots that could not be copied again, and generations that were set aside. */
+  /**
+   * The number of damaged chunks and snapshots that could not be copied again. `lostGenerations` counts the generations
+   * that were set aside.
+   */
   readonly lostChunks: number;
   readonly lostGenerations: number;
   readonly repaired: readonly string[];
@@ -61,7 +75,7 @@ function queued<Value>(promise: Promise<Value>): Promise<Value> {
   return promise;
 }
 
-/** The content of a snapshot is a tar archive. */
+/** Yields the content of a stream's entries in order. A restic snapshot is yielded as a tar archive. */
 export async function* contentOf(folder: BackupFolder, entries: readonly Entry[]): AsyncGenerator<Uint8Array> {
   const snapshot = entries[0] && snapshotOf(entries[0]);
   if (snapshot !== undefined) {
@@ -77,12 +91,12 @@ export async function* contentOf(folder: BackupFolder, entries: readonly Entry[]
   for (const chunk of reading) yield* await chunk;
 }
 
-/** Throws if a part is damaged or missing. */
+/** Reads the entries' whole content, and throws if a part is damaged or missing. */
 export async function verifyContent(folder: BackupFolder, entries: readonly Entry[]): Promise<void> {
   await Array.fromAsync(contentOf(folder, entries), ({ length }) => length);
 }
 
-/** One run's changes to a series. */
+/** Adds one run's generation to a series, and verifies and prunes the earlier generations. */
 export class ChunkSeries {
   /** The streams of the newest generation, by name. */
   readonly earlier: ReadonlyMap<string, Entry[]>;
@@ -113,7 +127,7 @@ export class ChunkSeries {
     this.#signal = signal;
   }
 
-  /** Prunes, repairs and verifies what is there. */
+  /** Opens the series in `folder`, and prunes, repairs and verifies its existing generations. */
   static async open(
     client: AgentClient,
     context: WorkContext,
@@ -124,23 +138,27 @@ export class ChunkSeries {
     const inventory = await Inventory.read(folder);
     const snapshots = new Snapshots(client, context, folder, options);
     const series = new ChunkSeries(folder, inventory, snapshots, options, context.signal);
-    // A lower --keep makes room on a full disk, which has none for repacking. `finish` does that, and reports a failure.
+    // A lower --keep must free space on a full disk, which has no space for repacking. `finish` repacks, and reports a
+    // failure.
     if (await series.#expire()) await series.#prune(0);
     await inventory.repair();
     await series.#verify(inventory.files().filter(isChunk));
     return series;
   }
 
-  /** `archive` is read only from a node that cannot run restic. */
+  /**
+   * Copies a volume or host path as a restic snapshot, and returns its entries. `archive` is read instead only if the
+   * node cannot run restic.
+   */
   async copyFiles(files: Files, archive: () => AsyncIterable<Uint8Array>): Promise<Entry[]> {
     const { name, etag, source } = files;
     const earlier = this.earlier.get(name) ?? [];
     const snapshot = await this.snapshots.copy(files, earlier[0]).catch(async (error: unknown) => {
-      // The part that has filled the disk must leave room for the other apps.
+      // Delete the partial copy that has filled the disk, so that the other apps have space.
       if ((error as NodeJS.ErrnoException).code === 'ENOSPC') await this.#prune(0);
       throw error;
     });
-    // Its disk may be dead or unmounted, and then the last copy must not expire.
+    // An empty host path may be on a dead or unmounted disk, and then its last copy must not expire.
     const isEmptied = 'node' in source && snapshot?.size === 0 && totalBytes(earlier) >= LIMITS.emptiedBytesMin;
     if (isEmptied && !this.#options.allowsShrink) {
       this.emptied.push(files.path);
@@ -150,7 +168,7 @@ export class ChunkSeries {
     return ('snapshot' in source ? this.unchanged(name, etag) : undefined) ?? this.copy(name, etag, archive());
   }
 
-  /** The stream's earlier entries, if they have this ETag and all of their files. */
+  /** Returns the stream's entries in the newest generation, if they have this ETag and all their files are present. */
   unchanged(name: string, etag: string): Entry[] | undefined {
     const entries = this.earlier.get(name);
     const isCurrent = (entry: Entry): boolean => entry.etag === etag && this.#present.has(entry.version);
@@ -241,7 +259,7 @@ export class ChunkSeries {
     return this.#inventory.newest;
   }
 
-  /** Oldest first. */
+  /** Returns the summaries of the series' generations, oldest first. */
   heads(): Head[] {
     return this.#inventory.heads();
   }
@@ -253,7 +271,10 @@ export class ChunkSeries {
     return this.#freeSpace();
   }
 
-  /** They are then copied again if a stream still has them. */
+  /**
+   * Reads the entries' files and sets the damaged files aside, so that they are copied again if a stream still contains
+   * them.
+   */
   async setDamagedAside(entries: readonly Entry[]): Promise<void> {
     for (const entry of entries) {
       if (await this.#isIntact(entry)) continue;
@@ -262,7 +283,7 @@ export class ChunkSeries {
     }
   }
 
-  /** Deletes the expired generations. Returns whether a snapshot has gone with them. */
+  /** Deletes the expired generations. Returns whether a restic snapshot was deleted with them. */
   async #expire(): Promise<boolean> {
     const countSnapshots = (): number => this.#inventory.files().filter((entry) => !isChunk(entry)).length;
     const before = countSnapshots();
@@ -274,7 +295,7 @@ export class ChunkSeries {
 
   #pinned(): Set<number> {
     const heads = this.heads();
-    // Version 0.4 names the generation only inside the manifest.
+    // Version 0.4 names the generation of volumes only inside the manifest, so it is found by its date.
     const byDate = ({ run, time }: Head): number | undefined =>
       run === undefined ? heads.findLast((head) => (head.time ?? 0) <= (time ?? 0))?.number : undefined;
     const referred = this.#options.referrers?.().flatMap((referrer) => referrer.volumes ?? byDate(referrer) ?? []);
@@ -289,7 +310,9 @@ export class ChunkSeries {
     return failure;
   }
 
-  /** A failure must not keep the rest of the mesh from being copied. */
+  /**
+   * Has restic free unused space. Returns a failure instead of throwing, so that the rest of the mesh is still copied.
+   */
   async #prune(repackBytesMax: number): Promise<Failure | undefined> {
     try {
       if (await this.#folder.storage.canDelete()) await this.snapshots.prune(this.#inventory.files(), repackBytesMax);
@@ -301,7 +324,7 @@ export class ChunkSeries {
     }
   }
 
-  /** Reuses the file of an interrupted run. */
+  /** Writes a chunk's file, unless an interrupted run has left a usable copy. */
   async #store(entry: Entry, chunk: Uint8Array): Promise<void> {
     const folder = this.#folder;
     const { verifiesAll } = this.#options;

@@ -12,11 +12,17 @@ import type { Content, Storage } from '../storage/storage.ts';
 export const NONCE_BYTES = 12;
 const BLOCK_BYTES = 1024 * 1024;
 const OVERHEAD_BYTES = NONCE_BYTES + 16;
-/** A larger version goes to a remote target in parts, so that its upload can resume. The format depends on it. */
+/**
+ * The size of one part. A larger version goes to a remote target in parts, so that its upload can resume. The backup
+ * format depends on this value.
+ */
 const PART_BYTES = 16 * BLOCK_BYTES;
-/** FAT32 takes files below 4 GiB. */
+/** The largest file that FAT32 can hold. */
 const FILE_BYTES_MAX = 2 ** 32 - 1;
-/** A folder of FAT32 takes 16,000 of these names. Further files go to the 256 subfolders of `overflow`. */
+/**
+ * The most files in the folder `data`, because a FAT32 folder holds only 16,000 such names. Further files go to the 256
+ * subfolders of `overflow`.
+ */
 const FOLDER_FILES_MAX = 8_000;
 
 type Version = Pick<Entry, 'version' | 'size'> & Partial<Pick<Entry, 'metadata'>>;
@@ -36,10 +42,10 @@ const sealedSize = (size: number): number => size + OVERHEAD_BYTES * Math.ceil(s
 export class DataFiles {
   readonly #storage: Storage;
   readonly #key: StoreKey;
-  /** Empty, or ending with a slash. */
+  /** The path of the backup's subfolder, ending with a slash. Empty for the top folder. */
   readonly #prefix: string;
   readonly #repository: Repository | undefined;
-  /** Of the files in `data`. Undefined until the first write. */
+  /** The number of files in `data`. Undefined until the first write. */
   #count: number | undefined;
 
   constructor(storage: Storage, key: StoreKey, prefix: string, repository: Repository | undefined) {
@@ -49,14 +55,14 @@ export class DataFiles {
     this.#repository = repository;
   }
 
-  /** All that are in one file, listed or not. */
+  /** Returns every version that is stored as a single file, whether or not a generation lists it. */
   async versions(): Promise<string[]> {
     const overflow = await this.#storage.sizes(`${this.#prefix}overflow`);
     const names = [...(await this.#storage.list(`${this.#prefix}data`)), ...overflow.keys()];
     return names.filter((name) => /^[0-9a-f]{32}$/.test(name));
   }
 
-  /** The versions whose files have the right lengths. */
+  /** Returns the versions among `entries` whose files exist and have the right lengths. */
   async present(entries: Iterable<Version>): Promise<Set<string>> {
     const versions = new Set<string>();
     for (const entry of entries) {
@@ -67,7 +73,7 @@ export class DataFiles {
     return versions;
   }
 
-  /** Skips the parts that an interrupted run has written. */
+  /** Seals and writes a version's content. Skips the parts that an interrupted run has already written. */
   async write(entry: Version, open: (offset: number, length: number) => Content): Promise<void> {
     const files = await this.#newFilesOf(entry);
     for (const file of files) {
@@ -78,12 +84,18 @@ export class DataFiles {
     }
   }
 
-  /** Yields only verified bytes. */
+  /**
+   * Yields a version's content, each block only after it has been authenticated. Throws if a block is damaged or
+   * missing.
+   */
   async *read(entry: Version): AsyncGenerator<Uint8Array> {
     for (const file of await this.#filesOf(entry)) yield* this.#open(file);
   }
 
-  /** From then on the version counts as missing, so every run tries to copy it again. Its intact parts stay. */
+  /**
+   * Renames a version's damaged files. The version then counts as missing, so every run tries to copy it again. Its
+   * intact parts stay.
+   */
   async setAside(entry: Version): Promise<void> {
     const files = await this.#filesOf(entry);
     for (const file of files)
@@ -91,7 +103,7 @@ export class DataFiles {
         await this.#storage.rename(file.path, `${file.path}.damaged`);
   }
 
-  /** The space of a snapshot is freed by the next prune. */
+  /** Deletes a version's files. The space of a restic snapshot is freed only by the next prune. */
   async remove(entry: Version): Promise<void> {
     const id = entry.metadata?.['id'] ?? '';
     if (this.#repository !== undefined && isId(id))
@@ -115,7 +127,10 @@ export class DataFiles {
     }));
   }
 
-  /** A backup may have been moved between a folder and a remote target, so either can have all forms. */
+  /**
+   * Returns every layout in which a version may be stored. A backup may have been moved between a folder and a remote
+   * target, so either can have any layout.
+   */
   #formsOf(entry: Version): Part[][] {
     return (['data', 'overflow'] as const).flatMap((area) => [
       [this.#wholeOf(entry, area)],
@@ -189,7 +204,10 @@ export class DataFiles {
   }
 }
 
-/** The last block may be shorter. Each is valid until the next is requested. */
+/**
+ * Splits content into blocks of `blockBytes`; the last block may be shorter. Each block is valid only until the next is
+ * requested.
+ */
 async function* blocksOf(content: Content, blockBytes: number): AsyncGenerator<Uint8Array> {
   const block = Buffer.allocUnsafe(blockBytes);
   let length = 0;

@@ -5,25 +5,28 @@ import { expired, type HistoryPolicy } from '../model/history.ts';
 
 export type Head = Pick<Generation, 'number' | 'time' | 'isFinished' | 'keep' | 'run' | 'volumes' | 'apps'>;
 
-/** Generations expire in any order, so it has the sets of all that need it. */
+/** A file of the backup, with bit sets of all the generations that need it, because generations expire in any order. */
 interface ListedFile {
   readonly entry: Entry;
   listedBy: bigint;
-  /** The finished ones that have had its content. */
+  /** The bit set of the finished generations that have had this file's content. */
   readonly promisedBy: bigint;
 }
 
 export class Inventory {
   newest: Generation | undefined;
-  /** Generations of which no copy is intact. */
+  /** The numbers of the generations of which no copy is intact. */
   readonly damaged: number[] = [];
   readonly #folder: BackupFolder;
   readonly #heads = new Map<number, Head>();
-  /** By version. */
+  /** The files that the generations list, by version. */
   readonly #files = new Map<string, ListedFile>();
-  /** By number, the bit that stands for a generation in a set. A million files cannot each have an array. */
+  /**
+   * The bit that stands for each generation in a bit set, by generation number. An array for each of a million files
+   * would take too much memory.
+   */
   readonly #bits = new Map<number, bigint>();
-  /** The set of those in `#heads`. */
+  /** The bit set of the generations in `#heads`. */
   #kept = 0n;
   readonly #needRepair: number[] = [];
 
@@ -46,7 +49,7 @@ export class Inventory {
     return this.#heads.size;
   }
 
-  /** Everything that a generation lists. */
+  /** Returns the entry of every file that any generation lists. */
   files(): Entry[] {
     return [...this.#files.values()].map(({ entry }) => entry);
   }
@@ -69,12 +72,15 @@ export class Inventory {
     this.#note(generation);
   }
 
-  /** Oldest first. */
+  /** Returns the summaries of the generations, oldest first. */
   heads(): Head[] {
     return [...this.#heads.values()];
   }
 
-  /** Deletes a file only because a generation that is deleted lists it. The generation goes last, so an interrupted prune is resumed. */
+  /**
+   * Deletes the expired generations and the files that only they list, and returns their numbers. The generations are
+   * deleted last, so an interrupted prune is resumed.
+   */
   async prune(
     policy: HistoryPolicy,
     pinned?: ReadonlySet<number>,
@@ -101,7 +107,7 @@ export class Inventory {
     this.newest = generation;
     this.#heads.set(number, { number, time, isFinished, keep, run, volumes, apps });
     const bit = this.#bits.get(number) ?? 1n << BigInt(this.#bits.size);
-    // A finished generation replaces its own unfinished form, and no longer lists what only that one did.
+    // A finished generation replaces its unfinished form, and no longer lists the files that only that form listed.
     if (this.#bits.has(number)) for (const file of this.#files.values()) file.listedBy &= ~bit;
     this.#bits.set(number, bit);
     this.#kept |= bit;

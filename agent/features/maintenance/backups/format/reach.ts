@@ -4,7 +4,10 @@ import type { Head } from './inventory.ts';
 import { intactManifestOf } from './saved-state.ts';
 import { restorableApps } from '../state/manifest.ts';
 
-/** By app, the date of the oldest of these generations of the folder `mesh` that has it. It stops when all `wanted` are found. */
+/**
+ * Returns, for each app, the date of the oldest generation of the folder `mesh` that contains it. Stops once all
+ * `wanted` apps are found.
+ */
 export async function reachOf(
   mesh: BackupFolder,
   oldestFirst: readonly Head[],
@@ -18,7 +21,7 @@ export async function reachOf(
   return Object.fromEntries([...reach].filter(([app]) => wanted?.includes(app) ?? true));
 }
 
-/** Version 0.4 lists them only there. */
+/** Returns the apps in a generation's manifest, which is the only place where version 0.4 lists them. */
 async function appsInManifest(mesh: BackupFolder, number: number): Promise<string[]> {
   const { generation } = await mesh.readGeneration(number);
   const manifest = generation && (await intactManifestOf(mesh, generation));

@@ -1,4 +1,7 @@
-/** The X25519 key to which a backup's secrets are sealed. The mesh has its public half, and the owner its private one. */
+/**
+ * The X25519 key to which a backup's secrets are sealed. The mesh has the public key, and the owner has the private
+ * key.
+ */
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { RecoveryFile } from '#agent/features/storage/objects/public/recovery-file.ts';
@@ -24,7 +27,10 @@ export function keyOfBackups(client: AgentClient, context: WorkContext): Promise
     );
 }
 
-/** For a node's own runs, which take nothing from root's files. */
+/**
+ * Returns the mesh's backup key alone, without secrets keys or credentials. A node's own runs use it, because they read
+ * none of root's files.
+ */
 export async function keysOfMesh(client: AgentClient, context: WorkContext): Promise<RecoveryFile> {
   return { storeKey: await keyOfBackups(client, context), secretsKeys: [], targets: {} };
 }

@@ -26,7 +26,7 @@ export async function readManifest(folder: BackupFolder, entries: readonly Entry
   return manifestSchema.parse(await json(contentOf(folder, entries)));
 }
 
-/** Undefined if it is damaged. */
+/** Returns a generation's manifest, or undefined if it is damaged. */
 export function intactManifestOf(folder: BackupFolder, { entries }: Generation): Promise<Manifest | undefined> {
   const own = entries.filter(({ name }) => name === MANIFEST);
   return readManifest(folder, own).catch((error: unknown) =>
@@ -34,7 +34,10 @@ export function intactManifestOf(folder: BackupFolder, { entries }: Generation):
   );
 }
 
-/** The first generation's date alone does not tell, because a clock may have been ahead. */
+/**
+ * Whether the backup began after `time`. Checks every generation, because a clock may have been ahead when the first
+ * was written.
+ */
 async function beganAfter(folder: BackupFolder, time: number): Promise<boolean> {
   for (const number of new Set([1, ...(await folder.numbers())])) {
     const { generation } = await folder.readGeneration(number);
@@ -46,7 +49,7 @@ async function beganAfter(folder: BackupFolder, time: number): Promise<boolean> 
 
 export class SavedState {
   readonly manifest: Manifest;
-  /** When the run began that last found a change. */
+  /** The start time of the last run that found a change. */
   readonly time: number;
   readonly #folder: BackupFolder;
   readonly #reader: VolumeReader;
@@ -60,7 +63,10 @@ export class SavedState {
     this.#streams = Map.groupBy(generation.entries, ({ name }) => name);
   }
 
-  /** The newest intact generation up to the time. Undefined for a backup from before they held state. */
+  /**
+   * Opens the newest intact generation up to `asOf`, and adds the skipped generations to `failed`. Undefined if the
+   * backup held no state at that time.
+   */
   static async open(
     backup: BackupFolder,
     asOf: number | undefined,
@@ -89,7 +95,7 @@ export class SavedState {
     return contentOf(this.#folder, this.#entriesOf(kind, id));
   }
 
-  /** Like `read`, but a host path lacks only its damaged files, which are added to `failed`. */
+  /** Yields a blob like `read`, but tolerates damaged files in a host path, and adds them to `failed`. */
   async *salvage(kind: string, id: string, failed: { name: string; error: string }[]): AsyncGenerator<Uint8Array> {
     const name = hostPathOf(blobName(kind, id)) ?? id;
     yield* this.#reader.content(name, this.#entriesOf(kind, id));
@@ -122,7 +128,10 @@ export class SavedState {
     throw new Fault(errors['RN-BACKUP-009'], `${why}; give the whole recovery key with --key-file`);
   }
 
-  /** The public half of the last key that fits: a typing error must not become the mesh's key. */
+  /**
+   * Returns the public key of the last of `keys` that this generation is sealed to, or null. A mistyped key must not
+   * become the mesh's key.
+   */
   recoveryKeyOf(keys: readonly string[]): string | null {
     const given = keys.map((key) => publicKeyOf(privateKeyOf(key)));
     // A manifest of version 0.3 lacks the key, but it is the ETag of each private blob.
@@ -140,7 +149,7 @@ export class SavedState {
     for (const { id } of blobs) await verifyContent(this.#folder, this.#entriesOf(kind, id));
   }
 
-  /** The item without the blobs that the backup's run reported as not copied. */
+  /** Returns the item without the blobs that the backup run did not copy. */
   copiedPart(item: SavedItem): SavedItem {
     return { ...item, blobs: item.blobs.filter(({ id }) => this.#streams.has(blobName(item.kind, id))) };
   }

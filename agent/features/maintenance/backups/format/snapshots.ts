@@ -1,4 +1,4 @@
-/** The entries of a series that are restic's snapshots, during one run. */
+/** Creates, verifies and prunes the restic snapshots of one series during one run. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -18,7 +18,10 @@ import { RepositoryWriter } from '../restic/writer.ts';
 import { errors } from '../storage/errors.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
-/** On FAT or a network share, a file that keeps its size and time shows its change only when it is read. */
+/**
+ * The interval at which a host path is read in full. On FAT or a network share, a change that keeps a file's size and
+ * time is found only by reading the file.
+ */
 const FULL_READ_MS = 30 * DAY;
 
 export interface SnapshotOptions {
@@ -27,21 +30,21 @@ export interface SnapshotOptions {
 }
 
 export interface Files {
-  /** Of the entry. */
+  /** The name of the entry in the generation. */
   readonly name: string;
   readonly etag: string;
-  /** `SERVICE/VOLUME`, or a host path. */
+  /** The path of the files as users name it: `SERVICE/VOLUME`, or a host path. */
   readonly path: string;
   readonly source: JobSource;
-  /** Those of the whole backup. */
+  /** The `--exclude` paths of the whole backup. */
   readonly excludes: readonly string[];
 }
 
 export class Snapshots {
   readonly writer: RepositoryWriter;
-  /** A copy has failed after it had added packs. */
+  /** True once a copy has failed after it had added packs. */
   hasUnfinishedUpload: boolean = false;
-  /** Why the first files that became an archive did so. */
+  /** Why files were copied as an archive instead of with restic, for the first such copy of this run. */
   withoutRestic: Failure | undefined;
   /** The paths whose last snapshot had lost a part, and that were copied again. */
   readonly repaired: string[] = [];
@@ -49,7 +52,7 @@ export class Snapshots {
   readonly #context: WorkContext;
   readonly #folder: BackupFolder;
   readonly #options: SnapshotOptions;
-  /** In this run. No generation may list them yet. */
+  /** The snapshots made in this run, which no generation may list yet. */
   readonly #made: Entry[] = [];
   #verified: Promise<void> | undefined;
 
@@ -61,7 +64,10 @@ export class Snapshots {
     this.#options = options;
   }
 
-  /** Undefined if the node cannot run restic, and the backup has no snapshot of these files yet. */
+  /**
+   * Copies the files as a restic snapshot, and returns its entry. Undefined if the node cannot run restic and the
+   * backup has no snapshot of these files yet.
+   */
   async copy(files: Files, inBackup: Entry | undefined): Promise<Entry | undefined> {
     await this.verify();
     const earlier =
@@ -87,7 +93,7 @@ export class Snapshots {
     }
   }
 
-  /** Makes them known to plain restic, and returns how many have lost a part. */
+  /** Publishes the listed snapshots, so that plain restic shows them. Returns how many snapshots have lost a part. */
   async finish(listed: readonly Entry[]): Promise<number> {
     const { repository } = this.#folder;
     const { verifiesAll } = this.#options;
@@ -115,7 +121,7 @@ export class Snapshots {
     }
   }
 
-  /** Reads back this run's share of the packs, and repairs the index. It does so once. */
+  /** Reads back this run's share of the packs, and repairs the index. Repeated calls share the first result. */
   verify(): Promise<void> {
     this.#verified ??= this.#verify();
     return this.#verified;
@@ -127,7 +133,7 @@ export class Snapshots {
     const due = (await folder.packsDueForVerification(packs, this.#options.verifiesAll)).map(({ version }) => version);
     await this.writer.verify(due);
     await this.writer.repair();
-    // A full disk must not stop the prune that makes room. The series' own cursor reports it.
+    // A full disk must not stop the prune that frees space. Writing the series' own cursor reports the error.
     await folder.writeCursor(due.at(-1) ?? '0', 'verified-packs').catch(() => undefined);
   }
 
@@ -197,7 +203,10 @@ export class Snapshots {
     return { name, size, etag, metadata, version: id.slice(0, 32) };
   }
 
-  /** Undefined unless it is whole. restic has just found each of its blobs in the index. */
+  /**
+   * Returns the size of a new snapshot's files, or undefined if a part is missing. The trees need not be read, because
+   * restic has just found each blob in the index.
+   */
   async #sizeOf({ tree, summary }: NonNullable<Session['snapshot']>): Promise<number | undefined> {
     const { repository } = this.#folder;
     if (summary === undefined || this.#options.verifiesAll) return repository.measure(tree);

@@ -1,4 +1,7 @@
-/** Reads the volumes or host paths of one generation for a restore. It saves what a damaged copy still has, and names the rest. */
+/**
+ * Reads the volumes or host paths of one generation for a restore. Salvages the intact files of a damaged copy, and
+ * lists the damaged files.
+ */
 import { Readable } from 'node:stream';
 import { extract } from 'tar-stream';
 import { isFault } from '#core/errors/fault.ts';
@@ -14,7 +17,7 @@ import type { Snapshot } from '../restic/writer.ts';
 import { DAMAGED } from '../storage/errors.ts';
 
 const NAMED_FILES_MAX = 100;
-/** They are kept in memory. */
+/** The most bytes of lost blobs that are recovered from the live volume. They are kept in memory. */
 const RECOVERED_BYTES_MAX = 128 * 1024 ** 2;
 
 /** One file of the volume as it is in the mesh now, as a tar archive. */
@@ -26,7 +29,7 @@ export class VolumeReader {
   readonly #folder: BackupFolder;
   readonly #generation: number;
   readonly #recovered = new Map<string, Uint8Array>();
-  /** By volume, its last reading. */
+  /** The most recent read of each volume, with the damage that it found. */
   readonly #readings = new Map<string, Salvage>();
 
   constructor(folder: BackupFolder, generation: number) {
@@ -34,7 +37,10 @@ export class VolumeReader {
     this.#generation = generation;
   }
 
-  /** Any damage throws in a single file, and in an archive that was made without restic. */
+  /**
+   * Yields a volume as a tar archive, and records damaged files instead of failing. Damage does throw in the copy of a
+   * single file, and in an archive that was made without restic.
+   */
   async *content(volume: string, entries: readonly Entry[]): AsyncGenerator<Uint8Array> {
     const { repository } = this.#folder;
     const [entry] = entries;
@@ -50,8 +56,8 @@ export class VolumeReader {
   }
 
   /**
-   * Reads it once. With `present`, the volume is in use: its files give the blobs that they still have, and it throws
-   * rather than have them replaced by a copy that has lost most of its files.
+   * Reads a volume's copy once to find damage. `present` is given if the volume is in use: lost blobs are then
+   * recovered from its current files, and this throws if the copy has lost most of its files.
    */
   async verify(volume: string, entries: readonly Entry[], present?: PresentFile): Promise<void> {
     await Array.fromAsync(this.content(volume, entries), ({ length }) => length);
@@ -62,7 +68,9 @@ export class VolumeReader {
     if (2 * lost > reading.intactFiles + reading.damage.length) throw unusable(DAMAGED);
   }
 
-  /** The paths of the regular files in a folder. With restic, it reads no content. */
+  /**
+   * Yields the paths of the regular files in a folder's copy. Reads no file content if the copy is a restic snapshot.
+   */
   async *files(entries: readonly Entry[]): AsyncGenerator<string> {
     const { repository } = this.#folder;
     const snapshot = entries[0] && snapshotOf(entries[0]);
@@ -81,7 +89,7 @@ export class VolumeReader {
     yield* below({ node: await repository.root(snapshot.tree), path: Buffer.from('.') });
   }
 
-  /** What the last reading of the volume lacked. */
+  /** Returns the files and folders that the last read of the volume found damaged. */
   losses(volume: string): { name: string; error: string }[] {
     const all = this.#damageOf(volume);
     const named = all.slice(0, NAMED_FILES_MAX).map((damage) => ({
@@ -109,7 +117,7 @@ export class VolumeReader {
     return [...snapshots.values()];
   }
 
-  /** Keeps each lost blob that the present file has at the same offset. */
+  /** Recovers each lost blob of a damaged file that the live file still has at the same offset. */
   async #recover(damage: Damage, present: PresentFile): Promise<void> {
     const wanted = new Set(damage.blobs);
     if (wanted.size === 0) return;
@@ -141,7 +149,7 @@ async function* firstFileOf(archive: AsyncIterable<Uint8Array>): AsyncGenerator<
 }
 
 async function* fileNamesOf(archive: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
-  // The archive of a path that is a file has one member, whose name does not begin like this.
+  // The archive of a path that is a single file has one entry, whose name does not begin with `./`.
   for await (const { name } of filesIn(archive)) if (name.startsWith('./')) yield name;
 }
 
@@ -162,7 +170,7 @@ async function* filesIn(
   }
 }
 
-/** Ends early if the content is shorter. */
+/** Splits content into parts of the given lengths. Ends early if the content is shorter. */
 async function* partsOf(content: AsyncIterable<Uint8Array>, lengths: readonly number[]): AsyncGenerator<Buffer> {
   let pending: Uint8Array[] = [];
   let pendingBytes = 0;

@@ -10,7 +10,10 @@ import { hold } from './holds.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import type { Snapshot } from '../restic/writer.ts';
 
-/** The version names a file, so a backup from elsewhere must not choose it freely. */
+/**
+ * The entries of a generation. A version is used as a file name, so its form is restricted, also in a backup from
+ * elsewhere.
+ */
 export const entryList = z.array(
   z.object({
     ...objectInfo.pick({ name: true, size: true, etag: true, metadata: true }).shape,
@@ -20,7 +23,10 @@ export const entryList = z.array(
 );
 export type Entry = z.infer<typeof entryList>[number];
 
-/** Undefined unless the entry of a series is a snapshot in its repository. Its size is then that of the files. */
+/**
+ * Returns the restic snapshot that an entry refers to, or undefined if the entry is not a snapshot. The size of such an
+ * entry is the total size of its files.
+ */
 export function snapshotOf({
   metadata: { tree, time = '', path = '' },
 }: Pick<Entry, 'metadata'>): Snapshot | undefined {
@@ -33,48 +39,56 @@ export const bucket = z.object({ name: z.string().regex(/^[^/\p{Cc}]{1,255}$/u),
 export type Bucket = z.infer<typeof bucket>;
 
 export const generationRecord = z.object({
-  /** Orders the generations. Their times may be from a wrong clock. */
+  /** The sequence number that orders the generations, because their times may come from a wrong clock. */
   number: z.int().min(1),
-  /** Null for the index of a format 1 backup, which recorded none. */
+  /** The time of the run. Null for the index of a format 1 backup, which recorded no time. */
   time: z.number().nullable(),
-  /** All that version 0.4 knows of the policy. */
+  /** The number of generations to keep, which is the only part of the retention policy that version 0.4 reads. */
   keep: z.int().min(1),
-  /** For a later run that has neither a schedule nor `--keep`. */
+  /** The retention policy that a later run uses if it has neither a schedule nor `--keep`. */
   policy: historyPolicy.optional(),
   run: runStamp.optional(),
-  /** In the folder `mesh`: the generation of volumes that its manifest names. */
+  /** The number of the generation of volumes that this generation's manifest names. Only in the folder `mesh`. */
   volumes: z.int().optional(),
-  /** In the folder `mesh`: the apps that its run has copied whole. */
+  /** The apps that the run has copied completely. Only in the folder `mesh`. */
   apps: z.array(z.string()).optional(),
-  /** In the folder `mesh`: the earlier generations that stay because data was lost after them. */
+  /** The earlier generations that are kept because data was lost after them. Only in the folder `mesh`. */
   holds: z.array(hold).optional(),
-  /** A generation is written before its content, and again when the run has ended. */
+  /**
+   * False while the run is still copying. A generation is written before its content, and again when the run has ended.
+   */
   isFinished: z.boolean(),
-  /** Its run left something out, or kept an earlier copy of it. */
+  /** True if the run left something out, or kept an earlier copy of it. */
   isPartial: z.boolean().optional(),
-  /** Its run goes on to the folder `mesh`, so without that the backup is incomplete. */
+  /** True if the run also writes the folder `mesh`, so that the backup is incomplete without that folder. */
   expectsState: z.boolean().optional(),
   entries: entryList,
   /** The earlier versions that stand in for entries whose content has not been copied. */
   fallbacks: entryList,
   /** The versions that the run could not copy. Their absence is no damage to the disk. */
   uncopied: z.array(z.string()).optional(),
-  /** Those that were created or configured over S3. */
+  /** The buckets that were created or configured over S3. */
   buckets: z.array(bucket).optional(),
-  /** How long the store kept old versions, by default and in top-level folders. */
+  /** How long the file store kept old versions, by default and in top-level folders. */
   retention: z
     .object({ keepMs: z.number(), folders: z.array(z.object({ folder: z.string(), keepMs: z.number() })) })
     .optional(),
 });
 export type Generation = z.infer<typeof generationRecord>;
 
-/** What a restore of the generation yields. An entry without content and without a fallback stays, so that it is reported. */
+/**
+ * Returns the entries that a restore of the generation yields, with a fallback in place of each entry that lacks its
+ * content. An entry without either stays, so that it is reported.
+ */
 export function resolve({ entries, fallbacks }: Generation, hasContent: (entry: Entry) => boolean): Entry[] {
   const earlier = byName(fallbacks);
   return entries.map((entry) => (hasContent(entry) ? entry : (earlier.get(entry.name) ?? entry)));
 }
 
-/** Whether the object is what a restore of the entry yields. An object that was stored in parts comes back with another ETag. */
+/**
+ * Whether the stored file equals what a restore of the entry yields. A file that was stored in parts is restored with
+ * another ETag.
+ */
 export function isCopyOf({ etag, version, metadata }: Entry, object: Pick<Entry, 'etag' | 'metadata'>): boolean {
   return (
     (object.etag === etag || object.metadata['restored-from'] === version) &&
@@ -82,7 +96,10 @@ export function isCopyOf({ etag, version, metadata }: Entry, object: Pick<Entry,
   );
 }
 
-/** The earlier entries that the listing would drop, or may take back to older content. A version begins with its writer's clock, which can be wrong. */
+/**
+ * Returns the earlier entries that the new listing would drop, or may revert to older content. A version ID begins with
+ * its writer's clock time, which can be wrong.
+ */
 export function displaced(earlier: readonly Entry[], listed: readonly Entry[]): Entry[] {
   const current = byName(listed);
   return earlier.filter((entry) => {
@@ -91,7 +108,10 @@ export function displaced(earlier: readonly Entry[], listed: readonly Entry[]): 
   });
 }
 
-/** The store's objects, and the earlier entries that it has no record of. */
+/**
+ * Returns the entries and fallbacks of a new generation. `listed` are the stored files, and `carried` are the earlier
+ * entries that the file store has no record of.
+ */
 export function plan(
   earlier: readonly Entry[],
   listed: readonly Entry[],
@@ -102,7 +122,9 @@ export function plan(
   return { entries: [...planned.values()].sort((a, b) => (a.name < b.name ? -1 : 1)), fallbacks };
 }
 
-/** Tags change without a new version, so they are compared too. */
+/**
+ * Whether two lists have the same versions and attributes. Tags change without a new version, so they are compared too.
+ */
 export function hasSameVersions(one: readonly Entry[], other: readonly Entry[]): boolean {
   const versions = new Map(one.map(({ version, attributes }) => [version, attributes]));
   return (
@@ -113,11 +135,17 @@ export function hasSameVersions(one: readonly Entry[], other: readonly Entry[]):
   );
 }
 
-/** The count of a schedule without `--keep`. */
+/**
+ * Returns the default `keep` of a schedule with this interval: enough runs to cover `keepDefault` days, within the
+ * limits.
+ */
 export const daysOfRuns = (everyMs: number): number =>
   Math.min(LIMITS.keepMax, Math.max(LIMITS.keepDefault, Math.ceil((LIMITS.keepDefault * DAY) / everyMs)));
 
-/** Without `--keep`, a schedule drops no generation that the backup has kept so far, and a count that was chosen for it stays. */
+/**
+ * Returns the `keep` of a schedule that is set without `--keep`. A count that was chosen earlier stays, and otherwise
+ * no generation that the backup has kept so far is dropped.
+ */
 export function keepOfSchedule(
   everyMs: number,
   earlier: { readonly everyMs: number; readonly keep: number } | undefined,
@@ -127,13 +155,17 @@ export function keepOfSchedule(
   return Math.min(LIMITS.keepMax, Math.max(daysOfRuns(everyMs), earlier?.keep ?? 0, keptSoFar));
 }
 
-/** The files to read back in this run: those after the cursor, round the end, until the budget is used. */
+/**
+ * Returns the files to read back in this run. Starts after the cursor, wraps around at the end, and stops when the
+ * budget is used.
+ */
 export function dueForVerification<File extends StoredFile>(
   files: readonly File[],
   cursor: string,
   budgetBytes: number,
 ): File[] {
-  // By the random end of a version. In the order of time, the cursor would follow the new files and never return to the old ones.
+  // Sort by the random end of each version. In time order, the cursor would follow the new files and never return to
+  // the old files.
   const keyOf = (version: string): string => version.slice(-8) + version;
   const sorted = files.toSorted((a, b) => (keyOf(a.version) < keyOf(b.version) ? -1 : 1));
   const isAfter = ({ version }: File): boolean => keyOf(version) > keyOf(cursor);

@@ -1,8 +1,8 @@
 /**
- * Which generations a backup keeps. Pure.
- *
- * A generation expires only when enough newer ones of its own kind exist and enough time has passed. Dates choose the
- * generation that represents a day, week or month, but ages come from `elapsedMs`, which a wrong clock cannot hurry.
+ * Decides which generations a backup keeps. Pure.
+ * A generation expires only when enough newer generations of its own kind exist and enough time has passed. Dates
+ * choose the generation that represents a day, week or month, but ages come from `elapsedMs`, which a wrong clock
+ * cannot advance quickly.
  */
 import * as z from 'zod';
 import { DAY, HOUR, type Millis } from '#core/time/time.ts';
@@ -22,7 +22,7 @@ export const DEFAULT_PERIODS: Periods = {
 };
 
 export const historyPolicy = z.object({
-  /** With `everyMs` it counts the schedule's intervals, and otherwise complete runs. */
+  /** How many generations to keep. With `everyMs` this counts the schedule's intervals, and otherwise complete runs. */
   keep: z.int().min(1),
   everyMs: z.number().positive().optional(),
   periods: periods.optional(),
@@ -37,7 +37,10 @@ export const runStamp = z.object({
    * - `partial`: a run that could not copy everything
    */
   kind: z.enum(['scheduled', 'manual', 'extra', 'partial']),
-  /** Since the first stamped generation. It never falls, and grows by at most a day or an interval per generation. */
+  /**
+   * The time since the first stamped generation. It never falls, and grows per generation by at most a day or one
+   * interval, whichever is longer.
+   */
   elapsedMs: z.number(),
 });
 export type RunStamp = z.infer<typeof runStamp>;
@@ -46,15 +49,18 @@ export interface GenerationHead {
   readonly number: number;
   readonly time: Millis | null;
   readonly isFinished: boolean;
-  /** As in `keepForOlderVersions`. */
+  /** The count that `keepForOlderVersions` returned when the generation was written. */
   readonly keep: number;
-  /** Undefined if version 0.4 or earlier wrote it. It then counts as `manual`. */
+  /**
+   * The kind and age of the generation's run. Undefined if version 0.4 or earlier wrote the generation, which then
+   * counts as `manual`.
+   */
   readonly run?: RunStamp | undefined;
 }
 
 export interface Run {
   readonly time: Millis;
-  /** The schedule started it because its interval had passed. */
+  /** True if the schedule started the run because its interval had passed. */
   readonly isDue: boolean;
   readonly isComplete: boolean;
 }
@@ -63,18 +69,18 @@ interface AgedGeneration {
   readonly number: number;
   readonly time: Millis;
   readonly kind: RunStamp['kind'];
-  /** Before the newest generation. */
+  /** How much older this generation is than the newest generation. */
   readonly ageMs: Millis;
 }
 
 interface Tier {
   readonly count: number;
   readonly lengthMs: Millis;
-  /** Equal for the dates within one period. */
+  /** Returns a number that is equal for all times within one period. */
   readonly periodOf: (time: Millis) => number;
 }
 
-/** 1 January 1970 was a Thursday. */
+/** The offset that makes weeks begin on Monday. 1 January 1970 was a Thursday. */
 const SINCE_MONDAY_MS = 3 * DAY;
 
 const intervals = (count: number, lengthMs: Millis, offsetMs = 0): Tier => ({
@@ -95,7 +101,8 @@ const isRegular = ({ kind }: AgedGeneration): boolean => kind === 'scheduled' ||
 export function stampOf(oldestFirst: readonly GenerationHead[], policy: HistoryPolicy, run: Run): RunStamp {
   const finished = oldestFirst.filter(({ isFinished }) => isFinished);
   const before = finished.findLast((head) => head.run !== undefined)?.run?.elapsedMs ?? 0;
-  // The owner wants the space back now, so this run counts as an interval, however soon it follows.
+  // The owner has shortened the retention to free space now, so this run counts as a whole interval, however soon it
+  // follows.
   const isShortened = keepForOlderVersions(policy) < (finished.at(-1)?.keep ?? 0);
   if (isShortened && run.isDue && run.isComplete && policy.everyMs !== undefined)
     return { kind: 'scheduled', elapsedMs: before + policy.everyMs };
@@ -103,7 +110,10 @@ export function stampOf(oldestFirst: readonly GenerationHead[], policy: HistoryP
   return { kind: kindOf(finished, policy, run), elapsedMs: before + step };
 }
 
-/** The new stamp of the newest generation, if a run that found no change gives it a longer life. */
+/**
+ * Returns a new stamp for the newest generation, if a run that found no change promotes it to a kind that is kept
+ * longer.
+ */
 export function promotionOf(
   oldestFirst: readonly GenerationHead[],
   policy: HistoryPolicy,
@@ -125,12 +135,18 @@ function kindOf(oldestFirst: readonly GenerationHead[], { everyMs }: HistoryPoli
   return isRepeated ? 'extra' : 'scheduled';
 }
 
-/** A longer gap may be an outage or a wrong clock, and counts as one day or interval. */
+/**
+ * Returns the time between two generations, capped at a day or one interval, because a longer gap may be an outage or a
+ * wrong clock.
+ */
 function credibleStep(from: Millis, to: Millis, { everyMs = 0 }: HistoryPolicy): Millis {
   return Math.min(Math.max(0, to - from), Math.max(DAY, everyMs));
 }
 
-/** The numbers of the generations to delete. The newest and the `pinned` ones stay, and no other unfinished one. */
+/**
+ * Returns the numbers of the generations to delete. The newest, the newest finished and the `pinned` generations always
+ * stay. Any other unfinished generation is deleted.
+ */
 export function expired(
   oldestFirst: readonly GenerationHead[],
   policy: HistoryPolicy,
@@ -160,7 +176,10 @@ function withAges(oldestFirst: readonly GenerationHead[], policy: HistoryPolicy)
   return newestFirst.reverse();
 }
 
-/** The last complete runs, and between and after them one partial run a day. */
+/**
+ * Returns the generations to keep without a schedule: the last `keep` complete runs, and one partial run a day between
+ * and after them.
+ */
 function keptByCount(all: readonly AgedGeneration[], keep: number): AgedGeneration[] {
   const complete = all.filter(({ kind }) => kind !== 'partial');
   const oldestKept = complete.at(-keep)?.number ?? 0;
@@ -168,7 +187,10 @@ function keptByCount(all: readonly AgedGeneration[], keep: number): AgedGenerati
   return [...complete.slice(-keep), ...daily.filter(({ kind, number }) => kind === 'partial' && number > oldestKept)];
 }
 
-/** Each tier is applied to the regular generations alone, which nothing else displaces, and to all, which fills gaps. */
+/**
+ * Returns the generations that a schedule keeps. Each tier is applied twice: to the regular generations alone, so that
+ * no other kind displaces them, and to all generations, which fills gaps.
+ */
 function keptByTime(all: readonly AgedGeneration[], policy: HistoryPolicy & { everyMs: Millis }): AgedGeneration[] {
   const { daily = 0, weekly = 0, monthly = 0 } = policy.periods ?? {};
   const runs = intervals(policy.keep, policy.everyMs);
@@ -182,7 +204,10 @@ function keptByTime(all: readonly AgedGeneration[], policy: HistoryPolicy & { ev
   ];
 }
 
-/** The first generation of each period, so that a later run never replaces it, unless that one is of a better kind. */
+/**
+ * Returns the generations that a tier keeps: the first of each period, unless a later generation of that period is of a
+ * better kind (regular over extra over partial).
+ */
 function keptOfTier(generations: readonly AgedGeneration[], tier: Tier): AgedGeneration[] {
   const rankOf = (each: AgedGeneration): number => (isRegular(each) ? 2 : Number(each.kind === 'extra'));
   const chosen: AgedGeneration[] = [];
@@ -203,12 +228,18 @@ function lastOf(generations: readonly AgedGeneration[], tier: Tier): AgedGenerat
   return generations.filter((each, index) => index >= generations.length - tier.count || isWithin(tier, each));
 }
 
-/** Half a day or interval short, so that a run which is a little early keeps no more than the count. */
+/**
+ * Whether a generation is young enough for the tier. The span is shortened by half a day or interval, so that a
+ * slightly early run keeps no more than the count.
+ */
 function isWithin({ count, lengthMs }: Tier, { ageMs }: AgedGeneration): boolean {
   return ageMs < count * lengthMs - Math.min(lengthMs, DAY) / 2;
 }
 
-/** Version 0.4 knows only `keep`, and would delete the weekly and monthly generations by it. */
+/**
+ * Returns the `keep` to store for version 0.4. With periods it is the maximum, because that version reads only `keep`
+ * and would delete the weekly and monthly generations.
+ */
 export function keepForOlderVersions(policy: HistoryPolicy): number {
   return policy.periods === undefined ? policy.keep : LIMITS.keepMax;
 }
@@ -219,7 +250,7 @@ export function isShorter(next: HistoryPolicy, former: HistoryPolicy): boolean {
   return spanOf(next) < spanOf(former) || (next.periods === undefined && former.periods !== undefined);
 }
 
-/** Completes "keeping …". */
+/** Describes a retention policy in words that complete the phrase "keeping …". */
 export function describePolicy({ keep, everyMs = DAY, periods: kept }: HistoryPolicy): string {
   const runs = `${keep} ${keep === 1 ? 'generation' : 'generations'}`;
   if (kept === undefined) return runs;

@@ -1,4 +1,4 @@
-/** Which generations stay because a volume or host path has lost its data after them. Pure. */
+/** Decides which generations are kept because a volume or host path lost its data after them. Pure. */
 import * as z from 'zod';
 import type { Millis } from '#core/time/time.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
@@ -19,22 +19,31 @@ export const loss = z.object({
 export type SourceLoss = z.infer<typeof loss>;
 
 export const hold = loss.extend({
-  /** Of the folder `mesh`. It keeps its generation of volumes too. Null once the owner has given the data up. */
+  /**
+   * The number of the retained generation of the folder `mesh`, which also retains its generation of volumes. Null once
+   * the owner has given the data up.
+   */
   generation: z.int().nullable(),
-  /** As in the stamp of a generation. */
+  /** The time of the loss, on the scale of a run stamp's `elapsedMs`. */
   elapsedMs: z.number(),
-  /** The least that a series of routine losses has left. */
+  /** The smallest size that any loss in a series of routine losses has left. */
   floorBytes: count,
   isRefilled: z.boolean(),
 });
 export type Hold = z.infer<typeof hold>;
 export type NewHold = Omit<Hold, 'isRoutine' | 'floorBytes' | 'isRefilled'>;
 
-/** A cache is not equally full each time. */
+/**
+ * The factor by which the sizes before two losses may differ and still count as similar, because a cache is not equally
+ * full each time.
+ */
 const SIMILAR_SIZE_FACTOR = 10;
 const FLOOR_BYTES_MIN = 1024 ** 2;
 
-/** `holds` is oldest first. A routine loss replaces the last routine one, and displaces no other. */
+/**
+ * Returns `holds`, which is oldest first, with a new loss added. A routine loss replaces the last routine loss of its
+ * path, and displaces no other.
+ */
 export function withHold(holds: readonly Hold[], added: NewHold): Hold[] {
   const own = holds.filter(({ path }) => path === added.path);
   const last = own.at(-1);
@@ -49,7 +58,7 @@ export function withHold(holds: readonly Hold[], added: NewHold): Hold[] {
     : own;
   return [
     ...holds.filter(({ path }) => path !== added.path),
-    // The earliest has the most data.
+    // Keep the earliest holds, because they have the most data.
     ...earlier.slice(0, LIMITS.holdsPerPathMax - 1),
     { ...added, isRoutine, floorBytes, isRefilled: false },
   ];
@@ -66,12 +75,12 @@ export function hasExpired({ elapsedMs, isRefilled }: Hold, elapsedNowMs: Millis
   return elapsedNowMs - elapsedMs >= (isRefilled ? LIMITS.lossReportedMs : LIMITS.holdMs);
 }
 
-/** The losses whose data is still gone, and is held. */
+/** Returns the losses whose data is still gone, and whose generation is still retained. */
 export function openLosses(holds: readonly Hold[]): SourceLoss[] {
   return holds.filter((each) => each.generation !== null && !each.isRefilled).map((each) => loss.parse(each));
 }
 
-/** A routine loss is reported only if the data stays away. */
+/** Whether `status` reports the loss now. A routine loss is reported only if its data has not returned in time. */
 export function isReported({ at, isRoutine }: SourceLoss, now: Millis): boolean {
   if (!isRoutine) return now - at < LIMITS.lossReportedMs;
   return now - at >= LIMITS.refillMsMax && now - at < LIMITS.refillMsMax + LIMITS.lossReportedMs;

@@ -1,75 +1,104 @@
-/** Limits of store backups. */
+/** Limits of backups and restores. */
 import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const BACKUP_LIMITS = {
   /** Generations that a backup keeps unless `--keep` was given. A schedule keeps at least this many days of runs. */
   keepDefault: 30,
-  /** Days of which a schedule without `--keep` keeps a generation. */
+  /** The number of days for which a schedule without `--keep` keeps a daily generation. */
   keepDaily: 30,
-  /** The same for weeks. */
+  /** The number of weeks for which a schedule without `--keep` keeps a weekly generation. */
   keepWeekly: 8,
-  /** The same for months. */
+  /** The number of months for which a schedule without `--keep` keeps a monthly generation. */
   keepMonthly: 12,
-  /** Generations of manual and repeated runs that a schedule keeps beside its own, unless `--keep` is lower. */
+  /**
+   * The most generations of manual and repeated runs that a schedule keeps beside its regular generations, unless
+   * `--keep` is lower.
+   */
   keepExtraMax: 30,
-  /** The highest `--keep`. */
+  /** The most generations that `--keep` accepts. */
   keepMax: 1_000,
-  /** A run reads back at least this much of the backup, and at least one part in `verifyRuns`. */
+  /**
+   * The least data that a run reads back to verify a backup in a folder. It also reads at least one part in
+   * `verifyRuns`.
+   */
   verifyBytesMin: 1024 ** 3,
-  /** The same for restic's packs. */
+  /**
+   * The least data of restic's pack files that a run reads back to verify a backup in a folder. It also reads at least
+   * one part in `verifyRuns`.
+   */
   verifyPackBytesMin: 128 * 1024 ** 2,
-  /** restic frees the space of expired generations once in this many, unless fewer are kept. */
+  /**
+   * The number of generations between two restic prunes, which free the space of expired generations. A backup that
+   * keeps fewer is pruned in every run.
+   */
   pruneEveryGenerations: 7,
-  /** One prune rewrites at most this much of packs that are partly in use. */
+  /** The most data of partly used pack files that one prune rewrites. */
   repackBytesMax: 2 * 1024 ** 3,
-  /** A host path of this size that is found empty keeps its last copy. */
+  /** The size from which a host path that is found empty keeps its last copy. */
   emptiedBytesMin: 100 * 1024 ** 2,
-  /** A smaller loss of bytes counts only if files are gone too, or all bytes. */
+  /**
+   * The smallest drop in size that counts as a loss of data. A smaller drop counts only if files are gone too, or all
+   * bytes.
+   */
   lostBytesMin: 4 * 1024,
-  /** The generation before a sudden loss of data is kept this long. */
+  /** The time for which the generation before a sudden loss of data is kept. */
   holdMs: 365 * DAY,
-  /** `status` reports the loss for this long. A hold whose data has returned lasts as long, and a repeat is routine. */
+  /**
+   * The time for which `status` reports a loss of data. If the data has returned, the earlier generation is kept only
+   * this long. A repeated loss within this time is routine.
+   */
   lossReportedMs: 35 * DAY,
-  /** A routine loss, as of a cache, is reported if the data has not returned after this time. */
+  /** The time after which a routine loss, such as an emptied cache, is reported if the data has not returned. */
   refillMsMax: 7 * DAY,
-  /** Holds for one volume or host path: the earliest ones, and the latest. */
+  /**
+   * The most generations that are kept because of losses in one volume or host path: those of the earliest losses, and
+   * of the latest loss.
+   */
   holdsPerPathMax: 4,
-  /** `status` warns when less than this share of a backup's disk is free. */
+  /** The free share of a backup's disk below which `status` warns. */
   freeShareMin: 0.1,
-  /** It also warns when the disk will be full within this time. */
+  /** The forecast time until a backup's disk is full, below which `status` warns. */
   fullWithinMs: 60 * DAY,
-  /** Daily measurements of the free space from which that is estimated. */
+  /** The number of daily measurements of free space from which the time until a backup's disk is full is estimated. */
   spaceSamplesMax: 15,
-  /** Entries in the listing of a backup's folder. The others are counted, and can be fetched. */
+  /** The most entries in the listing of a folder in a backup. Further entries are counted, and can be fetched. */
   listedFilesMax: 10_000,
-  /** Every file of a backup in a folder is read back within this many runs. */
+  /** The number of runs within which every file of a backup in a folder is read back. */
   verifyRuns: 30,
-  /** From a remote target, a run reads back about this much each of objects, volumes and the mesh's state. */
+  /**
+   * The approximate amount that a run reads back from a remote target, for each of stored files, volumes and the mesh's
+   * state.
+   */
   verifyBytesRemote: 8 * 1024 ** 2,
-  /** Names that the mesh remembers of what a restore has left out. The others are counted. */
+  /** The most names of items that a restore has left out that the mesh records. Further items are only counted. */
   missingNamesMax: 30,
   /** The shortest interval of a schedule. */
   everyMsMin: MINUTE,
-  /** A failed scheduled run is repeated after a minute, and then at doubling intervals up to this one. */
+  /** The longest wait before a failed scheduled run is repeated. The wait starts at a minute, and doubles. */
   retryMsMax: HOUR,
-  /** A run that has failed within this time, as without its disk, is repeated sooner. */
+  /** The time within which a run must fail, for example without its disk, to be repeated sooner. */
   cheapRunMs: 20 * SECOND,
-  /** The longest wait after such a run. */
+  /** The longest wait before a run that failed within `cheapRunMs` is repeated. */
   cheapRetryMsMax: 4 * MINUTE,
-  /** The plan of a restore can be confirmed for this long. */
+  /** The time for which the plan of a restore can be confirmed. */
   planMs: HOUR,
-  /** One attempt of a restore is stopped after this time. */
+  /** The longest time that one attempt of a restore may take. */
   restoreMsMax: 14 * DAY,
-  /** Attempts of a restore that is interrupted again and again. */
+  /** The most attempts of a restore that is interrupted repeatedly. */
   restoreAttemptsMax: 5,
-  /** An older restore of an app resumes only when an admin asks, because the app may have new data. */
+  /** The age after which an app's restore resumes only at an admin's request, because the app may have new data. */
   resumeMsMax: DAY,
   /** How long an interrupted restore waits for the nodes that were online when it began. */
   resumeWaitMs: 3 * MINUTE,
-  /** Files of the backup that a restore looks for in a host path that is not empty; of more, it takes a sample. */
+  /**
+   * The most files of the backup that a restore looks for in a host path that is not empty. If there are more, it takes
+   * a sample.
+   */
   comparedFilesMax: 2_000,
-  /** A scheduled run is stopped after this time, and the next one resumes it. */
+  /** The longest time that a scheduled run may take. The next run resumes a run that was stopped. */
   runMsMax: 7 * DAY,
-  /** Schedules of a mesh; more are refused. Also the backups made by hand that it remembers; the oldest is forgotten. */
+  /**
+   * The most backup schedules of a mesh. Also the most manual backups that the mesh records; the oldest is forgotten.
+   */
   destinationsMax: 16,
 } as const;

@@ -1,4 +1,4 @@
-/** Schedules, results and listings, as the API and the store hold them. */
+/** The schemas of schedules, results and listings, for the API and the key-value store. */
 import * as z from 'zod';
 import { wall } from '#agent/platform/documents/shared.ts';
 import { periods } from './history.ts';
@@ -13,7 +13,7 @@ export const VERSIONS_PER_CALL = 1_000;
 
 const isAddress = (text: string): boolean => parseAddress(text)?.text === text;
 export const count = z.int().min(0);
-/** The client may run on Windows. */
+/** A backup's folder or remote address. It may be a Windows path, because the client may run on Windows. */
 export const path = z
   .string()
   .min(1)
@@ -186,5 +186,5 @@ export const generationView = z.strictObject({
 });
 export type GenerationView = z.infer<typeof generationView>;
 
-/** The entry in `omitted` for volumes of which a run has kept the earlier copy. */
+/** Returns the text in `omitted` for volumes whose node was offline, so that the run kept their earlier copy. */
 export const missedText = (set: string): string => `the latest data of ${set}, whose node was offline`;

@@ -14,11 +14,14 @@ export const space = z.object({
 });
 export type Space = z.infer<typeof space>;
 
-/** A daily run may be a little early. */
+/** The shortest time between two samples. It is less than a day, because a daily run may be a little early. */
 const SAMPLE_MS_MIN = 0.9 * DAY;
 const SAMPLES_MIN = 4;
 
-/** Another disk, or a clock that was set back, begins a new series. */
+/**
+ * Returns the measured space with the earlier samples, and adds a sample if one is due. Another disk begins a new
+ * series, and samples dated in the future are dropped.
+ */
 export function withSample(measured: Space, earlier: Space | undefined, at: Millis): Space {
   const isSameDisk = earlier?.totalBytes === measured.totalBytes;
   const samples = (isSameDisk ? (earlier.samples ?? []) : []).filter((sample) => sample.at <= at);
@@ -27,7 +30,10 @@ export function withSample(measured: Space, earlier: Space | undefined, at: Mill
   return { ...measured, samples: samples.slice(-LIMITS.spaceSamplesMax) };
 }
 
-/** The lower of the median and the mean growth counts, because one large import is no trend, and a prune frees several days at once. */
+/**
+ * Estimates the time until the disk is full, or returns Infinity. Uses the lower of the median and the mean growth,
+ * because one large import is no trend, and a prune frees the space of several days at once.
+ */
 export function msUntilFull({ freeBytes, samples = [] }: Space): Millis {
   type Sample = (typeof samples)[number];
   const growth = (from: Sample, to: Sample): number => (from.freeBytes - to.freeBytes) / (to.at - from.at);

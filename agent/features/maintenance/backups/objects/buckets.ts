@@ -17,7 +17,10 @@ export function listBuckets(store: ObjectStore): Bucket[] {
     });
 }
 
-/** A bucket that exists keeps its settings: an old expiry rule could delete objects. */
+/**
+ * Creates a bucket with its backed-up settings. An existing bucket keeps its own settings, because an old expiry rule
+ * could delete objects.
+ */
 export async function restoreBucket(store: ObjectStore, { name, settings }: Bucket): Promise<void> {
   if (store.has(MARKERS + name)) return;
   await store.put(MARKERS + name, []);

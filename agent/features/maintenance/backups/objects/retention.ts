@@ -1,4 +1,7 @@
-/** The store's retention in a backup. A change needs the voters' approval, so a restore only names the commands. */
+/**
+ * The file store's retention settings in a backup. Changing them needs the voters' approval, so a restore only prints
+ * the commands.
+ */
 import type { AgentClient } from '#agent/api/client.ts';
 import { patient } from '#agent/features/storage/objects/public/transfer.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
@@ -9,14 +12,17 @@ import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 
 type Retention = Generation['retention'];
 
-/** Undefined for an older agent. */
+/** Returns how long the file store keeps old versions. Undefined if the agent is too old to report it. */
 export function retentionOf(client: AgentClient, context: WorkContext): Promise<Retention> {
   return client
     .call('objects.retention', {}, patient(context))
     .then(({ keepMs, folders }) => ({ keepMs, folders }), ifUnsupported(undefined));
 }
 
-/** `only` is the name or folder that is restored, or empty. */
+/**
+ * Returns a line, with the command that restores it, for each retention setting that differs from the backup. `only` is
+ * the file or folder that is restored, or empty for all.
+ */
 export function retentionChanges(saved: Retention, current: Retention, only: string): string[] {
   if (saved === undefined || current === undefined) return [];
   const line = (where: string, was: number, is: number, command: string): string[] =>

@@ -11,13 +11,13 @@ import { VERSIONS_PER_CALL } from '../model/schemas.ts';
 import type { Bucket } from '../model/generations.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
-/** An older agent knows neither method. */
+/** Returns an empty list if the agent is too old to have the method, and rethrows any other error. */
 function ignoreUnsupported(error: unknown): [] {
   if (!isUnsupportedByPeer(error)) throw error;
   return [];
 }
 
-/** By version, for those that have any. */
+/** Returns the S3 attributes of the objects that have any, by version. */
 export async function attributesOf(
   client: AgentClient,
   objects: readonly { readonly version: string }[],
@@ -37,7 +37,7 @@ export function bucketsOf(client: AgentClient, context: WorkContext): Promise<Bu
   return client.call('backups.buckets', {}, patient(context)).catch(ignoreUnsupported);
 }
 
-/** Creates the buckets that the store lacks. */
+/** Creates the backed-up buckets that the file store lacks. */
 export async function restoreBuckets(
   client: AgentClient,
   buckets: readonly Bucket[],

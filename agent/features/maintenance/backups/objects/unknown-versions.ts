@@ -6,7 +6,10 @@ import { VERSIONS_PER_CALL } from '../model/schemas.ts';
 import type { Entry } from '../model/generations.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
-/** The versions that the store has no record of, not even of their purge. Undefined if the agent is too old to tell. */
+/**
+ * Returns the versions that the file store has no record of, not even of their purge. Undefined if the agent is too old
+ * to report this.
+ */
 export async function unknownVersions(
   client: AgentClient,
   entries: readonly Entry[],

@@ -1,4 +1,4 @@
-/** Returns the volumes of an existing app to a scheduled backup, without a client that has the backup's disk. */
+/** Restores the volumes of an existing app from a scheduled backup, without a client that has the backup's disk. */
 import { missedText } from '../model/schemas.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -11,7 +11,10 @@ import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 const POLL_MS = 500;
 
-/** It goes on if the caller disconnects. Returns when the backup was made. */
+/**
+ * Restores the app's volumes from its newest scheduled backup, and returns that backup's time. The restore continues if
+ * the caller disconnects.
+ */
 export async function restoreApp(
   parts: Parts,
   name: string,
@@ -45,7 +48,10 @@ export async function restoreApp(
   return result;
 }
 
-/** Throws unless the caller may make the import. False if the holder or the runner imports one volume at a time. */
+/**
+ * Throws unless the caller may import the volumes. Returns false if the holder or the node that runs the restore can
+ * import only one volume at a time.
+ */
 async function checkImport({ api, rpc }: Platform, service: string, runner: string): Promise<boolean> {
   const volumes = (await api.call('volumes.inventory', {})).volumes.filter((each) => each.service === service);
   try {
@@ -58,7 +64,10 @@ async function checkImport({ api, rpc }: Platform, service: string, runner: stri
   }
 }
 
-/** With an agent of version 0.3, the app would start between the imports. */
+/**
+ * Stops the app, restores its volumes and starts it again. With an agent of version 0.3, the app would otherwise start
+ * between the imports.
+ */
 async function restoreStopped(
   acting: Platform,
   name: string,

@@ -26,9 +26,9 @@ import type { BackupTask } from '../worker/worker-protocol.ts';
 
 /** Time for a cancelled run to release its folder. */
 const UNLOCK_MS = 5 * SECOND;
-/** Even with every character escaped, a part fits an event. */
+/** The length of one part of a report. Even with every character escaped, a part fits into one event. */
 const PART_CHARACTERS = 8_000;
-/** A result has at most 16 KiB. */
+/** The most rows of each list in an operation's result, which may have at most 16 KiB. */
 const RESULT_ROWS_MAX = 25;
 const RESULT_TEXT_MAX = 200;
 
@@ -38,7 +38,7 @@ function failed(cause: string, next = errors['RN-BACKUP-012'].next): Fault {
   return new Fault(errors['RN-BACKUP-012'], cause, { next });
 }
 
-/** The checkpoint is the result. */
+/** Returns the step that copies, or `done` once the checkpoint holds a result. */
 function nextStep(target: string, result: unknown): Next<'copy'> {
   return result === undefined ? { kind: 'step', step: 'copy', text: `copying to ${target}` } : { kind: 'done', result };
 }
@@ -57,13 +57,16 @@ async function runOnce(task: BackupTask, owner: WorkerSpec['owner'], context: Co
   throw outcome.fault ?? failed(`its process ${exit}`);
 }
 
-/** The runner would repeat a fault of the network at once, and each run reads much. */
+/**
+ * Runs the backup in a worker, and retries once if the target is locked. Reports a transient fault as final, because
+ * the operation runner would retry at once, and each run reads much data.
+ */
 async function copy(task: BackupTask, owner: WorkerSpec['owner'], context: Context): Promise<BackupReport> {
   const { platform, signal, emit } = context;
   try {
     return await runOnce(task, owner, context).catch(async (error: unknown) => {
       if (!isFault(error, ERROR_CODE.backupFolderBusy)) throw error;
-      // It may be the lock of this run's own process from before a power cut.
+      // The lock may belong to this run's own process from before a power cut.
       emit({ kind: 'note', text: `${error.message}; waiting` });
       await platform.clock.sleep(isRemoteAddress(task.input.target, true) ? LEASE_MS : UNLOCK_MS, { signal });
       return runOnce(task, owner, context);
@@ -76,7 +79,7 @@ async function copy(task: BackupTask, owner: WorkerSpec['owner'], context: Conte
   }
 }
 
-/** Until there is a result, the time of the last good run before this one. */
+/** The checkpoint of a scheduled run: its result or, until there is one, the time of the last good run before it. */
 type ScheduledCheckpoint = number | ScheduledRunResult;
 
 async function runSchedule(context: StepContext<ScheduledRunInput, ScheduledCheckpoint>): Promise<void> {
@@ -91,11 +94,11 @@ async function runSchedule(context: StepContext<ScheduledRunInput, ScheduledChec
   const principal = platform.authority.ofAgent('backups');
   const { checkpoint: previousAt } = context;
   const isRepeated = typeof previousAt === 'number';
-  // After a restart, this node's copy may lack the record.
+  // After a restart, this node's copy of the key-value store may lack the record.
   if (isRepeated) await platform.store.get('').catch(ignoreFault);
   const before = registry.find(schedule);
   const good = before?.lastFailure === null ? before.lastGood : null;
-  // It was interrupted after `status` had learnt of its success, so it must not fail any more.
+  // The run was interrupted after it had recorded its success for `status`, so it must not fail any more.
   if (isRepeated && !drill && good !== null && good.at > previousAt) return context.save(resultOf(good, undefined));
   if (!isRepeated) await context.save(before?.lastGood?.at ?? 0);
   const hasRecorded = (field: 'lastGood' | 'lastFailure'): boolean => {
@@ -119,7 +122,7 @@ async function runSchedule(context: StepContext<ScheduledRunInput, ScheduledChec
   );
   const { lastGood, lastFailure } = registry.find(schedule) ?? {};
   if (lastFailure != null && hasRecorded('lastFailure')) throw failed(lastFailure.cause, lastFailure.next);
-  // The schedule then repeats the run, so that `status` learns of it.
+  // The schedule then repeats the run, so that `status` gets a result.
   if (lastGood == null || !hasRecorded('lastGood')) throw failed('its result could not be recorded');
   await context.save(resultOf(lastGood, drills));
 }

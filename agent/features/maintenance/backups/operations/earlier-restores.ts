@@ -24,11 +24,14 @@ export class EarlierRestores {
     this.#parts = parts;
     this.#file = parts.platform.state.file({ name: 'restores.json', isCache: true });
     this.#jobs = readSealed<Job>(this.#file, secrets);
-    // A client may be following one through the upgrade.
+    // A client may be following one of these restores while the agent is updated.
     for (const job of this.#jobs) parts.plans.add(planOf(job));
   }
 
-  /** It can be repeated after a failure. */
+  /**
+   * Starts an operation for each of this node's restores from release 0.4, and deletes their file. Safe to repeat after
+   * a failure.
+   */
   async adopt(): Promise<void> {
     const { platform, restores } = this.#parts;
     const self = platform.members.self().aid;
@@ -49,7 +52,7 @@ export class EarlierRestores {
     this.#jobs = [];
   }
 
-  /** Returns why it cannot go on. */
+  /** Starts the operation that continues a restore. Returns the reason if the restore cannot continue. */
   async #start(job: Job, confirmedAt: number, failure: string | null): Promise<string | undefined> {
     const { operations, plans, restores } = this.#parts;
     if (restores.find(job.id)?.operation !== undefined) return undefined;

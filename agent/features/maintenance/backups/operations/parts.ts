@@ -7,7 +7,7 @@ import type { RestorePlans } from './restore-plans.ts';
 import type { Scheduler } from './scheduler.ts';
 
 export interface Parts {
-  /** It acts as the agent. */
+  /** The platform with the agent's own rights, rather than a caller's. */
   readonly platform: Platform;
   readonly operations: Operations;
   readonly registry: Registry;

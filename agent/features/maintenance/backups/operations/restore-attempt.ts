@@ -1,4 +1,4 @@
-/** One attempt of a restore: a worker that applies what earlier ones have not. */
+/** One attempt of a restore: a worker that applies the items that earlier attempts have not applied. */
 import type { Call } from '#agent/platform/contract/operation.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform, StepContext } from '#agent/platform/feature.ts';
@@ -32,7 +32,7 @@ export async function lastImportOf({ api }: Platform, request: RestoreRequest): 
   return volumes.find(({ service }) => service === subject)?.lastImport;
 }
 
-/** Undefined if everything has returned. */
+/** Returns the fault that an attempt's final events report. Undefined if everything was restored. */
 export function faultIn(result: readonly RestoreEvent[]): Fault | undefined {
   const end = result.at(-1);
   if (end?.kind !== 'end') return new Fault(errors['RN-BACKUP-011'], 'its process ended without a result');
@@ -42,7 +42,10 @@ export function faultIn(result: readonly RestoreEvent[]): Fault | undefined {
   return first && new Fault(errors['RN-BACKUP-011'], `${first.name}: ${first.error}${more}`);
 }
 
-/** Leaves no result if the worker was killed or a node has failed meanwhile, so that the step is repeated. */
+/**
+ * Runs one attempt in a worker. Leaves no result if the worker was killed or a node has failed meanwhile, so that the
+ * step is repeated.
+ */
 export async function attempt(
   { platform, plans }: Parts,
   plan: Plan,
@@ -56,16 +59,17 @@ export async function attempt(
     emit({ kind: 'note', text: 'the restore was interrupted, and resumes' });
     await clock.sleep(DETECTION_MS, { signal });
   }
-  // After this read, the local copy of the store shows every import.
+  // After this read, the local copy of the key-value store shows every import.
   await store.get('');
   const lastImport = await lastImportOf(platform, request);
-  // Undefined if the volumes were removed meanwhile.
+  // `lastImport` is undefined if the volumes were removed meanwhile.
   const isImported = lastImport !== undefined && lastImport !== stored.before?.lastImport;
   const save = await plans.saver();
   const tellStandbys = async (): Promise<void> => {
     if (context.input.planDigest !== undefined) await context.save(progressOf(stored));
   };
-  // Otherwise a standby would import the volumes again, and discard what the app has written since.
+  // Otherwise a node that takes the restore over would import the volumes again, and discard what the app has written
+  // since.
   await tellStandbys();
   stored.attempts += 1;
   save();
@@ -82,7 +86,7 @@ export async function attempt(
     if (event.kind === 'applied') {
       applied.push(event.item);
       save();
-      // If this fails, a standby repeats the item, as this node would after a power cut before `save`.
+      // If this fails, a node that takes over repeats the item, as this node would after a power cut before `save`.
       tellStandbys().catch(() => undefined);
     } else if (event.kind === 'request') approvals.add(event.request, event.origin);
     else if (event.kind === 'report' || event.kind === 'end') result.push(event);
@@ -110,11 +114,14 @@ export async function attempt(
   }
 }
 
-/** Shows the worker's requests to the voters and to a client, one at a time. The worker reports their failures. */
+/**
+ * Presents the worker's approval requests to the voters and to a client, one at a time. The worker reports their
+ * failures.
+ */
 class Approvals {
   readonly #context: StepContext<RestoreOrder, RestoreProgress>;
   #last: Promise<unknown> = Promise.resolve();
-  /** A request has expired. The restore then goes on with what needs no signature. */
+  /** True once a request has expired. The restore then continues with the items that need no signature. */
   #isUnattended = false;
 
   constructor(context: StepContext<RestoreOrder, RestoreProgress>) {

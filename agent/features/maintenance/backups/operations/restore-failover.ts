@@ -4,11 +4,14 @@ import { parseRecoveryFile, recoveryLines } from '#agent/features/storage/object
 import { type PinnedPlan, type RestoreOrder, STORED_FILES } from '../public/restore.ts';
 import type { FixedPlan, StoredPlan } from './restore-plans.ts';
 
-/** Saved before anything is copied, and after each item. */
+/** The checkpoint of a restore. It is saved before anything is copied, and after each item. */
 export const restoreProgress = z.object({
   /** The app's last import before this restore. */
   lastImport: z.number().optional(),
-  /** A 1 or a 0 for each item of the plan. Their names would not fit a checkpoint. */
+  /**
+   * One character for each item of the plan: 1 if it is applied, else 0. The items' names would not fit into a
+   * checkpoint.
+   */
   applied: z.string(),
 });
 export type RestoreProgress = z.output<typeof restoreProgress>;
@@ -20,14 +23,20 @@ export function progressOf({ plan, applied, before }: StoredPlan): RestoreProgre
   return { lastImport: before?.lastImport, applied: flags.join('') };
 }
 
-/** Adds what other nodes have done. It takes back nothing that this node knows. */
+/**
+ * Adds the items that other nodes have applied to this node's stored plan. Removes nothing that the plan already
+ * records.
+ */
 export function mergeProgress(stored: StoredPlan, { lastImport, applied }: RestoreProgress): void {
   const done = itemsOf(stored.plan).filter((_, index) => applied[index] === '1');
   stored.applied.push(...done.filter((item) => !stored.applied.includes(item)));
   stored.before ??= { lastImport };
 }
 
-/** rclone runs as root, and its options can name programs. So this node uses the approved credentials, and none from the plan. */
+/**
+ * Returns the stored plan for a node that takes a restore over. Drops the plan's credentials in favour of the approved
+ * credentials, because rclone runs as root and its options can name programs.
+ */
 export function inheritedPlan(
   { plan: id, request, node }: RestoreOrder,
   { salt, key, plan, nodes }: FixedPlan,

@@ -7,12 +7,12 @@ import { type RestoreOperation, restoreOperation, restoreOrder } from '../public
 import { restoreKind } from '../public/restore-kind.ts';
 
 export interface OpenRestore extends RestoreOperation {
-  /** Undefined for one of release 0.4. */
+  /** The operation that runs the restore. Undefined for a restore that release 0.4 started. */
   readonly operation?: OperationView;
 }
 
 export class RestoreList {
-  /** The records of release 0.4, by app, or under `*` that of a whole restore. */
+  /** The restore records of release 0.4, keyed by app. A whole restore has the key `*`. */
   readonly earlier: FeatureStore<RestoreOperation>;
   readonly #platform: Platform;
   readonly #operations: Operations;
@@ -23,7 +23,7 @@ export class RestoreList {
     this.earlier = platform.store.at('trusted/operations/', restoreOperation);
   }
 
-  /** From this node's copy of the store. */
+  /** Returns the running and stopped restores, from this node's copy of the key-value store. */
   all(): OpenRestore[] {
     const open = this.#operations.list().filter((each) => each.kind === restoreKind.name && isOpen(each));
     const current = open.flatMap((operation): OpenRestore[] => {

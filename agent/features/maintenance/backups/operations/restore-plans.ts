@@ -1,4 +1,4 @@
-/** The plans of this node's restores. A confirmed one is stored until its operation has ended. */
+/** The plans of this node's restores. A confirmed plan is stored until its operation has ended. */
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { Envelope } from '#agent/lib/secrets/schemas.ts';
@@ -16,27 +16,27 @@ const LABEL = 'restores';
 /** Time for the operation to be stored after its plan was. */
 const START_MS = MINUTE;
 
-/** What survives a power cut. */
+/** The part of a restore's plan that is stored on disk, and survives a power cut. */
 export interface StoredPlan {
   readonly id: string;
   readonly request: RestoreRequest;
-  /** A recovery file without the secrets key. */
+  /** The text of the recovery key, without the secrets key. */
   readonly key: string;
   readonly plan: PinnedPlan;
-  /** Of the plan's digest. Only a restore that another node could continue has one. */
+  /** The salt of the plan's digest. Only a restore that another node could continue has a salt. */
   readonly salt?: string | undefined;
-  /** The identities of the nodes that were online. */
+  /** The identities of the nodes that were online when the restore was planned. */
   readonly nodes: readonly string[];
   readonly applied: string[];
   /** The app's last import before this restore. Undefined until the first step has read it. */
   before?: { readonly lastImport: number | undefined };
-  /** Since `confirmedAt`. */
+  /** The number of attempts since `confirmedAt`. */
   attempts: number;
-  /** When an admin last started or resumed it. */
+  /** When an admin last started or resumed the restore. */
   confirmedAt?: Millis;
-  /** The operation's `startedAt` at its last step. A resumption changes that. */
+  /** The operation's `startedAt` at its last step. Resuming the operation changes that time. */
   startedAt?: Millis;
-  /** Why it had stopped before the upgrade from release 0.4. */
+  /** Why the restore had stopped before the agent was updated from release 0.4. */
   failure?: string | undefined;
 }
 
@@ -49,16 +49,16 @@ export function fixedPlanOf({ salt, key, plan, nodes }: StoredPlan): FixedPlan |
 
 export interface Plan {
   readonly stored: StoredPlan;
-  /** The id of its operation, once that has run. */
+  /** The ID of the restore's operation, once that has run. */
   operation?: string;
-  /** The report and the end of the last attempt. */
+  /** The `report` and `end` events of the last attempt. */
   result?: readonly RestoreEvent[] | undefined;
-  /** Monotonic time since which it waits for its nodes. */
+  /** The monotonic time since which the restore has been waiting for its nodes. */
   interruptedAt?: Millis | undefined;
-  /** Monotonic time. */
+  /** The monotonic time at which the plan was last confirmed and stored. */
   keptAt?: Millis;
   hasEnded?: true;
-  /** An unsigned restore acts with its follower's newer session token. */
+  /** The client that follows the restore. An unsigned restore acts with this client's newer session token. */
   follower?: Principal;
 }
 
@@ -78,7 +78,7 @@ export class RestorePlans {
     for (const stored of readSealed<StoredPlan>(this.#file, secrets)) this.#confirmed.add(this.add(stored));
   }
 
-  /** Unless it is confirmed, it is forgotten after `planMs`. */
+  /** Registers a plan in memory, and returns it. A plan that is not confirmed is forgotten after `planMs`. */
   add(stored: StoredPlan): Plan {
     const plan = this.#all.get(stored.id) ?? { stored };
     this.#all.set(stored.id, plan);
@@ -130,7 +130,7 @@ export class RestorePlans {
       operation === undefined && clock.mono() - keptAt < START_MS;
     const ended = (): Plan[] => [...this.#confirmed].filter((plan) => !isOpen(plan.stored.id) && !isStarting(plan));
     if (ended().length === 0) return;
-    // After a restart, this node's copy may lack the operation.
+    // After a restart, this node's copy of the key-value store may lack the operation.
     await store.get('');
     const save = await this.saver();
     for (const plan of ended()) {
@@ -141,7 +141,10 @@ export class RestorePlans {
     save();
   }
 
-  /** The plans hold the values of secrets, so the file is sealed as those are. */
+  /**
+   * Returns a function that writes the confirmed plans to disk. The plans hold the values of secrets, so the file is
+   * sealed like a secret.
+   */
   async saver(): Promise<() => void> {
     const { api, members } = this.#platform;
     const readers = await api.call('secrets.readers', { name: LABEL, nodes: [members.self().aid] });

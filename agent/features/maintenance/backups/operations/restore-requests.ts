@@ -20,9 +20,9 @@ import { isRemoteAddress } from '../storage/address.ts';
 import { errors } from '../storage/errors.ts';
 import type { WorkerEvent } from '../worker/worker-protocol.ts';
 
-/** A client then asks again, with a new session token. */
+/** How long one request follows a restore. The client then repeats the request with a new session token. */
 const FOLLOW_MS = 5 * MINUTE;
-/** The lines that a client has read. */
+/** The output lines that a client has already received. */
 const delivered = new WeakSet<Followed>();
 
 interface Wanted {
@@ -66,7 +66,7 @@ export async function* planRestoreHere(
   yield* events;
 }
 
-/** Without a signature. It also resumes one that has stopped. */
+/** Starts a planned restore without an admin's signature, or resumes it if it has stopped. */
 export async function startRestoreHere(
   { operations, plans, restores }: Parts,
   id: string,
@@ -80,13 +80,13 @@ export async function startRestoreHere(
     if (plan.operation === undefined && plan.hasEnded !== true) await start();
     return;
   }
-  // If its author is no longer an admin, the caller takes it over.
+  // If the operation's author is no longer an admin, the caller takes it over.
   await operations
     .resume(open.operation.id)
     .catch((error: unknown) => (isFault(error, ERROR_CODE.operationNotAuthorized) ? start() : Promise.reject(error)));
 }
 
-/** Begins with the plan, and with the lines that no client has read. */
+/** Yields the events of a restore, beginning with the plan and the lines that no client has received. */
 export async function* followRestoreHere(
   { platform, operations, plans, restores }: Parts,
   id: string,
@@ -94,7 +94,7 @@ export async function* followRestoreHere(
   signal: AbortSignal,
 ): AsyncGenerator<RestoreEvent> {
   const open = restores.find(id);
-  // This node has just taken it over.
+  // This node has just taken the restore over, and has not loaded its plan yet.
   if (open?.operation?.state === 'running' && !plans.has(id)) return platform.clock.sleep(SECOND, { signal });
   const plan = plans.find(id);
   const operation = open?.operation?.id ?? plan.operation;

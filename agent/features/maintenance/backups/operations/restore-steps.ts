@@ -19,11 +19,11 @@ export interface Observed {
   readonly hasBegun: boolean;
   readonly failure: string | undefined;
   readonly attempts: number;
-  /** Since an admin started or resumed it. */
+  /** The time since an admin started or resumed the restore. */
   readonly ageMs: Millis;
-  /** The names of the nodes that were online when it was planned, and are not now. */
+  /** The names of the nodes that were online when the restore was planned, and are offline now. */
   readonly absent: readonly string[];
-  /** Since it was interrupted. */
+  /** The time since the restore was interrupted. */
   readonly waitedMs: Millis;
 }
 
@@ -59,9 +59,9 @@ async function check(order: RestoreOrder, acting: Platform): Promise<void> {
     throw new Fault(errors['RN-BACKUP-003'], `${describeRestore(running.request)} is under way`, {
       next: 'Follow it with `robonet backup restore --resume`, or end it with --cancel.',
     });
-  // They have stopped, or their node is off. Resuming one would undo this restore.
+  // The remaining rivals have stopped, or their node is off. Resuming one of them would undo this restore.
   for (const { id, request, failure } of rivals) {
-    // A whole restore leaves an app that exists as it is.
+    // A stopped whole restore may stay, because it does not change an app that exists.
     const mayStay = failure !== null && subjectOf(request) === undefined && subjectOf(order.request) !== undefined;
     if (!mayStay) await restores.cancel(id);
   }

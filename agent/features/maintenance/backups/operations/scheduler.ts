@@ -17,30 +17,30 @@ import { CLOCK_TOLERANCE_MS } from '../reports/report.ts';
 import type { RestoreList } from './restore-list.ts';
 import { errors } from '../storage/errors.ts';
 
-/** A smaller change of the clock is drift. */
+/** The smallest change of the wall clock that counts as setting it. A smaller change is drift. */
 const CLOCK_STEP_MS_MIN = MINUTE;
 
 interface Attempts {
-  /** The schedule that they belong to. A changed one runs at once. */
+  /** The author's signature of the schedule that these attempts belong to. A changed schedule runs at once. */
   readonly signature: string;
   failures: number;
-  /** Monotonic time, so a wrong date neither repeats nor skips a run. */
+  /** When the next run starts, in monotonic time, so that a wrong date neither repeats nor skips a run. */
   nextAt: Millis;
-  /** When the interval ends, in monotonic time. An earlier run is an extra one, and does not move it. */
+  /** When the interval ends, in monotonic time. A run before then is an extra run, and does not move this time. */
   dueAt: Millis;
-  /** Wall time less monotonic time at the last check. It changes when the clock is set. */
+  /** Wall time minus monotonic time at the last check. It changes when the clock is set. */
   clockOffset: Millis;
-  /** `dueAt` was calculated from dates, because no run has begun since the agent started. */
+  /** True while `dueAt` is calculated from dates, because no run has begun since the agent started. */
   isDueByDate: boolean;
   /** The operation whose end has not been seen yet. `startedAt` is monotonic. */
   run: { readonly id: string; readonly isDue: boolean; readonly startedAt: Millis } | undefined;
-  /** A person has asked for a run that has not been recorded yet. */
+  /** True if a person has requested a run whose result has not been recorded yet. */
   isRequested: boolean;
-  /** A person has asked for a drill that has not begun yet. */
+  /** True if a person has requested a backup drill that has not begun yet. */
   wantsDrill: boolean;
 }
 
-/** A person's run follows the one that is under way. */
+/** Whether a requested run waits for the run in progress. */
 const isQueued = ({ run, nextAt }: Attempts): boolean => run !== undefined && nextAt === 0;
 
 /** How long until work that was last done at `doneAt` is due again. Work that was never done, or is dated in the future, is due now. */
@@ -74,19 +74,22 @@ export class Scheduler {
     this.#restores = restores;
   }
 
-  /** The nodes that may run it. */
+  /** Returns the identities of the nodes that may run the schedule. */
   runnersOf({ host, path }: Schedule): readonly string[] {
     return host === ANY_NODE ? this.#secrets.readers(secretOf(path)).toSorted() : [host];
   }
 
-  /** The first of them that is online. If nodes disagree about that, the target's lock lets only one write. */
+  /**
+   * Returns the node that runs the schedule: its host, or else the first permitted node that is online. If nodes
+   * disagree about that, the target's lock lets only one write.
+   */
   runnerOf(schedule: Schedule): string | undefined {
     if (schedule.host !== ANY_NODE) return schedule.host;
     const able = this.#platform.members.online().filter(({ access }) => access?.rights.work !== false);
     return this.runnersOf(schedule).find((node) => able.some(({ aid }) => aid === node));
   }
 
-  /** Starts what is due, and cancels what is no longer allowed. */
+  /** Starts the runs that are due, and cancels the runs whose schedule no longer allows them. */
   check(): Promise<void> {
     return this.#oneCheck.run(async () => {
       const { members, clock } = this.#platform;
@@ -122,7 +125,7 @@ export class Scheduler {
     return schedule;
   }
 
-  /** If a run is under way, another one follows it. */
+  /** Starts the scheduled backup to `path` now. If a run is in progress, queues another run after it. */
   async runNow(path: string, wantsDrill: boolean, isDryRun: boolean): Promise<OutputOf<Api['backups.run']>> {
     const schedule = this.ownSchedule(path);
     if (!isDryRun && this.#restores.isReading(path))
@@ -145,7 +148,7 @@ export class Scheduler {
     return this.#running().some(({ path }) => path === where.path) && !isAwaited;
   }
 
-  /** A run has recorded its result. */
+  /** Notes that a run has recorded its result, which fulfils a person's request for a run. */
   reported(where: Location): void {
     const attempts = this.#attempts.get(keyOf(where));
     if (attempts !== undefined && !isQueued(attempts)) attempts.isRequested = false;
@@ -162,7 +165,10 @@ export class Scheduler {
       });
   }
 
-  /** After a start of the agent, the date of the last good run is all there is to go by. */
+  /**
+   * Creates a schedule's state after the agent starts. The next run is calculated from the date of the last good run,
+   * since nothing else is stored.
+   */
   #resume(schedule: Schedule): Attempts {
     const { mono, wall } = this.#platform.clock.now();
     const { lastGood, lastFailure } = this.#registry.find(schedule) ?? {};
@@ -183,7 +189,10 @@ export class Scheduler {
     return attempts;
   }
 
-  /** A board without a real-time clock starts at the time of its shutdown, and learns later that a run is overdue. */
+  /**
+   * Brings the next run forward if the clock has been set. A machine without a real-time clock starts at the time of
+   * its shutdown, and finds only later that a run is overdue.
+   */
   #followClock(schedule: Schedule, attempts: Attempts): void {
     const { mono, wall } = this.#platform.clock.now();
     if (attempts.run !== undefined || Math.abs(wall - mono - attempts.clockOffset) < CLOCK_STEP_MS_MIN) return;
@@ -204,7 +213,10 @@ export class Scheduler {
     Object.assign(attempts, { run: { id, isDue, startedAt }, nextAt: Infinity, isDueByDate: false, wantsDrill: false });
   }
 
-  /** Finds the run that the runner continues after a restart, and plans the next one. A cancelled run is not repeated before its interval. */
+  /**
+   * Adopts a run that was resumed after a restart, and schedules the next run once the current run has ended. A
+   * cancelled run is not repeated before its interval.
+   */
   #noteEnd({ path, everyMs }: Schedule, attempts: Attempts): void {
     const now = this.#platform.clock.mono();
     const resumed = attempts.run === undefined ? this.#running().find((each) => each.path === path) : undefined;

@@ -8,7 +8,9 @@ import type { FileListing } from '../model/schemas.ts';
 const PANEL = 'backup-files';
 const CACHE_MS = 10 * MINUTE;
 
-/** An open page loads every few seconds, and a provider bills each request. */
+/**
+ * The most recent listing, cached because an open page reloads every few seconds, and a provider bills each request.
+ */
 let last: { readonly key: string; readonly at: number; readonly listing: FileListing } | undefined;
 
 export const filesPanel: Panel = {
@@ -59,7 +61,7 @@ export const filesPanel: Panel = {
   },
 };
 
-/** Without a size it is a folder, which comes as a tar archive. */
+/** Returns the Download button for a path. A path without a size is a folder, which is downloaded as a tar archive. */
 function download(path: string, asOf: number, size: number | undefined): Action {
   const name = posix.basename(path) + (size === undefined ? '.tar' : '');
   const input = { path, asOf };

@@ -1,4 +1,4 @@
-/** Returns an app's data to its newest backup; for a global app, on one node or all. */
+/** The button that restores an app's data from its newest backup; for a global app, on one node or on all nodes. */
 import { hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
 import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import type { Action, Field, PanelRequest, Values } from '#agent/platform/contract/panel.ts';

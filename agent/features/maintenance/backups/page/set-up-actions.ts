@@ -18,7 +18,10 @@ const KEY_CHANGES = {
   rotation: { label: 'Encrypt backups with a new key', effect: ` ${ROTATION_EFFECT}` },
 };
 
-/** No node stores the private half. It returns with the form, so the key in effect is the one that was saved. */
+/**
+ * Returns the button that creates or replaces the recovery key. No node stores the private key: it is sent back with
+ * the form, so the key that takes effect is the key that the user saved.
+ */
 export function keyAction(api: ApiCaller, change: keyof typeof KEY_CHANGES): Action {
   const { label, effect } = KEY_CHANGES[change];
   const rotates = change === 'rotation';

@@ -8,7 +8,10 @@ import { Fault } from '#core/errors/fault.ts';
 import { parseAddress } from '../storage/address.ts';
 import { type Credentials, OWN_REMOTE } from '../storage/credentials.ts';
 
-/** A choice is `remote`, `disk NODE MOUNT_POINT` or `known - TARGET`. A new backup must not share the data's disk. */
+/**
+ * Returns the form fields that select a backup's target. A choice is `remote`, `disk NODE MOUNT_POINT` or `known -
+ * TARGET`. The data disk is not offered for a new backup.
+ */
 export async function targetFields(api: ApiCaller, isRestore: boolean): Promise<Field[]> {
   const known = isRestore ? await api.call('backups.list', {}) : [];
   const disks = (await disksOfMesh(api)).flatMap((report) =>

@@ -6,7 +6,10 @@ import type { OperationKind } from '#agent/platform/contract/operation.ts';
 import { DAY } from '#core/time/time.ts';
 import { parseAddress } from '../storage/address.ts';
 
-/** Reading a large volume for its changes sends no event. A backup that is late has a problem of its own. */
+/**
+ * How long a backup may go without progress before it counts as stuck. Scanning a large volume for changes sends no
+ * event, and a late backup is reported separately.
+ */
 const PATIENCE_MS = DAY;
 
 export const drillResult = z.object({ name: z.string(), ok: z.boolean(), text: z.string() });
@@ -28,7 +31,10 @@ export const scheduledRunResult = z.object({
 });
 export type ScheduledRunResult = z.infer<typeof scheduledRunResult>;
 
-/** The approved schedule gives it its rights. It is local, because a mesh without a quorum needs its backups most. */
+/**
+ * The operation for one run of a schedule, with the rights of the approved schedule. It is local, because a mesh
+ * without a quorum needs its backups most.
+ */
 export const scheduledRun: OperationKind<ScheduledRunInput> = {
   name: 'backups.scheduled-run',
   input: scheduledRunInput,
@@ -56,7 +62,7 @@ const singleRunInput = z.object({
 });
 export type SingleRunInput = z.infer<typeof singleRunInput>;
 
-/** A part of the report's JSON. */
+/** One part of the JSON text of a run's report, which is sent in several events. */
 export const reportPart = z.object({ index: z.int(), count: z.int(), text: z.string() });
 
 const READS = new Set(
@@ -67,7 +73,7 @@ const READS = new Set(
   ),
 );
 
-/** One run to a remote target, with settings or credentials of its own. */
+/** The operation for a single run to a remote target, with settings or credentials of its own. */
 export const singleRun: OperationKind<SingleRunInput> = {
   name: 'backups.single-run',
   input: singleRunInput,

@@ -15,7 +15,10 @@ import { emptyReport, type RestoreEvent, type RestoreReport, type RestoreSummary
 import { DAMAGED, errors, isTargetFault } from '../storage/errors.ts';
 
 const RECONNECT_MS = 2 * MINUTE;
-/** The restore is gone, a request was not the planned one, or the browser that signs has left. */
+/**
+ * The error codes that end the following: the restore is gone, a request differs from the plan, or the signing browser
+ * has left.
+ */
 const FINAL_ERRORS: readonly string[] = [
   ERROR_CODE.restoreUnfinished,
   ERROR_CODE.requestDiffersFromCommand,
@@ -30,9 +33,12 @@ const GOES_ON = {
 export interface Follower {
   readonly show: (kind: 'line' | 'note' | 'progress', text: string) => void;
   readonly sign: (request: string, origin: SentCall | undefined) => Promise<unknown>;
-  /** Without a signer, the client signs each request while it follows. */
+  /** Returns the signer of the whole restore. Without a signer, the client signs each request while it follows. */
   readonly signer: () => Promise<Signer | undefined>;
-  /** `isSigned`: the restore has the admin's signature, so it needs no token for itself. */
+  /**
+   * Returns a session token for the node. `isSigned` is true if the restore has the admin's signature, and so needs no
+   * token of its own.
+   */
   readonly session: (isSigned?: boolean) => Promise<string | undefined>;
   readonly signal: AbortSignal;
 }
@@ -40,7 +46,7 @@ export interface Follower {
 export interface Collected {
   plan?: { readonly id: string; readonly summary: RestoreSummary };
   readonly report: RestoreReport;
-  /** Null after an end without an error. */
+  /** The fault with which the restore ended. Null if it ended without an error, and undefined if it has not ended. */
   end?: Fault | null;
 }
 
@@ -67,7 +73,10 @@ export async function summaryOf(api: ApiCaller, job: { node: string; id: string 
   throw new Fault(errors['RN-BACKUP-011'], 'the node did not send the plan');
 }
 
-/** False if it was confirmed before, or an agent is too old for operations. */
+/**
+ * Starts the restore as a signed operation. Returns false if it was confirmed before, there is no signer, or an agent
+ * is too old for operations.
+ */
 async function startSigned(api: ApiCaller, { order, operators }: RestoreSummary, follower: Follower): Promise<boolean> {
   const signer = order && (await follower.signer());
   if (order === undefined || signer === undefined) return false;
@@ -80,7 +89,10 @@ async function startSigned(api: ApiCaller, { order, operators }: RestoreSummary,
   }
 }
 
-/** Starts or resumes it. Of the requests that add an operator, it signs only those in the confirmed summary. */
+/**
+ * Starts or resumes a restore, follows it, and returns its report. Signs a request that adds an operator only if the
+ * confirmed summary lists that operator.
+ */
 export async function runRestore(
   api: ApiCaller,
   job: { readonly node: string; readonly id: string },
@@ -117,12 +129,13 @@ export async function runRestore(
         throw new Fault(signal.aborted ? 'RN-CLI-003' : errors['RN-BACKUP-011'], message, GOES_ON);
       show('progress', `waiting: ${message}`);
       await systemClock.sleep(SECOND / 2);
-      // Another node may have taken it over.
+      // Another node may have taken the restore over.
       const open = await api.call('backups.restores', {}).catch(ignoreFault);
       node = open?.find(({ id }) => id === job.id)?.node ?? node;
     }
   }
-  // The person sees the failure now. The record stays if the backup is damaged, or for --resume if it is unreachable.
+  // The user sees the failure now, so its record is removed. It stays if the backup is damaged, or for --resume if the
+  // backup is unreachable.
   const hasFailed = found.end !== null || found.report.failed.length > 0;
   const isDamaged =
     found.report.damaged.length > 0 || found.report.failed.some(({ error }) => error.startsWith(DAMAGED));
@@ -146,7 +159,7 @@ export async function planOnNode(
 
 export async function runFromPage(context: ActionContext, node: string, id: string): Promise<RestoreReport> {
   const { api, progress, sign, signer, tokenFor } = context;
-  // Each token takes a signature of the browser.
+  // The token is reused, because each new token needs a signature from the browser.
   let token: string | undefined;
   let renewAt = -Infinity;
   return runRestore(api, { node, id }, await summaryOf(api, { node, id }), {

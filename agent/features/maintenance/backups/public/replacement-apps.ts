@@ -8,15 +8,21 @@ import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { Board } from './replacement.ts';
 
-/** `from` is a standby's name or a backup's target. */
+/**
+ * A copy of an app's data with its time, or undefined if there is none. `from` is a standby's name or a backup's
+ * target.
+ */
 type Copy = { readonly from: string; readonly at: number } | undefined;
 
 export interface App {
   readonly name: string;
   readonly spec: ServiceSpec;
-  /** `lost`: the former identity holds them. `failed-over`: a standby took them from it. */
+  /**
+   * The state of the app's volumes. `lost`: the former identity is their holder. `failed-over`: a standby took them
+   * over from it.
+   */
   readonly volumes: 'lost' | 'failed-over' | 'other' | 'none';
-  /** Undefined if the backup is newer. */
+  /** The newest copy on a standby. Undefined if there is none, or the backup is newer. */
   readonly standby: Copy;
   readonly backup: Copy;
 }
@@ -69,10 +75,13 @@ export function repinned(spec: ServiceSpec, { aid, formerAid }: Board): ServiceS
 }
 
 export interface NodeSet {
-  /** `APP@NODE`. */
+  /** The name of a global app's volumes on one node, as `APP@NODE`. */
   readonly name: string;
   readonly backup: Copy;
-  /** The set that the new system has begun, as it does if nothing showed it to be a replacement. */
+  /**
+   * The set of volumes that the new system has already created for this app, as it does if it was not recognised as a
+   * replacement.
+   */
   readonly substitute: string | undefined;
 }
 

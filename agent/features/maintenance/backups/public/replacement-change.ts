@@ -1,4 +1,4 @@
-/** Gives a re-flashed board the place of its former identity. */
+/** The change that gives a machine with a new system the name, vote, apps and data of its former identity. */
 import * as z from 'zod';
 import { UNCHANGED } from '#agent/features/cluster/config/public/await-change.ts';
 import { errors as configErrors } from '#agent/features/cluster/config/public/errors.ts';

@@ -19,17 +19,20 @@ import { type SignedWrite, signedWritesOf } from './signed-writes.ts';
 
 export interface ReplacementPlan {
   readonly input: Omit<Replacement, 'by' | 'reason'>;
-  /** Undefined once it is no member. */
+  /** The former node. Undefined once it is no longer a member. */
   readonly former: NodeView | undefined;
-  /** What only the former identity may have. */
+  /** The data of which the former node may have the only copy. */
   readonly losses: readonly DataLoss[];
-  /** Only a backup may still have the private values of an app. */
+  /** True if the recovery key is needed, because only a backup may still have the private values of an app. */
   readonly needsKey: boolean;
-  /** Each completes "Would …". */
+  /** The steps of the plan, each worded to complete "Would …". */
   readonly steps: readonly string[];
 }
 
-/** `reference` is a member, or the fingerprint or identity of a waiting machine. */
+/**
+ * Plans how a machine takes the place of its former identity. `reference` names a node, or is the fingerprint or
+ * identity of a waiting machine.
+ */
 export async function planReplacement(api: ApiCaller<ClientOptions>, reference: string): Promise<ReplacementPlan> {
   const status = await api.call('status', {});
   const waiting = status.requests.find(
@@ -83,7 +86,7 @@ export async function planReplacement(api: ApiCaller<ClientOptions>, reference: 
   return { input, former, losses, steps, needsKey: passwords.length > 0 };
 }
 
-/** Throws unless the former machine is known and off. */
+/** Returns the former node that this machine replaces. Throws unless that node is known and switched off. */
 export async function findBoard(
   api: ApiCaller,
   { aid, fingerprint, name }: Pick<Board, 'aid' | 'fingerprint' | 'name'>,
@@ -106,12 +109,12 @@ function writesOf(board: Board, apps: readonly App[], secrets: readonly string[]
   return signedWritesOf([
     confirmationWrite(board.aid),
     ...pinned.map(({ name, spec }) => definitionWrite(name, repinned(spec, board))),
-    // Only the backup knows their values.
+    // Only the backup has the secrets' values, so any value is approved.
     ...secrets.map((name) => ({ key: `secrets/approved/${name}`, value: {}, except: ['*'] })),
   ]);
 }
 
-/** The names from `name add` that lead to the former identity, or that it added without a key. */
+/** Returns the names from `name add` that lead to the former identity, or that it added without an operator key. */
 async function namesOf(api: ApiCaller, { aid, formerAid }: Board): Promise<Replacement['names']> {
   const ending = await api.call('ingress.dependants', { node: formerAid });
   return (await api.call('ingress.list', {})).flatMap(({ name, target }) => {

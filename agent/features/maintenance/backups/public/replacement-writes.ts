@@ -5,13 +5,13 @@ import type { RequestedWrites } from '#agent/platform/contract/operation.ts';
 import type { Write } from '#mesh/store/types.ts';
 
 const SCHEDULES = 'backups/approved/schedules/';
-/** Any member that may start work can write these without an approval. */
+/** The key prefix of backup results. Any node that may start work can write these keys without an approval. */
 const RESULTS = 'backups/trusted/results/';
 
 /** The input of `backups.schedule`, without the node. */
 export const scheduleInput = z.looseObject({ path: z.string() });
 const schedule = scheduleInput.extend({ host: z.string() });
-/** `keep` is for older agents. */
+/** A schedule as it is stored. `keepRuns` is its own count, and `keep` is the count for older agents. */
 const storedSchedule = schedule.extend({ keep: z.int(), keepRuns: z.int() });
 const volumeSet = z.object({ id: z.string(), holder: z.string() });
 
@@ -40,7 +40,7 @@ export function onlyMovesSchedule(
   return writes.some(isMove) && writes.every((write) => isMove(write) || isCleanUp(write));
 }
 
-/** Only while the former identity holds that set. */
+/** Whether the request only removes this set of volumes, while the former identity is still its holder. */
 export function onlyRemovesSet(name: string, formerAid: string, { writes, stored }: RequestedWrites): boolean {
   const key = `volumes/trusted/sets/${name}`;
   const { id, holder } = volumeSet.safeParse(stored(key)).data ?? {};

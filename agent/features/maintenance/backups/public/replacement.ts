@@ -1,4 +1,7 @@
-/** Giving a board with a new system the place of its former identity: what the owner signs, and what that allows. Pure. */
+/**
+ * The operation that gives a machine with a new system the place of its former identity: what the owner signs, and what
+ * that allows. Pure.
+ */
 import { hash } from 'node:crypto';
 import * as z from 'zod';
 import { onlyRestoresSettings } from '#agent/features/cluster/config/public/restoration.ts';
@@ -32,7 +35,10 @@ const board = z.object({
 });
 export type Board = z.output<typeof board>;
 
-/** `digest` is of its definition with the new identity in place of the former. */
+/**
+ * An app that the replacement restores. `digest` is the digest of its definition, with the new identity in place of the
+ * former.
+ */
 const plannedApp = z.object({ name: text, digest: text });
 export type PlannedApp = z.output<typeof plannedApp>;
 
@@ -44,23 +50,29 @@ const input = z.object({
   apps: z.array(plannedApp),
   /** What the owner takes over from the former identity. */
   adoptions: z.array(plannedAdoption).optional(),
-  /** Of global apps. One with a substitute is removed once its data is in that. */
+  /**
+   * The former node's volume sets of global apps. A set with a substitute is removed once its data is in the
+   * substitute.
+   */
   sets: z.array(z.object({ name: text, hasSubstitute: z.boolean() })),
   names: z.array(z.object({ name: text, port: z.int(), on: z.array(identity), allow: z.array(text) })),
   schedules: z.array(scheduleInput),
-  /** The backups from which it may restore. */
+  /** The backups from which the operation may restore. */
   sources: z.array(text),
-  /** The apps and sets of volumes that may need one. */
+  /** The apps and sets of volumes that may need a restore from a backup. */
   restorable: z.array(text),
-  /** The confirmation of the board, the apps' definitions and their lost secrets. */
+  /**
+   * The writes that the owner approves in advance: the confirmation of the machine, the apps' definitions and their
+   * lost secrets.
+   */
   writes: z.array(signedWrite),
-  /** For the history of the settings. */
+  /** Who made the change, for the history of the settings. */
   by: text,
   reason: text.optional(),
 });
 export type Replacement = z.output<typeof input>;
 
-/** A restore from a backup to the board. */
+/** One restore from a backup to the new node. */
 const restorePart = z.object({
   from: text,
   on: identity,
@@ -70,16 +82,16 @@ const restorePart = z.object({
 });
 export type RestorePart = z.output<typeof restorePart>;
 
-/** The data of its events. */
+/** The data that the replacement operation sends in its events. */
 export const replacementNews = z.object({
   delivery: z.record(z.string(), z.unknown()).optional(),
-  /** No node could plan these. */
+  /** The restores that no node could plan. */
   unread: z.array(restorePart).optional(),
   failures: z.array(z.object({ code: z.string(), text: z.string() })).optional(),
 });
 export type ReplacementNews = z.output<typeof replacementNews>;
 
-/** It stops with this code after it has tried every part. */
+/** The error code with which a replacement stops if it has tried every part, and some have failed. */
 export const PARTLY_RESTORED = 'RN-BACKUP-019';
 
 export const digestOf = (value: unknown): string => hash('sha256', canonicalJson(value), 'base64url').slice(0, 22);
@@ -127,7 +139,7 @@ function permits(signed: Replacement, { method, input: given }: Call): boolean {
       return given['node'] === fingerprint;
     case 'add-voter':
       return wasVoter && given['node'] === aid;
-    // These three only make requests, which `approves` judges.
+    // These three methods only create approval requests, which `approves` decides.
     case 'config.change':
       return given['restore'] === aid;
     case 'backups.schedule':
@@ -155,7 +167,7 @@ function permits(signed: Replacement, { method, input: given }: Call): boolean {
     case 'backups.plan-restore':
     case 'backups.plan-here':
       return restoresPart(signed, given['request']);
-    // These name a plan, which only an admin or the cases above can have made.
+    // These methods name a plan, which only an admin or the cases above can have made.
     case 'backups.start-restore':
     case 'backups.start-here':
     case 'backups.follow-restore':
@@ -181,7 +193,7 @@ export function restoresPart(
   return request.on === aid && sources.includes(request.from) && restorable.includes(subjectOf(request) ?? '');
 }
 
-/** The calls of a restore that one of its steps has started. */
+/** Whether the call belongs to a restore that a step of the replacement has started. */
 function followsRestore({ sources: [from], restorable }: Replacement, call: Call): boolean {
   const restoreOf = (app: string): RestoreRequest => restoreRequest.parse({ from, app });
   return (

@@ -8,13 +8,19 @@ import { coversCall, coversRequest } from './signed-writes.ts';
 
 const methods = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
 
-/** Reads, content that is named by its digest, and requests that `approves` decides. */
+/**
+ * The methods that any restore may call: reads, writes of content that is named by its digest, and requests that
+ * `approves` decides.
+ */
 const FOR_ANY_RESTORE = methods(`
   backups.credentials backups.key backups.state objects.key secrets.readers secrets.set
   images.missing images.pull images.put-blob images.put-files images.resolve images.tag
   services.missing-paths services.missing-here
 `);
-/** A restore reads the present files for the parts that are damaged in the backup. */
+/**
+ * The methods that a restore may call for the apps that it restores. They include reads, because damaged parts of the
+ * backup are taken from the current files.
+ */
 const FOR_ITS_APPS = methods(`
   services.apply services.deploy services.stop services.fill-host-path services.fill-here services.set-on-node
   volumes.import volumes.import-all volumes.has-lost volumes.unpack volumes.unpack-all
@@ -38,7 +44,7 @@ export function restoreLock(request: RestoreRequest): string {
   return subject === undefined ? ALL_APPS : appLock(serviceOfSet(subject));
 }
 
-/** Also for an operation whose step starts a restore. */
+/** Whether a restore with this signed order may make the call. Also used by operations whose steps start a restore. */
 export function permitsRestore(
   { request, operators, writes }: Pick<RestoreOrder, 'request' | 'operators' | 'writes'>,
   call: Call,

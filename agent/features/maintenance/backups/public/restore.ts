@@ -8,7 +8,7 @@ const name = z.string().min(1).max(200);
 const time = z.number().describe('milliseconds since 1970');
 const failures = z.array(z.object({ name: z.string(), error: z.string() }));
 
-/** Without `app` and `volume`, it restores everything that the mesh lacks. */
+/** What to restore, and from where. Without `app` and `volume`, everything that the mesh lacks is restored. */
 export const restoreRequest = z.object({
   from: z.string().min(1).max(4_096).describe("a folder of the node, or a remote target's address"),
   app: name.optional(),
@@ -91,39 +91,45 @@ export const restoreOperation = z.object({
 });
 export type RestoreOperation = z.infer<typeof restoreOperation>;
 
-/** Fixes a plan, so that every attempt does what was confirmed. It does not hold the secrets key. */
+/** A restore's plan, fixed so that every attempt does what was confirmed. It does not contain the secrets key. */
 export interface PinnedPlan {
   readonly summary: RestoreSummary;
   readonly writes: RestoreOrder['writes'];
-  /** The number of the generation of objects, or with `volume` of volumes. */
+  /** The number of the generation of stored files or, if the request names a `volume`, of volumes. */
   readonly generation: number;
   readonly stateTime: number | undefined;
-  /** By item, the rights that its step gives. */
+  /** The rights that restoring each item grants, by item. */
   readonly grants: Readonly<Record<string, readonly string[]>>;
   readonly loss: 'all' | 'volumes' | undefined;
-  /** By blob, the private text that the steps need. */
+  /** The decrypted private text that the steps need, by blob. */
   readonly opened: Readonly<Record<string, string>>;
   readonly recoveryKey: string | null;
 }
 
-/** Among the applied items. */
+/** The name under which the stored files appear among a restore's applied items. */
 export const STORED_FILES = 'stored files';
 
 export interface Attempt extends PinnedPlan {
   /** The items that earlier attempts have applied. */
   readonly applied: readonly string[];
-  /** An earlier attempt has switched the app's volumes. Another import would discard what it has written since. */
+  /**
+   * True if an earlier attempt has switched the app to its imported volumes. Another import would discard what the app
+   * has written since.
+   */
   readonly isImported: boolean;
 }
 
-/** The app whose data it writes. Undefined for a whole restore. */
+/** Returns the app whose data the restore writes. Undefined for a whole restore. */
 export const subjectOf = ({ app, as, volume }: RestoreRequest): string | undefined =>
   as ?? app ?? volume?.split('/')[0];
 
 export const describeRestore = (request: RestoreRequest): string =>
   `the restore of ${subjectOf(request) ?? 'everything'} from ${request.from}`;
 
-/** The node words the steps, so what the client will sign is stated from the data. */
+/**
+ * Returns the lines of the plan to show. The node wrote the steps' text, so the operators that the client will sign are
+ * described from the data instead.
+ */
 export function planLines({ steps, operators }: RestoreSummary): string[] {
   const signed = operators.map(
     ({ name, role, key }) => `restore operator ${name}, with the role ${role} for the key ${key}`,
@@ -131,7 +137,7 @@ export function planLines({ steps, operators }: RestoreSummary): string[] {
   return [...new Set([...steps, ...signed])];
 }
 
-/** A last line that was cut off is left out. */
+/** Parses a stream with one JSON value per line. Ignores a last line that was cut off. */
 export async function* parseLines<Value>(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Value> {
   const decoder = new TextDecoder();
   let rest = '';

@@ -1,4 +1,4 @@
-/** Has a schedule run now, for a command or a button. */
+/** Runs a scheduled backup now, for a command or a button. */
 import type { ClientOptions } from '#agent/api/client.ts';
 import { followOperation } from '#agent/features/cluster/operations/public/client.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
@@ -7,17 +7,20 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { type ScheduledRunResult, scheduledRunResult } from './backup-kinds.ts';
 
-/** The scheduler looks for a queued run every ten seconds. */
+/** The longest wait for a queued run to start. The scheduler looks for a queued run every ten seconds. */
 const QUEUED_MS_MAX = MINUTE;
 
 interface Options {
   readonly drill: boolean;
   readonly progress: (text: string) => void;
-  /** Ends the wait, but not the run. */
+  /** Aborting this signal ends the wait, but not the backup run. */
   readonly signal?: AbortSignal;
 }
 
-/** A string says why there is no result, with the next step. */
+/**
+ * Starts the scheduled backup, and waits for its result. Returns a string with the cause and the next step if there is
+ * no result.
+ */
 export async function runNow(
   api: ApiCaller<ClientOptions>,
   { host: node, path }: { readonly host: string; readonly path: string },
@@ -30,9 +33,9 @@ export async function runNow(
       onState: () => undefined,
       onRequest: () => Promise.resolve(),
     });
-  // A run that is under way has listed the store already.
+  // A run in progress has already listed the file store, so a new run must follow it.
   const { operation: current } = await api.call('backups.run', { node, path, dryRun: true });
-  // The node queues this one, because the client may be gone when that run ends.
+  // The node queues the new run, because the client may be gone when the current run ends.
   let { operation } = await api.call('backups.run', { node, path, drill });
   if (operation === undefined)
     return 'it has begun on a node with an older agent, and cannot be followed. The list of backups will show its result.';

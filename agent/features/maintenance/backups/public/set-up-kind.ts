@@ -19,7 +19,7 @@ export const setUpOrder = z.object({
 });
 export type SetUpOrder = z.output<typeof setUpOrder>;
 
-/** The schedule comes last, because its first run starts at once. */
+/** Returns the calls that set up a backup, in order. The schedule comes last, because its first run starts at once. */
 export function setUpCalls({ settings, node, credentials, recoveryKey }: SetUpOrder): readonly PlannedCall[] {
   const calls: PlannedCall[] = [];
   if (credentials !== undefined) {

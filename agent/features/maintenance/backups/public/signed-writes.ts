@@ -7,7 +7,9 @@ import { expectedRequest, type ExpectedWrite } from '#agent/platform/contract/ba
 import type { Call, RequestedWrites } from '#agent/platform/contract/operation.ts';
 import type { Write } from '#mesh/store/types.ts';
 
-/** Leaves room for the rest of an operation's input. */
+/**
+ * The most characters of JSON for all signed writes together, which leaves space for the rest of an operation's input.
+ */
 const CHARACTERS_MAX = 20_000;
 
 export const signedWrite = z.object({
@@ -17,7 +19,9 @@ export const signedWrite = z.object({
 });
 export type SignedWrite = z.infer<typeof signedWrite>;
 
-/** As many as fit. The others wait for a signature. */
+/**
+ * Returns the signed form of as many expected writes as fit. The remaining writes each need their own signature later.
+ */
 export function signedWritesOf(expected: readonly ExpectedWrite[]): SignedWrite[] {
   const signed: SignedWrite[] = [];
   let characters = 0;
@@ -45,7 +49,7 @@ export function coversRequest(signed: readonly SignedWrite[], request: Requested
   return writes.some(isSigned) && writes.every((write) => isSigned(write) || accompaniesDefinition(write, request));
 }
 
-/** For a call of `approvals.request`. */
+/** Whether the signed writes cover a call of `approvals.request`. */
 export function coversCall(signed: readonly SignedWrite[], call: Call): boolean {
   const expected = expectedRequest(call.input);
   return signed.some(({ key, digest }) => key === expected.key && digest === digestOf(expected.value, []));

@@ -1,4 +1,7 @@
-/** The key of the backups, where it is not the store's: a restore has brought another, or an admin has rotated it. */
+/**
+ * The key of the backups, when it differs from the file store's key: a restore has brought another key, or an admin has
+ * rotated it.
+ */
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
@@ -12,11 +15,13 @@ import { errors } from '../storage/errors.ts';
 
 const LABEL = 'backup key';
 
-/** Every member can read the record, so the key is sealed with the store's. */
+/**
+ * The stored record of the backup key. Every node can read the record, so the key is sealed with the file store's key.
+ */
 export const inheritance = z.object({
   sealedKey: z.base64url(),
   formerMeshes: lineage,
-  /** The ids of the key, and of the store's data key that seals it. */
+  /** After a rotation: the IDs of the backup key, and of the file store's data key that seals it. */
   rotation: z.object({ keyId: z.string(), dataKey: z.string() }).optional(),
 });
 
@@ -30,7 +35,7 @@ export const lineageOf = (platform: Platform): string[] => [
   platform.node.ownStatus().mesh?.id ?? '',
 ];
 
-/** Undefined unless this mesh has rotated the key. */
+/** Returns the ID of the backup key if this mesh has rotated it, or else undefined. */
 export const rotatedKeyIdOf = (platform: Platform): string | undefined => recordOf(platform)?.rotation?.keyId;
 
 const keyFrom = (digits: string): StoreKey => new StoreKey(Buffer.from(digits, 'hex'));
@@ -60,7 +65,7 @@ export async function requestInheritance(
 ): Promise<{ request: string | null }> {
   const { api, store } = platform;
   const own = keyFrom(await api.call('objects.key', {}));
-  // The store's first key must never seal a rotated one.
+  // The file store's first key must never seal a rotated backup key.
   const record = rotatedKeyIdOf(platform) === keyFrom(key).id ? recordOf(platform) : { sealedKey: sealed(key, own) };
   const writes = [
     { kind: 'put', key: INHERITANCE, value: { ...record, formerMeshes } } as const,

@@ -1,4 +1,4 @@
-/** Schedules and the results of runs, in the replicated store, so that every node can report them. */
+/** Schedules and the results of runs, kept in the key-value store so that every node can report them. */
 import { hash } from 'node:crypto';
 import * as z from 'zod';
 import { authorSchema } from '#agent/platform/authority/author.ts';
@@ -31,13 +31,16 @@ import { rotatedKeyIdOf } from './inheritance.ts';
 export const RESULTS = 'trusted/results/';
 const TEXT_CHARACTERS_MAX = 500;
 
-/** `host` is a node's identity, `ANY_NODE`, or the name of an operator's computer. */
+/** Where a backup is. `host` is a node's identity, `ANY_NODE`, or the name of an operator's computer. */
 const location = z.object({ host: z.string(), hostName: z.string(), path: z.string() });
 export type Location = z.infer<typeof location>;
 export const schedule = z.object({
   ...location.shape,
   ...scheduleSettings.shape,
-  /** The schedule's own `keep`. The stored one may be higher, so that a node of version 0.4 deletes no history. That version writes none. */
+  /**
+   * The schedule's real `keep`. The stored `keep` may be higher, so that a node of version 0.4 deletes no history.
+   * Absent if that version wrote the schedule.
+   */
   keepRuns: scheduleSettings.shape.keep.optional(),
   author: authorSchema,
 });
@@ -57,7 +60,7 @@ const result = location.extend({
 });
 const restore = lastRestore.extend({ isByAdmin: z.boolean().optional() });
 
-/** A remote target is the same backup from every node. */
+/** Returns the key of a backup's schedule and result. A remote target has the same key from every node. */
 export const keyOf = ({ host, path }: Pick<Location, 'host' | 'path'>): string =>
   hash('sha256', `${isRemoteAddress(path, true) ? ANY_NODE : host}\n${path}`, 'hex').slice(0, 24);
 const subjectOf = (planned: Omit<Schedule, 'author'>): string =>
@@ -66,9 +69,12 @@ const deletionOf = (key: string): Write<unknown>[] =>
   [SCHEDULES, RESULTS].map((prefix) => ({ kind: 'delete', key: prefix + key }));
 
 export class Registry {
-  /** By `APP/TARGET_ID`, so that the drills of one schedule do not replace those of another. */
+  /**
+   * The results of backup drills, by `APP/TARGET_ID`, so that the drills of one schedule do not replace those of
+   * another.
+   */
   readonly drills: FeatureStore<Drill>;
-  /** Under the empty key. */
+  /** The outcome of the last whole restore, under the empty key. */
   readonly restore: FeatureStore<z.infer<typeof restore>>;
   readonly #platform: Platform;
   readonly #recoveryKey: FeatureStore<string>;
@@ -92,14 +98,17 @@ export class Registry {
     return this.#recoveryKey.local.get('')?.value ?? null;
   }
 
-  /** The last drill, unless that of a scheduled target has failed. */
+  /** Returns the app's latest backup drill. A failed drill of a scheduled target takes precedence. */
   drillOf(app: string): Drill | undefined {
     const { entries } = this.drills.local.list(`${app}/`);
     const drills = entries.toSorted((a, b) => b.revision - a.revision).map(({ value }) => value);
     return drills.find(({ ok, target }) => !ok && this.#isScheduled(target)) ?? drills[0];
   }
 
-  /** Forgets the drills of apps that are not among `apps`, and this app's earlier ones of targets without a schedule. */
+  /**
+   * Records a backup drill's result. Deletes the drills of apps that are not in `apps`, and this app's earlier drills
+   * of targets without a schedule.
+   */
   async recordDrill(name: string, result: Omit<Drill, 'at'>, apps: readonly string[], by: Principal): Promise<void> {
     const at = await this.#platform.clock.agreedWall();
     const own = `${name}/${keyOf({ host: ANY_NODE, path: result.target })}`;
@@ -111,7 +120,10 @@ export class Registry {
     }
   }
 
-  /** The backups at `target`, else those with a good run. Without one, a failed scheduled run may have saved some apps. */
+  /**
+   * Returns the backups at `target`, or without a target those that have a good run. If none has, returns the scheduled
+   * backups whose run failed, which may have saved some apps.
+   */
   readable(target: string | undefined): Destination[] {
     const all = this.list();
     if (target !== undefined) return all.filter(({ path }) => path === target);
@@ -152,7 +164,10 @@ export class Registry {
     };
   }
 
-  /** Also finds the backup of a node that has left the mesh. */
+  /**
+   * Returns the location of the known backup at this host and path, even if that node has left the mesh. Throws if
+   * there is none.
+   */
   named(host: string, path: string): Location {
     const known = this.#locations().filter((each) => each.path === path);
     const aid = known.some(({ hostName }) => hostName === host) ? undefined : this.#platform.members.find(host).aid;
@@ -161,7 +176,10 @@ export class Registry {
     return found;
   }
 
-  /** A backup reads the store's key, which only admins may. A node's approved schedule lasts while that node may start work. */
+  /**
+   * Returns why the schedule may no longer run, or null. A backup reads the file store's key, which only admins may do.
+   * A schedule that a node authored and the voters approved lasts while that node may start work.
+   */
   whyEnded(planned: Schedule): string | null {
     const { author, host } = planned;
     if (host !== ANY_NODE && this.#platform.members.get(host) === undefined) return NODE_GONE;
@@ -175,8 +193,9 @@ export class Registry {
   }
 
   /**
-   * A folder in which no run has begun and that has no schedule is a typing mistake, and is not remembered.
-   * An unattended run keeps the findings of earlier ones, which nobody may have seen yet.
+   * Records the start or the outcome of a run. A failure is not recorded for a folder with no schedule and no earlier
+   * run, which is probably mistyped. An unattended run keeps the findings of earlier runs, which nobody may have seen
+   * yet.
    */
   async record(place: Location, outcome: Outcome | undefined, isUnattended: boolean, by: Principal): Promise<void> {
     const at = await this.#platform.clock.agreedWall();
@@ -217,7 +236,10 @@ export class Registry {
       await this.#results.as(by).delete(key);
   }
 
-  /** Returns the request. The node writes as root, so it takes a person's approval, as `file put` does. */
+  /**
+   * Requests approval for a schedule, and returns the request's ID, or null in a dry run. The node writes as root, so a
+   * person must approve, as for `file put`.
+   */
   async requestSchedule(
     settings: Omit<Schedule, 'author'>,
     principal: Principal,
@@ -237,7 +259,7 @@ export class Registry {
     return (await this.#platform.store.requestApproval({ writes: [put, ...this.#succession(value)] }, reason)).request;
   }
 
-  /** The schedule that one for this location would replace. */
+  /** Returns the existing schedule that a new schedule for this location would replace. */
   predecessorOf(next: Location): Schedule | undefined {
     const { credentials } = this.#platform.node;
     const inFolder = this.schedules().filter(({ path }) => path === next.path);
@@ -245,7 +267,10 @@ export class Registry {
     return ofRemovedNode ?? inFolder.find((each) => keyOf(each) === keyOf(next));
   }
 
-  /** A node takes over the schedule and the last result that a removed node of its name had for the same folder. */
+  /**
+   * Returns the writes with which a node takes over the schedule and the last result that a removed node of the same
+   * name had for this folder.
+   */
   #succession(next: Schedule): Write<unknown>[] {
     const former = this.predecessorOf(next);
     if (former === undefined || keyOf(former) === keyOf(next)) return [];
@@ -254,7 +279,7 @@ export class Registry {
     return [...deletionOf(keyOf(former)), { kind: 'put', key: RESULTS + keyOf(next), value }];
   }
 
-  /** Returns the request, if there is a schedule to end. */
+  /** Forgets a backup. Returns the ID of the approval request if a schedule must be ended, or else null. */
   async forget(where: Location, by: Principal): Promise<string | null> {
     const key = keyOf(where);
     if (this.#schedules.local.get(key) === undefined)
@@ -266,7 +291,7 @@ export class Registry {
     return (await this.#platform.store.requestApproval({ writes: deletionOf(key) }, reason)).request;
   }
 
-  /** Only the node that has the disk knows its name. */
+  /** Returns the name of the disk that holds the backup. Undefined unless this node has that disk. */
   async #diskOf({ host, path }: Location): Promise<string | undefined> {
     const mayBeOwnDisk = /^\/(?:mnt|media|srv)\//.test(path) && host === this.#platform.members.self().aid;
     if (!mayBeOwnDisk) return undefined;

@@ -1,4 +1,4 @@
-/** Returns the apps of a replaced node, each with its newest data. None starts on an empty folder. */
+/** Restores the apps of a replaced node, each with its newest data. No app starts on an empty folder. */
 import { dataPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
 import { refused } from '#agent/features/deploy/volumes/public/errors.ts';
 import { serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
@@ -9,7 +9,10 @@ import { type App, appsOf, nodeSetsOf, repinned } from '../public/replacement-ap
 import { type Context, markDone, until } from './parts.ts';
 import { restoreFromBackup } from './restore.ts';
 
-/** A missing folder there is on a disk that the former system mounted, and a restore would fill the card instead. */
+/**
+ * Matches paths on a disk that the former system mounted. If such a folder is missing, a restore would fill the SD card
+ * instead.
+ */
 const ON_OTHER_DISK = /^\/(?:mnt|media)\//;
 
 export async function returnApp(context: Context, planned: PlannedApp): Promise<unknown> {
@@ -49,7 +52,7 @@ export async function returnNodeSet(
   { name, hasSubstitute }: Replacement['sets'][number],
 ): Promise<void> {
   const { input, platform, checkpoint, callApproved } = context;
-  // The restore of a whole app may have returned it.
+  // The restore of a whole app may already have restored this set.
   const set = (await nodeSetsOf(platform.api, input.board)).find((each) => each.name === name);
   if (set === undefined) return;
   if (set.substitute !== undefined && !hasSubstitute)
@@ -69,7 +72,10 @@ export async function returnNodeSet(
   await callApproved('volumes.remove', { volume: name });
 }
 
-/** False if the former identity left no such volumes on a disk. Throws if they may be on one that is missing. */
+/**
+ * Recovers the former identity's volumes of a service from the node's own disks. Returns false if it left none there.
+ * Throws if they may be on a disk that is missing.
+ */
 async function recover({ input, platform: { api } }: Context, service: string): Promise<boolean> {
   const { aid: on, formerAid, dataDisk } = input.board;
   const [found] = await api
@@ -85,7 +91,10 @@ async function recover({ input, platform: { api } }: Context, service: string): 
   return isOwn;
 }
 
-/** Ends the report of the old folder, if the mesh lacks nothing of it. Otherwise `status` goes on offering it. */
+/**
+ * Ends the report about the former identity's folder, if the mesh lacks nothing from it. Otherwise `status` continues
+ * to offer its recovery.
+ */
 export async function endRecovery({ input, platform: { api } }: Context): Promise<void> {
   const on = input.board.aid;
   const found = await api.call('volumes.recover', { on, dryRun: true }).catch(ignoreFault);
@@ -95,7 +104,7 @@ export async function endRecovery({ input, platform: { api } }: Context): Promis
   if (isComplete) await api.call('volumes.recover', { on });
 }
 
-/** Applies only the definition that was in the plan. */
+/** Pins the app to the new identity instead of the former. Throws if its definition has changed since the plan. */
 async function movePin({ input: { board }, callApproved }: Context, app: App, planned: PlannedApp): Promise<void> {
   if (!app.spec.on.includes(board.formerAid)) return;
   const spec = repinned(app.spec, board);

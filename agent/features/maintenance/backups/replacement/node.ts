@@ -14,7 +14,10 @@ import { errors } from '../storage/errors.ts';
 import { type Context, until } from './parts.ts';
 import { restoreFromBackup } from './restore.ts';
 
-/** What is no longer listed has another author by now. */
+/**
+ * Makes the owner the author of one item that the former node set up. Does nothing if the item is no longer listed,
+ * because it has another author by now.
+ */
 export async function adopt({ input, platform, callApproved }: Context, digest: string): Promise<void> {
   const due = (await adoptionsOf(platform.api, input.board)).find((each) => each.digest === digest);
   if (due !== undefined) await callApproved(due.method, due.input as never);
@@ -30,7 +33,10 @@ export async function restoreSettings(context: Context): Promise<void> {
   await until(context, 'it has not been renamed', () => platform.members.get(board.aid)?.name === board.name);
 }
 
-/** The mesh may be giving it the vote at the same time, or have given that to another node. */
+/**
+ * Makes the new node a voter, unless the mesh needs no further voter. The mesh may be adding this node at the same
+ * time, or may have added another node.
+ */
 export function giveVote(context: Context): Promise<void> {
   const { aid } = context.input.board;
   return until(context, 'it has not become a voter', async () => {
@@ -55,7 +61,7 @@ export async function prepare(context: Context): Promise<void> {
   await until(context, 'its packages are not ready', isReady);
 }
 
-/** Erases nothing. */
+/** Uses the node's former data disk again, without erasing anything. */
 export async function useOwnDisk(context: Context): Promise<void> {
   const { input, platform, callApproved } = context;
   const { aid: node, name, dataDisk = '' } = input.board;
@@ -73,7 +79,7 @@ export async function useOwnDisk(context: Context): Promise<void> {
   await until(context, 'the move to it has not ended', hasEnded);
 }
 
-/** Only a disk that the former system's agent mounted. Erases nothing. */
+/** Mounts the disk that holds `path`, if the former system's agent mounted it. Erases nothing. */
 export async function mountDisk({ input: { board }, platform, callApproved }: Context, path: string): Promise<void> {
   if (!path.startsWith(mountPointOf(''))) return;
   const { disks } = await platform.api.call('disks.list', { node: board.aid });
@@ -88,7 +94,10 @@ export async function lostSecrets({ input: { board }, platform }: Context): Prom
   return secrets.filter(({ from }) => from === null).map(({ name }) => name);
 }
 
-/** Only the private values of apps, whose names identify their content. Another secret may have changed since the backup. */
+/**
+ * Restores a secret from the backup. Only an app's private values are restored, because their names identify their
+ * content; any other secret may have changed since the backup.
+ */
 export async function restoreSecret(context: Context, secret: string): Promise<void> {
   const { input, platform, signal } = context;
   const app = appOfSecret(secret);

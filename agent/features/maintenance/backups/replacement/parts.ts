@@ -9,11 +9,11 @@ import type { Replacement } from '../public/replacement.ts';
 const STEP_MS_MAX = 5 * MINUTE;
 
 export const checkpoint = z.object({
-  /** What must not be repeated, and cannot be observed. */
+  /** The finished parts that must not be repeated, and whose completion cannot be observed. */
   done: z.array(z.string()),
-  /** By part, why it is not back. */
+  /** The error of each part that could not be restored, by part. */
   failed: z.record(z.string(), z.object({ code: z.string(), text: z.string() })),
-  /** How often the present part has met a node that did not answer. */
+  /** How often the current part has been retried because a node did not respond. */
   retries: z.int(),
 });
 export type Checkpoint = z.output<typeof checkpoint>;

@@ -7,7 +7,7 @@ import type { Context } from './parts.ts';
 
 type Job = Parameters<typeof summaryOf>[1];
 
-/** Throws if a part fails. */
+/** Restores one app, secret or set of volumes to the new node. Throws if any of it fails. */
 export async function restoreFromBackup(context: Context, wanted: Omit<RestorePart, 'on'>): Promise<void> {
   const { input, platform, signal, approved, emit } = context;
   const part = { ...wanted, on: input.board.aid };
@@ -19,12 +19,14 @@ export async function restoreFromBackup(context: Context, wanted: Omit<RestorePa
     session: () => Promise.resolve(undefined),
     signal,
   });
-  // A disk that has outlived the card is newer than the backup.
+  // A host path that was not filled is no failure: its disk has outlived the SD card, and is newer than the backup.
   const failure = failed.find(({ error }) => !error.startsWith(NOT_FILLED));
   if (failure !== undefined) throw new Fault(errors['RN-BACKUP-010'], failure.error);
 }
 
-/** A restore outlasts the attempt that started it. */
+/**
+ * Returns the running restore of this part, if any. A restore continues after the attempt that started it has ended.
+ */
 async function findRunning({ platform }: Context, part: RestorePart): Promise<Job | undefined> {
   const fields = ['from', 'on', 'app', 'secret', 'volume'] as const;
   const same = (await platform.api.call('backups.restores', {})).find(
@@ -33,7 +35,7 @@ async function findRunning({ platform }: Context, part: RestorePart): Promise<Jo
   return same && { node: same.node, id: same.id };
 }
 
-/** The operation's private data is the text of the recovery key. */
+/** Has a node plan the restore of one part. The operation's private data is the text of the recovery key. */
 async function plan({ platform, privateData, emit }: Context, part: RestorePart): Promise<Job> {
   const key = typeof privateData === 'string' ? privateData : undefined;
   try {

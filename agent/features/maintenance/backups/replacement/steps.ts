@@ -32,15 +32,18 @@ import { BEGINNING, type Checkpoint, checkpoint, type Context, markDone } from '
 
 const CONFIRMATION = 'confirmation';
 const PREPARATION = 'its packages and secrets';
-/** After so many faults of the network, the other parts get their turn. */
+/** The most retries of one part after network faults. The part then counts as failed, and the next part starts. */
 const RETRIES_MAX = 20;
-/** So that the checkpoint stays within its limit. */
+/**
+ * The size of the checkpoint from which only the codes of further failures are saved, so that it stays within its
+ * limit.
+ */
 const FAILURES_CHARACTERS_MAX = 10_000;
 
-/** The method validates it. */
+/** The input of `backups.schedule`. A cast to it is safe, because the method validates its input. */
 type ScheduleInput = InputOf<Api['backups.schedule']>;
 
-/** `what` completes "Restoring", and identifies it in the checkpoint. */
+/** One part of a replacement. `what` completes "Restoring …", and identifies the part in the checkpoint. */
 interface Part {
   readonly what: string;
   readonly run: (context: Context) => Promise<unknown>;
@@ -48,15 +51,18 @@ interface Part {
 
 export interface Observed extends Checkpoint {
   readonly status: Pick<StatusView, 'nodes' | 'requests'>;
-  /** As the other features see the board, which may be a moment behind `status`. */
+  /** Whether the other features see the new node as online, which may lag a moment behind `status`. */
   readonly isOnline: boolean;
-  /** Those that the board needs, and no online node can read. */
+  /** The secrets that the new node needs, and that no online node can read. */
   readonly lostSecrets: readonly string[];
 }
 
 type Step = Part | RemovalStep | 'confirm' | 'report';
 
-/** They come before the former identity is closed, so that nothing stops. */
+/**
+ * Returns the parts that make the owner the author of what the former node set up. They run before the former identity
+ * is closed, so that nothing stops.
+ */
 function adoptionParts({ adoptions = [] }: Replacement): readonly Part[] {
   return adoptions.map(({ what, digest }) => ({
     what: `the rights of ${what}`,
@@ -126,7 +132,7 @@ async function perform(step: Step, context: Context): Promise<void> {
   return markDone(context, CONFIRMATION);
 }
 
-/** The former node may have returned since the plan. */
+/** Throws unless the former node is still off, because it may have returned since the plan was made. */
 async function requireFormerOff(board: Board, { api }: Platform): Promise<void> {
   if ((await findBoard(api, board)).formerAid !== board.formerAid)
     throw new Fault('RN-MESH-027', 'the plan has changed');
@@ -156,7 +162,10 @@ async function attempt({ what, run }: Part, context: Context): Promise<void> {
   }
 }
 
-/** Stops the operation, so that `status` names what is not back. Resuming it tries those parts again. */
+/**
+ * Stops the operation with a list of the failed parts, so that `status` names them. Resuming the operation tries those
+ * parts again.
+ */
 async function report({ checkpoint: saved = BEGINNING, save, emit }: Context): Promise<never> {
   const failures = Object.entries(saved.failed).map(([what, { code, text }]) => ({
     code,

@@ -11,7 +11,7 @@ function wordsOf({ name, backedUpAt, target, isPartial, drill }: AppBackup): str
   return `${name} was last backed up${isPartial ? ', only in part,' : ''} on ${momentWords(backedUpAt)}${target === null ? '' : `, to ${target}`}; ${tested}.`;
 }
 
-/** Apps without a backup come first. */
+/** Describes the last backup and backup drill of each app, beginning with the apps that have no backup. */
 export function appsAnswer(all: readonly AppBackup[], { app }: { readonly app: string | undefined }): Answer {
   const apps = all
     .filter(({ name }) => name === (app ?? name))

@@ -8,7 +8,7 @@ import { titleOf } from './report.ts';
 
 export interface Backups {
   readonly all: readonly Destination[];
-  /** The identities of the members that have the credentials of a remote target. */
+  /** Returns the identities of the nodes that have the credentials of a remote target. */
   runnersOf(path: string): readonly string[];
 }
 

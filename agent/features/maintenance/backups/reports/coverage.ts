@@ -10,24 +10,27 @@ import { SERVICE } from '../state/manifest.ts';
 import { isNodeSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
 const NAMES_SHOWN = 5;
-/** A backup without a schedule counts for this long. A schedule that stops working has a problem of its own. */
+/** How long a backup without a schedule counts as current. A schedule that stops working is reported separately. */
 const MANUAL_BACKUP_MS = 35 * DAY;
 
-/** No backup holds these, whatever features are in use. */
+/** The data that no backup contains, whatever features are in use. */
 export const ALWAYS_OMITTED = 'logs, metrics, histories, node identities, approval policies and links to other meshes';
 
 export function isCurrent({ schedule, lastGood }: Destination, now: Millis): boolean {
   return lastGood !== null && (schedule !== null || now - lastGood.at <= MANUAL_BACKUP_MS);
 }
 
-/** Newest first. */
+/** Returns the backups whose last good run contains the app, newest first. */
 function backupsOf(name: string, backups: readonly Destination[]): readonly Destination[] {
   return backups
     .filter(({ lastGood }) => lastGood?.apps?.includes(serviceOfSet(name)) === true)
     .sort((a, b) => (b.lastGood?.at ?? 0) - (a.lastGood?.at ?? 0));
 }
 
-/** `offline` are the names of the members that are offline. */
+/**
+ * Returns advice on restoring an app's lost or damaged data, or undefined if no backup has the app. `offline` lists the
+ * names of the offline nodes.
+ */
 export function restoreAdviceFor(
   name: string,
   state: 'lost' | 'damaged',
@@ -44,7 +47,10 @@ export function restoreAdviceFor(
   return advise`restore its backup (${lastGoodText(newest, now)}) with ${restore}`;
 }
 
-/** A backup that holds the whole app is preferred to a somewhat newer one that does not. */
+/**
+ * Returns the summary of an app's backups. A backup that has the whole app is preferred to a somewhat newer backup that
+ * has only a part.
+ */
 export function appBackupOf(
   { name, hasData }: Pick<AppBackup, 'name' | 'hasData'>,
   backups: readonly Destination[],
@@ -90,7 +96,7 @@ export function coverageOf(apps: readonly AppBackup[], backups: readonly Destina
   const lines = apps.flatMap(describe);
   return [
     { name: 'appsBackedUp', text: saved.length > 1 ? together() : lines.join(), lines },
-    // The problem BACKUP_MISSING names them, unless the owner has accepted that.
+    // The problem BACKUP_MISSING names these apps, unless the owner has accepted that risk.
     { name: 'appsWithoutBackup', text: '', lines: without.map(({ name }) => `${name} has data and no backup`) },
     {
       name: 'backupOmissions',
@@ -131,7 +137,10 @@ export function lostFilesProblem(backup: Destination): Problem {
   };
 }
 
-/** A service that was deployed since is no longer missing. */
+/**
+ * Returns the problem for a restore that is unfinished or left items out. A service that was deployed since no longer
+ * counts as missing.
+ */
 export function restoreProblem(
   { from, isFinished, missing, more }: LastRestore,
   services: readonly string[],

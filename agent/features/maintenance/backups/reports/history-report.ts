@@ -1,4 +1,7 @@
-/** What `status` says about the history of the backups: losses of data, disks that fill up, and short schedules. Pure. */
+/**
+ * What `status` reports about the history of the backups: losses of data, disks that fill up, and short schedules.
+ * Pure.
+ */
 import { acceptance } from '#agent/features/cluster/status/public/risks.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
@@ -21,7 +24,10 @@ const SHORT_HISTORY = 'BACKUP_SHORT_HISTORY';
 
 type Schedule = NonNullable<Destination['schedule']>;
 
-/** `accepted` lists the risks of a code that the owner has accepted. */
+/**
+ * Returns the problems about losses of data, filling disks and short histories. `accepted` returns the risks of a
+ * problem code that the owner has accepted.
+ */
 export function historyProblems(
   backups: readonly Destination[],
   now: Millis,
@@ -38,7 +44,7 @@ export function historyProblems(
 const lossesOf = ({ lastGood, lastFailure }: Destination): readonly SourceLoss[] =>
   lastFailure?.losses ?? lastGood?.losses ?? [];
 
-/** Those of a run that the run before it has not reported. */
+/** Returns the losses of a run that are due to be reported, and that the previous run had not reported. */
 export function newLosses(
   losses: readonly SourceLoss[],
   before: Destination | null | undefined,
@@ -124,7 +130,7 @@ function shortHistoryProblem(backup: Destination): Problem[] {
   ];
 }
 
-/** The same schedule, with the default periods. */
+/** Returns the input of `backups.schedule` for the same schedule with the default daily, weekly and monthly periods. */
 export function scheduleByTime({ host, path }: Destination, schedule: Schedule): InputOf<Api['backups.schedule']> {
   const { everyMs, keep, systemDisk = false } = schedule;
   const place = { path, ...(host !== ANY_NODE && { node: host }) };

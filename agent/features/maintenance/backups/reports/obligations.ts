@@ -10,21 +10,24 @@ import { appBackupOf, isCurrent } from './coverage.ts';
 import { isOverdue, runOf, titleOf } from './report.ts';
 
 export const BACKUP_MISSING = 'BACKUP_MISSING';
-/** No app can have this name. */
+/** The name that stands for the file store among the apps. No app can have this name. */
 export const FILES = 'the file store';
 
 export interface Holdings {
-  /** The apps that have data, and `FILES` if there are any. */
+  /** The names of the apps that have data, and `FILES` if there are stored files. */
   readonly subjects: readonly string[];
   readonly backups: readonly Destination[];
   readonly accepted: readonly unknown[];
-  /** The members that are offline, with the apps whose volumes they hold. */
+  /** The offline nodes, each with the apps whose volumes it holds. */
   readonly offline?: readonly { readonly name: string; readonly apps: readonly string[] }[];
 }
 
 interface Coverage {
   readonly subject: string;
-  /** What no current backup holds. Accepting a part does not accept the whole. */
+  /**
+   * Names the subject, or the part of it, that no current backup has. Undefined if it is fully backed up. Accepting the
+   * risk for a part does not accept it for the whole.
+   */
   readonly gap: string | undefined;
 }
 

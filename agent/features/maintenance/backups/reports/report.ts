@@ -1,4 +1,4 @@
-/** What `status` says about the backups. Pure. */
+/** What `status` reports about the backups. Pure. */
 import { counted } from '#agent/platform/contract/answers.ts';
 import type { OverviewItem } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
@@ -10,7 +10,7 @@ import { HOUR, MINUTE, type Millis } from '#core/time/time.ts';
 import type { Destination } from '../model/schemas.ts';
 import { ANY_NODE, NODE_GONE } from '../model/keys.ts';
 
-/** A time that is further ahead was read from a wrong clock, and says nothing about the age. */
+/** How far a recorded time may be in the future. A later time came from a wrong clock, so the age is unknown. */
 export const CLOCK_TOLERANCE_MS = HOUR;
 
 export function ageOf(at: Millis | undefined, now: Millis): Millis {
@@ -28,14 +28,14 @@ export function shellWord(text: string): string {
 
 const placeText = ({ host, path }: Destination): string => (host === ANY_NODE ? path : `${path} on ${host}`);
 
-/** What the owner calls its place. */
+/** Returns the name by which the owner knows a backup: its disk and node if known, or else its path. */
 export function labelOf(backup: Destination): string {
   return backup.disk === undefined ? placeText(backup) : `${backup.disk} on ${backup.host}`;
 }
 
 export const titleOf = (backup: Destination): string => `the backup to ${placeText(backup)}`;
 
-/** Only a scheduled backup can be started from another node. */
+/** Returns the remedy that runs the backup. Only a scheduled backup can be started from another node. */
 export function runOf({ host, path, schedule }: Destination): Remedy {
   const words = `backup run ${shellWord(path)}`;
   const node = host === ANY_NODE ? undefined : host;
@@ -52,13 +52,16 @@ export function isOverdue({ schedule, lastGood }: Destination, now: Millis): boo
   return schedule !== null && ageOf(lastGood?.at ?? schedule.since, now) > 2 * schedule.everyMs + MINUTE;
 }
 
-/** What runs have found since the last one that a person started. It completes "the backup …". */
+/**
+ * Describes the damage that runs have found since the last run that a person started, in words that complete "the
+ * backup …". Undefined if there is none.
+ */
 export function findingOf({ schedule, lastGood }: Destination): string | undefined {
   const { repaired = 0, vanished = 0, wasEmptied = false } = lastGood ?? {};
   const findings = [
     ...(wasEmptied ? ['found its folder empty and began again, without the earlier generations'] : []),
     ...(vanished > 0 ? [`found that ${counted(vanished, 'generation')} had vanished`] : []),
-    // A run by hand has printed its repairs, and they have lost nothing.
+    // A manual run has already printed its repairs, and a repair has lost nothing.
     ...(repaired > 0 && schedule !== null ? [`copied ${counted(repaired, 'damaged or missing object')} again`] : []),
   ];
   return findings.length === 0 ? undefined : findings.join(', and ');
@@ -206,7 +209,10 @@ export function archiveProblem(backup: Destination): Problem[] {
   ];
 }
 
-/** The value is the age in seconds of the newest good backup, or -1 without one. */
+/**
+ * Returns the overview item for the newest good backup. Its value is the age in seconds, or -1 if there is no good
+ * backup.
+ */
 export function overviewOf(backups: readonly Destination[], now: Millis): OverviewItem[] {
   const [newest] = backups.toSorted((a, b) => ageOf(a.lastGood?.at, now) - ageOf(b.lastGood?.at, now) || 0);
   if (newest === undefined) return [];

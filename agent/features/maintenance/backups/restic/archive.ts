@@ -1,12 +1,15 @@
-/** A tree as a pax archive for GNU tar. `restic dump` would lose hard links, holes, devices and named pipes. */
+/**
+ * Writes a restic tree as a pax archive for GNU tar. `restic dump` would lose hard links, holes, devices and named
+ * pipes.
+ */
 import { idOf, isPlainName, nameOf, type TreeNode } from './format.ts';
 import { isDamage, type Piece, type Repository, unusable } from './repository.ts';
 
 const BLOCK_BYTES = 512;
-/** restic cuts a run of zeros into blobs of its smallest size. */
+/** The ID of the blob that stands for a hole. restic cuts a run of zeros into blobs of its smallest size. */
 const ZERO_BLOB = idOf(Buffer.alloc(512 * 1024));
 const TYPE_FLAGS = { file: '0', hardLink: '1', symlink: '2', chardev: '3', dev: '4', dir: '5', fifo: '6', pax: 'x' };
-/** Go's bits for setuid, setgid and sticky, each with that of tar. */
+/** Pairs of Go's mode bit and tar's mode bit, for setuid, setgid and sticky. */
 const MODE_BITS = [
   [1 << 23, 0o4000],
   [1 << 22, 0o2000],
@@ -14,7 +17,7 @@ const MODE_BITS = [
 ] as const;
 const ACL_TAGS: Readonly<Record<number, string>> = { 1: 'user', 2: 'user', 4: 'group', 8: 'group', 16: 'mask' };
 const ACL_NO_ID = 0xff_ff_ff_ff;
-/** Of the header's own field. The extended header has the true size. */
+/** The largest size that fits the tar header's size field. The extended header has the true size of a larger file. */
 const SIZE_MAX = 8 ** 11 - 1;
 
 type Records = Record<string, Buffer | string | number>;
@@ -36,13 +39,16 @@ export interface Item {
   readonly path: Buffer;
 }
 
-/** `name` is that of the top member. */
+/** Yields a tree as a tar archive whose top entry is called `name`. */
 export async function* archiveOf(repository: Repository, top: TreeNode, name: string): AsyncGenerator<Uint8Array> {
   yield* repository.content(membersOf(repository, { node: top, path: Buffer.from(name) }));
   yield Buffer.from(END_OF_ARCHIVE);
 }
 
-/** With `onSkipped`, a file whose blobs are unknown is left out, and a folder whose listing is damaged stays empty. */
+/**
+ * Yields the tar headers and blob IDs of a tree. With `onSkipped`, a file whose blobs are unknown is left out, and a
+ * folder whose listing is damaged stays empty; without it, both throw.
+ */
 export function membersOf(repository: Repository, top: Item, onSkipped?: (item: Item) => void): AsyncIterable<Piece> {
   const linked = new Map<string, string>();
   async function memberOf({ node, path }: Item, type: Member['type']): Promise<Member> {
@@ -50,7 +56,7 @@ export function membersOf(repository: Repository, top: Item, onSkipped?: (item: 
     if (type === 'symlink') return { type, records: { linkpath: raw ? Buffer.from(raw, 'base64') : linktarget } };
     if (type !== 'file') return { type };
     if (links <= 1) return fileOf(repository, node.content ?? [], path);
-    // With the content, because JSON rounds a large inode number.
+    // The identity includes the content, because JSON rounds a large inode number.
     const identity = idOf(Buffer.from([node.device_id, node.inode, node.mtime, node.content].join()));
     const first = linked.get(identity);
     if (first !== undefined) return { type: 'hardLink', records: { linkpath: Buffer.from(first, 'latin1') } };
@@ -83,7 +89,10 @@ export function childOf({ path }: Item, node: TreeNode): Item {
   return { node, path: Buffer.concat([path, Buffer.from('/'), name]) };
 }
 
-/** A file with holes is in GNU's sparse format 1.0, whose regions begin and end at whole blocks. */
+/**
+ * Returns the archive entry of a regular file. A file with holes uses GNU's sparse format 1.0, whose regions begin and
+ * end at whole blocks.
+ */
 async function fileOf(repository: Repository, blobs: readonly string[], path: Buffer): Promise<Member> {
   const pieces: Piece[] = [];
   const regions: [offset: number, length: number][] = [];
@@ -125,7 +134,10 @@ function recordsOf({ uid, gid, mtime, extended_attributes: attributes = [] }: Tr
   return records;
 }
 
-/** The kernel's form is a version, and for each entry a tag, the permissions and an id. */
+/**
+ * Converts a POSIX ACL from the kernel's binary form to text. That form is a version, and for each entry a tag, the
+ * permissions and an ID.
+ */
 function aclText(acl: Buffer): string {
   let text = '';
   for (let at = 4; at + 8 <= acl.length; at += 8) {
@@ -137,7 +149,7 @@ function aclText(acl: Buffer): string {
   return text;
 }
 
-/** The length of a record includes its own digits. */
+/** Encodes the records of a pax extended header. The length of a record includes its own digits. */
 function encodeRecords(records: Records): Buffer {
   const lines = Object.entries(records).flatMap(([key, value]) => {
     const bytes = Buffer.isBuffer(value) ? value : Buffer.from(String(value));

@@ -1,4 +1,7 @@
-/** Where each blob is. A hash table of 32 bytes for each, because a photo library has a million. Pure. */
+/**
+ * Maps each blob to its place in a pack. A hash table with 32 bytes per blob, because a photo library has a million
+ * blobs. Pure.
+ */
 import { type Pack, sizeOfPack } from './format.ts';
 import { SEAL_BYTES } from './repository-key.ts';
 
@@ -11,10 +14,10 @@ export interface BlobPlace {
 }
 
 const BUCKETS = 2 ** 18;
-/** The fields of a record. It begins with the first 96 bits of the blob's id. */
+/** The byte offsets of a record's fields. A record begins with the first 96 bits of the blob's ID. */
 const AT = { pack: 12, offset: 16, length: 20, uncompressed: 24, next: 28, end: 32 } as const;
 
-/** A pack in a tenth of the memory. */
+/** A pack's list of blobs as binary records, which take a tenth of the memory of a `Pack`. */
 export interface CompactPack {
   readonly id: string;
   readonly size: number;

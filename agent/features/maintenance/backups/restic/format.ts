@@ -8,7 +8,7 @@ export interface PackedBlob {
   readonly type: 'data' | 'tree';
   readonly offset: number;
   readonly length: number;
-  /** Absent if the blob is not compressed. */
+  /** The blob's length before compression. Absent if the blob is not compressed. */
   readonly uncompressed_length?: number | undefined;
 }
 
@@ -18,10 +18,10 @@ export interface Pack {
 }
 
 export interface TreeNode {
-  /** With Go's escapes; see `nameOf`. */
+  /** The file name, with Go's string escapes. `nameOf` decodes it. */
   readonly name: string;
   readonly type: 'file' | 'dir' | 'symlink' | 'dev' | 'chardev' | 'fifo' | 'socket';
-  /** Go's `FileMode`. */
+  /** The permission and type bits, as Go's `FileMode`. */
   readonly mode?: number;
   readonly mtime: string;
   readonly uid: number;
@@ -38,7 +38,7 @@ export interface TreeNode {
   readonly subtree?: string;
 }
 
-/** A pack ends with the length of its header. */
+/** The size of the field at the end of a pack, which holds the length of the pack's header. */
 export const TRAILER_BYTES = 4;
 const ID_BYTES = 32;
 const COMPRESSED_FILE = 2;
@@ -50,7 +50,7 @@ export const isId = (name: string): boolean => /^[0-9a-f]{64}$/.test(name);
 export const packPath = (id: string): string => `data/${id.slice(0, 2)}/${id}`;
 const entryBytes = (isCompressed: boolean): number => ID_BYTES + (isCompressed ? 9 : 5);
 
-/** Of an index or a snapshot. */
+/** Returns the JSON of a decrypted index or snapshot file, decompressed if necessary. */
 export function jsonOf(file: Buffer): Buffer {
   return file[0] === COMPRESSED_FILE ? zstdDecompressSync(file.subarray(1)) : file;
 }
@@ -90,7 +90,10 @@ export function sizeOfPack({ blobs }: Pack): number {
   return sizes.reduce((sum, size) => sum + size, SEAL_BYTES + TRAILER_BYTES);
 }
 
-/** It ignores a last entry that is cut off, so `sizeOfPack` then differs from the file. */
+/**
+ * Parses the blobs in a pack's decrypted header. Ignores a last entry that is cut off, so `sizeOfPack` then differs
+ * from the file's size.
+ */
 export function blobsOfHeader(header: Buffer): PackedBlob[] {
   const blobs: PackedBlob[] = [];
   for (let at = 0, offset = 0; at < header.length;) {
@@ -112,7 +115,7 @@ export function blobsOfHeader(header: Buffer): PackedBlob[] {
   return blobs;
 }
 
-/** A file's name need not be UTF-8. */
+/** Decodes a tree node's escaped name into bytes, because a file name need not be UTF-8. */
 export function nameOf({ name }: Pick<TreeNode, 'name'>): Buffer {
   const pieces = name.split(/\\(x[\da-f]{2}|(?:u|U000[\da-f]|U0010)[\da-f]{4}|[abfnrtv"\\])/).map((piece, index) => {
     if (index % 2 === 0) return Buffer.from(piece);
@@ -123,7 +126,7 @@ export function nameOf({ name }: Pick<TreeNode, 'name'>): Buffer {
   return Buffer.concat(pieces);
 }
 
-/** Any other name would put a file outside its folder. */
+/** Whether the name is a single path component. Any other name could put a file outside its folder. */
 export function isPlainName(name: Buffer): boolean {
   return !name.includes('/') && !name.includes(0) && !['', '.', '..'].includes(name.toString());
 }

@@ -1,4 +1,4 @@
-/** For the recovery page. */
+/** The instructions for restoring with restic alone, which are printed with the recovery key. */
 export const PLAIN_RESTIC: readonly string[] = [
   "To get your apps' files on any computer, without a mesh, install restic 0.14 or later and run:",
   '  restic --no-lock -r BACKUP_FOLDER/restic/volumes snapshots',

@@ -2,7 +2,7 @@ import * as z from 'zod';
 
 const name = z.string().max(100);
 
-/** What restic reads. */
+/** The volume or host path that restic backs up. */
 const source = z.union([
   z.strictObject({
     service: name,

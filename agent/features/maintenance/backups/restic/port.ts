@@ -12,17 +12,20 @@ import { RUN_RESTIC } from '../shell/scripts.ts';
 import { messageOf, readResponse, type Request, SESSION_PASSWORD } from './tunnel.ts';
 
 export interface Source {
-  /** A folder or a file, and no link. */
+  /** The folder or file to back up. It must not be a symbolic link. */
   readonly path: string;
-  /** Recorded in the snapshot. */
+  /** The node's identity, which the snapshot records as its host. */
   readonly node: string;
-  /** Files that have not changed since this snapshot are not read. */
+  /** The ID of the parent snapshot. Files that have not changed since then are not read. */
   readonly parent: string | undefined;
-  /** Reads all files if their file system has no lasting inodes, so that only size and time tell of a change. */
+  /** True to read all files if their file system has no stable inodes, where only size and time would show a change. */
   readonly isFullReadDue: boolean;
-  /** Patterns, relative to `path`. */
+  /** The patterns of the paths to leave out, relative to `path`. */
   readonly excludes: readonly string[];
-  /** A folder whose `backup.json` begins with this is left out, so that a backup does not copy itself. */
+  /**
+   * The text of the backup's own `backup.json`. A folder whose `backup.json` begins with it is left out, so that a
+   * backup does not copy itself.
+   */
   readonly marker: string | undefined;
 }
 
@@ -32,22 +35,22 @@ export interface Connection {
   readonly signal: AbortSignal;
 }
 
-/** The streams are a tunnel's requests. */
+/** Installs and runs restic. `backUp` and `prune` yield restic's requests for the tunnel to the repository. */
 export interface Restic {
   isInstalled(): boolean;
   install(): Promise<void>;
-  /** Throws if a file cannot be read, but not if one changes or vanishes. */
+  /** Backs up the source. Throws if a file cannot be read, but not if a file changes or vanishes. */
   backUp(source: Source, connection: Connection): AsyncIterable<Uint8Array>;
   prune(repackBytesMax: number, connection: Connection): AsyncIterable<Uint8Array>;
 }
 
 const WINDOW_BYTES = 1024 ** 2;
-/** Apps come first, for the processor and when memory runs out. */
+/** The systemd properties of restic's unit, which give apps priority for the processor and when memory runs out. */
 const LIMITS = ['CPUWeight=20', 'OOMScoreAdjust=900'];
 
 export const RESTIC: Port<Restic> = {
   name: 'restic',
-  // restic renews its lock every five minutes, so these do not limit the length of a run.
+  // restic renews its lock every five minutes, so these deadlines do not limit the length of a run.
   deadlines: { install: HOUR, backUp: HOUR, prune: HOUR },
   linux: (folders) => ({
     isInstalled: hasRestic,
@@ -73,7 +76,7 @@ async function* run(words: string[], { cacheFolder, responses, signal }: Connect
   const command = ['/bin/sh', '-euc', RUN_RESTIC, 'sh', SESSION_PASSWORD, cacheFolder, ...words];
   const { child, ended } = await startRootUnit(command, cacheFolder, LIMITS);
   const stop = (): void => child.stop();
-  // The exit code tells of every failure.
+  // The exit code reports every failure.
   const ignore = (): void => undefined;
   // At the end of its input Node shuts such a socket down, and a write of the session then fails an internal assertion.
   const readable = new PassThrough().on('close', () => child.stdout.destroy());

@@ -6,11 +6,17 @@ import type { StoreKey } from '#agent/features/storage/objects/public/store-key.
 
 const BLOCK_BYTES = 16;
 export const SEAL_BYTES = 2 * BLOCK_BYTES;
-/** The password is 256 random bits, so a slow derivation would add nothing. */
+/**
+ * The scrypt parameters of a key file. They are cheap, because the password is 256 random bits and a slow derivation
+ * would add nothing.
+ */
 const SCRYPT = { N: 1_024, r: 1, p: 1 };
 const CHUNKER_DEGREE = 53n;
 
-/** 32 bytes for AES-256-CTR, and `k` and `r` of Poly1305-AES. */
+/**
+ * restic's authenticated encryption. The 64-byte secret is the AES-256-CTR key, followed by `k` and `r` of
+ * Poly1305-AES.
+ */
 export class Cipher {
   readonly #encrypt: Buffer;
   readonly #k: Buffer;
@@ -22,27 +28,29 @@ export class Cipher {
     this.#r = secret.subarray(48, 64);
   }
 
-  /** Equal content gives an equal file, so a file that is written again keeps its name. */
+  /**
+   * Encrypts and authenticates content. The result is deterministic, so a file that is written again keeps its name.
+   */
   seal(plain: Uint8Array | string): Buffer {
     const nonce = createHmac('sha256', this.#encrypt).update(plain).digest().subarray(0, BLOCK_BYTES);
     const ciphertext = createCipheriv('aes-256-ctr', this.#encrypt, nonce).update(plain);
     return Buffer.concat([nonce, ciphertext, this.#tag(nonce, ciphertext)]);
   }
 
-  /** Undefined if it was altered. */
+  /** Authenticates and decrypts sealed content. Undefined if it was altered. */
   open(sealed: Buffer): Buffer | undefined {
     if (sealed.length < SEAL_BYTES) return undefined;
     const tag = this.#tag(sealed.subarray(0, BLOCK_BYTES), sealed.subarray(BLOCK_BYTES, -BLOCK_BYTES));
     return timingSafeEqual(tag, sealed.subarray(-BLOCK_BYTES)) ? this.decrypt(sealed) : undefined;
   }
 
-  /** The caller must compare the result with a hash that it trusts. */
+  /** Decrypts without authenticating. The caller must compare the result with a hash that it trusts. */
   decrypt(sealed: Buffer): Buffer {
     const cipher = createCipheriv('aes-256-ctr', this.#encrypt, sealed.subarray(0, BLOCK_BYTES));
     return cipher.update(sealed.subarray(BLOCK_BYTES, -BLOCK_BYTES));
   }
 
-  /** The file in `keys/` that gives this key for the password. */
+  /** Returns the file for `keys/` from which restic gets this key with the password. */
   keyFile(password: string): Buffer {
     const salt = createHmac('sha512', this.#encrypt).update(password).digest();
     const mac = { k: this.#k.toString('base64'), r: this.#r.toString('base64') };
@@ -51,7 +59,10 @@ export class Cipher {
     return Buffer.from(JSON.stringify({ kdf: 'scrypt', ...SCRYPT, salt: salt.toString('base64'), data }));
   }
 
-  /** `node:crypto` offers Poly1305 only together with ChaCha20. */
+  /**
+   * Computes the Poly1305-AES tag. It uses a library, because `node:crypto` offers Poly1305 only together with
+   * ChaCha20.
+   */
   #tag(nonce: Buffer, message: Buffer): Uint8Array {
     return poly1305(message, Buffer.concat([this.#r, createCipheriv('aes-128-ecb', this.#k, null).update(nonce)]));
   }
@@ -69,13 +80,16 @@ export class RepositoryKey extends Cipher {
     this.#key = key;
   }
 
-  /** For the key's digits as they are printed, and without the dashes. */
+  /** Returns two key files, whose passwords are the backup key's digits as they are printed and without the dashes. */
   ownerKeyFiles(): Buffer[] {
     const digits = Buffer.from(this.#key.secret).toString('hex');
     return [grouped(digits), digits].map((password) => this.keyFile(password));
   }
 
-  /** restic keeps one cache for each `identity`. */
+  /**
+   * Returns the repository's sealed `config` file. `identity` determines the repository ID, and restic keeps one cache
+   * for each ID.
+   */
   configFile(identity: string): Buffer {
     const id = this.#key.derive(`restic id ${identity}`).toString('hex');
     const random = this.#key.derive('restic chunker').readBigUInt64BE() >> (64n - CHUNKER_DEGREE + 1n);

@@ -12,23 +12,23 @@ import * as format from './format.ts';
 import { RepositoryKey } from './repository-key.ts';
 
 const READS_AT_ONCE = 4;
-/** Trees are read in windows, because the next one is usually near. */
+/** The size of the aligned windows in which trees are read and cached, because the next tree is usually nearby. */
 const WINDOW_BYTES = 256 * 1024;
 const WINDOWS_MAX = 32;
-/** Blobs that are closer than this share a request. */
+/** The largest gap between two blobs that are still read in one request. */
 const GAP_BYTES_MAX = 256 * 1024;
 const BATCH_BYTES = 4 * 1024 ** 2;
 const ITEMS_PER_TURN = 2_000;
 const MEASURED_TREES_MAX = 100_000;
 
-/** Literal bytes, or the id of a blob. */
+/** One piece of content to read: literal bytes, or the ID of a blob. */
 export type Piece = Uint8Array | string;
 
-/** The sizes are by id. */
+/** The repository's blobs, index files and packs. `indexes` and `packs` map each file's ID to its size. */
 export interface Catalog {
   readonly blobs: BlobIndex;
   readonly indexes: Map<string, number>;
-  /** Exactly those that are in `blobs`. */
+  /** The size of each pack, by ID, for exactly the packs whose blobs are in `blobs`. */
   readonly packs: Map<string, number>;
   /** Index files that are damaged, or list a pack that is missing. */
   readonly staleIndexes: string[];
@@ -37,7 +37,10 @@ export interface Catalog {
   readonly unreadable: string[];
 }
 
-/** The index that a reader has loaded last. The names of its files are hashes, so it cannot be outdated. */
+/**
+ * Holds the catalog that a reader loaded last. Index files are named by their hashes, so a catalog with the same names
+ * cannot be outdated.
+ */
 export interface IndexCache {
   last?: Catalog | undefined;
 }
@@ -49,23 +52,26 @@ export const unusable = (text: string): Fault =>
 
 export const isDamage = (error: unknown): boolean => isFault(error, ERROR_CODE.fileStoreBackupUnusable);
 
-/** Gives the bytes that replace a damaged or missing blob. */
+/** Returns the bytes that replace a damaged or missing blob. */
 export type StandIn = (blob: string, length: number) => Promise<Uint8Array>;
 
 export class Repository {
   readonly storage: Storage;
   readonly folder: string;
   readonly key: RepositoryKey;
-  /** Those in which a read has found damage. */
+  /** The IDs of the packs in which a read has found damage. */
   readonly damagedPacks: Set<string> = new Set();
-  /** Readers may share one. */
+  /** The cache of the last loaded index. Several readers may share one cache. */
   indexCache: IndexCache = {};
   readonly #windows = new Map<string, Buffer>();
-  /** By tree, the bytes of its files. Only whole trees are here. */
+  /** The total size of the files under each measured tree. Only trees that are complete are listed. */
   readonly #sizes = new Map<string, number>();
   #catalog: Promise<Catalog> | undefined;
   #hasListedPacks = false;
-  /** What a reader found in the index files. Unlike the catalog, it keeps the blobs of a pack that proves missing. */
+  /**
+   * The blobs that a reader found in the index files. Unlike the catalog, this keeps the blobs of a pack that proves
+   * missing.
+   */
   #indexed: BlobIndex | undefined;
 
   constructor(storage: Storage, key: StoreKey, folder: string) {
@@ -74,7 +80,10 @@ export class Repository {
     this.key = new RepositoryKey(key, folder);
   }
 
-  /** `isWithPacks` compares the index with the packs, which takes a listing of them all. */
+  /**
+   * Loads the catalog anew. With `isWithPacks`, it also compares the index with the packs, which needs a listing of all
+   * packs.
+   */
   load(isWithPacks: boolean): Promise<Catalog> {
     this.#sizes.clear();
     this.#hasListedPacks = isWithPacks;
@@ -86,7 +95,7 @@ export class Repository {
     return this.#hasListedPacks && this.#catalog !== undefined ? this.#catalog : this.load(true);
   }
 
-  /** By id, the sizes of the files of one type. */
+  /** Returns the sizes of the files in one of the repository's folders, such as `index`, by ID. */
   async files(type: string): Promise<Map<string, number>> {
     return new Map([...(await this.storage.sizes(`${this.folder}/${type}`))].filter(([name]) => format.isId(name)));
   }
@@ -95,7 +104,7 @@ export class Repository {
     return this.storage.read(`${this.folder}/${path}`, offset, length);
   }
 
-  /** Undefined if the header is damaged. */
+  /** Reads a pack's list of blobs from its header. Undefined if the header is damaged. */
   async readPack(id: string, size: number): Promise<format.Pack | undefined> {
     const end = size - format.TRAILER_BYTES;
     const trailer = end > 0 ? await this.read(format.packPath(id), end, format.TRAILER_BYTES) : undefined;
@@ -105,7 +114,10 @@ export class Repository {
     return pack !== undefined && format.sizeOfPack(pack) === size ? pack : undefined;
   }
 
-  /** Adds nothing of an index that is damaged or disagrees with the `stored` packs. */
+  /**
+   * Adds an index file's packs to the catalog. An index that is damaged or disagrees with the `stored` packs is only
+   * recorded as stale.
+   */
   async addIndex(catalog: Catalog, id: string, file: Buffer, stored?: ReadonlyMap<string, number>): Promise<void> {
     const plain = this.key.open(file);
     const listed = paced(plain === undefined ? [] : format.packsOf(format.jsonOf(plain)), ({ blobs }) => blobs.length);
@@ -134,14 +146,17 @@ export class Repository {
     return format.nodesOf(await this.#blob(tree, await this.#readNear(await this.placeOf(tree))));
   }
 
-  /** A snapshot's tree has one entry: the folder or file that was backed up. */
+  /** Returns the only entry of a snapshot's tree: the folder or file that was backed up. */
   async root(tree: string): Promise<format.TreeNode> {
     const [root] = await this.nodes(tree);
     if (root === undefined) throw unusable('missing from the backup');
     return root;
   }
 
-  /** The bytes of a snapshot's files. Undefined if a tree is damaged or a blob is missing. It reads no file. */
+  /**
+   * Returns the total size of a snapshot's files, without reading their content. Undefined if a tree is damaged or a
+   * blob is missing.
+   */
   async measure(tree: string): Promise<number | undefined> {
     const { blobs } = await this.catalog();
     try {
@@ -153,14 +168,17 @@ export class Repository {
     }
   }
 
-  /** Measures the snapshot only if the repository shows signs of damage. */
+  /** Whether a snapshot has all its parts. Walks its trees only if the repository shows signs of damage. */
   async isWhole(tree: string): Promise<boolean> {
     const { blobs, staleIndexes } = await this.catalog();
     const isSuspect = staleIndexes.length + (await this.files('damaged')).size > 0;
     return (isSuspect ? await this.measure(tree) : blobs.find(tree)) !== undefined;
   }
 
-  /** Reads one batch ahead. Without `standIn`, it throws at the first damage. */
+  /**
+   * Yields the bytes of the pieces in order, reading one batch ahead. Without `standIn`, throws at the first damaged
+   * blob.
+   */
   async *content(pieces: AsyncIterable<Piece> | Iterable<Piece>, standIn?: StandIn): AsyncGenerator<Uint8Array> {
     const read = (all: readonly Piece[]): Promise<Buffer> =>
       this.#readBatch(all).catch((error: unknown) => {
@@ -275,7 +293,10 @@ export class Repository {
     return Buffer.concat(parts);
   }
 
-  /** After a repair, a stale index may have named a pack that is gone, so a blob that fails is looked up again. */
+  /**
+   * Decodes and checks a blob. If that fails, looks the blob up again, because after a repair a stale index may name a
+   * pack that is gone.
+   */
   async #blob(id: string, sealed: Buffer): Promise<Buffer> {
     const plain = this.#decode(id, await this.placeOf(id), sealed);
     if (plain !== undefined) return plain;
@@ -299,7 +320,10 @@ export class Repository {
   }
 }
 
-/** Lets other work run in between, because an agent that browses a backup must go on renewing its leases. */
+/**
+ * Yields the items, and pauses regularly for the event loop, because an agent that browses a backup must keep renewing
+ * its leases.
+ */
 export async function* paced<Item>(
   items: Iterable<Item>,
   weightOf: (item: Item) => number = () => 1,

@@ -7,27 +7,27 @@ import { nameOf, type TreeNode } from './format.ts';
 import { isDamage, type Repository, unusable } from './repository.ts';
 import type { Snapshot } from './writer.ts';
 
-/** Beyond this many damaged files and folders, no earlier versions are looked up. */
+/** The most damaged files and folders for which an earlier version is looked up. */
 const LOOKUPS_MAX = 1_000;
 
 export interface Damage extends Item {
   /** The blobs for which zeros stand in. Empty if the file was left out, or the folder stayed empty. */
   readonly blobs: readonly string[];
-  /** The time of the snapshot from which it was taken instead. */
+  /** The time of the earlier snapshot from which the item was taken instead, if there is an intact version. */
   readonly replacedFrom?: string;
 }
 
 export interface SalvageSources {
   /** Blobs that were found elsewhere, and checked against their hashes. */
   readonly recovered: ReadonlyMap<string, Uint8Array>;
-  /** The same volume's earlier snapshots, newest first. */
+  /** Returns the same volume's earlier snapshots, newest first. */
   earlier(): Promise<readonly Snapshot[]>;
 }
 
 export class Salvage {
-  /** Complete once the archive has ended. */
+  /** The damaged files and folders. The list is complete once the archive has ended. */
   readonly damage: Damage[] = [];
-  /** The files that needed nothing else. They are counted only if there is damage. */
+  /** The number of files without a lost blob. They are counted only if there is damage. */
   intactFiles = 0;
   readonly #repository: Repository;
   readonly #sources: SalvageSources;
@@ -39,7 +39,10 @@ export class Salvage {
     this.#sources = sources;
   }
 
-  /** Throws if the top folder is damaged, or no file has a readable part. Call it once. */
+  /**
+   * Yields the snapshot as a tar archive. Throws if the top folder is damaged, or no file has a readable part. Call it
+   * only once.
+   */
   async *archive(tree: string): AsyncGenerator<Uint8Array> {
     const repository = this.#repository;
     const top = { node: await repository.root(tree), path: Buffer.from('.') };

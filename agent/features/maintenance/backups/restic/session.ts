@@ -9,28 +9,28 @@ const PATH = /^\/(?:config|(data|index|keys|locks|snapshots)\/([0-9a-f]{64})?)$/
 const madeSnapshot = z.object({
   tree: z.string().regex(/^[0-9a-f]{64}$/),
   hostname: z.string().max(100),
-  /** From restic 0.17. */
+  /** The snapshot's statistics, which restic writes from version 0.17. */
   summary: z.object({ total_bytes_processed: z.int().min(0) }).optional(),
 });
 
 export interface SessionOptions {
   readonly snapshots: readonly Buffer[];
-  /** Without it, restic can only add files. */
+  /** Whether restic may delete packs and index files. Otherwise it can only add files. */
   readonly mayDelete: boolean;
-  /** By id, the index files for which the target has had no room. */
+  /** The index files that could not be written because the target was full, by ID. */
   readonly unsavedIndexes: ReadonlyMap<string, Buffer>;
   saveIndex(file: Buffer): Promise<void>;
   onPack(id: string, bytes: number): void;
 }
 
 export class Session {
-  /** What restic has saved. */
+  /** The snapshot that restic has saved in this session, if any. */
   snapshot: z.infer<typeof madeSnapshot> | undefined;
   readonly #repository: Repository;
   readonly #options: SessionOptions;
-  /** By the path of their request. */
+  /** The configuration, key, lock and snapshot files, by their request path. */
   readonly #inMemory: Map<string, Buffer>;
-  /** By id, the sizes of the packs that exist. The catalog learns of a new one only with its index. */
+  /** The sizes of the packs that exist, by ID. The catalog gets a new pack only when its index is saved. */
   readonly #packs: Map<string, number>;
 
   constructor(repository: Repository, packs: ReadonlyMap<string, number>, options: SessionOptions) {

@@ -7,14 +7,17 @@ import { json } from 'node:stream/consumers';
 import * as z from 'zod';
 import { joinParts, PartReader } from '#agent/platform/codec/parts-stream.ts';
 
-/** It protects nothing: the key file that it opens exists only inside the tunnel. */
+/**
+ * The password that restic gets for one session. It protects nothing: the key file that it opens exists only inside the
+ * tunnel.
+ */
 export const SESSION_PASSWORD = 'tunnel';
 const HEAD_BYTES_MAX = 4_096;
-/** A pack is larger than its usual size only if one folder has very many entries. */
+/** The largest body of a message. A pack exceeds its usual size only if one folder has very many entries. */
 const BODY_BYTES_MAX = 256 * 1024 ** 2;
 const REQUESTS_AT_ONCE = 4;
 
-/** Null says that restic has succeeded. */
+/** The head of a request. Null instead of a request means that restic has succeeded. */
 const requestHead = z.object({ method: z.string(), path: z.string(), range: z.string().optional() }).nullable();
 const responseHead = z.object({ status: z.int().min(200).max(599), size: z.int().min(0) });
 
@@ -24,7 +27,7 @@ export type Tunnel = (responses: AsyncIterable<Uint8Array>) => AsyncIterable<Uin
 export interface Response {
   readonly status: number;
   readonly body?: Buffer;
-  /** Default: that of the body. */
+  /** The content length to report. Default: the length of `body`. */
   readonly size?: number;
 }
 
@@ -40,7 +43,10 @@ export async function readResponse(reader: PartReader): Promise<Required<Respons
   return { ...head, body: Buffer.concat(await Array.fromAsync(reader.next(BODY_BYTES_MAX))) };
 }
 
-/** Returns when restic has succeeded. An error of `respond` ends restic, which would otherwise retry for 15 minutes. */
+/**
+ * Responds to restic's requests, and returns when restic has succeeded. An error of `respond` ends restic, which would
+ * otherwise retry for 15 minutes.
+ */
 export async function serve(
   tunnel: Tunnel,
   respond: (request: Request, body: readonly Uint8Array[]) => Promise<Response>,

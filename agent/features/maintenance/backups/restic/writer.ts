@@ -11,10 +11,10 @@ const PACKS_PER_INDEX = 64;
 const SMALL_INDEX_BYTES = 32 * 1024;
 const INDEXES_PER_MERGE = 32;
 
-/** A generation holds this, and restic's file is made from it. */
+/** A restic snapshot as a generation records it. restic's own snapshot file is made from these fields. */
 export interface Snapshot {
   readonly tree: string;
-  /** RFC 3339. */
+  /** The time of the snapshot, in RFC 3339 format. */
   readonly time: string;
   readonly path: string;
 }
@@ -24,7 +24,10 @@ export class RepositoryWriter {
   verifiedBytes: number = 0;
   readonly #repository: Repository;
   readonly #signal: AbortSignal;
-  /** A prune must work on a full target. Until these are saved, readers use the headers of the packs. */
+  /**
+   * The index files that could not be written yet, by ID, because a prune must work on a full target. Until they are
+   * saved, readers use the headers of the packs.
+   */
   readonly #unsavedIndexes = new Map<string, Buffer>();
 
   constructor(repository: Repository, signal: AbortSignal) {
@@ -58,7 +61,7 @@ export class RepositoryWriter {
       await storage.rename(this.#at(packPath(id)), this.#at(`damaged/${id}`));
   }
 
-  /** Each copy of a volume adds an index file, and each run or listing reads them all. */
+  /** Merges small index files. Each copy of a volume adds an index file, and each run or listing reads them all. */
   async mergeIndexes(): Promise<void> {
     const repository = this.#repository;
     const { indexes } = await repository.catalog();
@@ -75,7 +78,7 @@ export class RepositoryWriter {
       const merged = idOf(file);
       await this.#put(`index/${merged}`, file);
       indexes.set(merged, file.length);
-      // After an interruption, the result may be among them.
+      // After an interruption, the merged file may itself be in the batch.
       for (const [id] of batch.filter(([each]) => each !== merged)) {
         await repository.storage.delete(this.#at(`index/${id}`));
         indexes.delete(id);
@@ -83,7 +86,7 @@ export class RepositoryWriter {
     }
   }
 
-  /** Notes the damaged packs for `repair`. */
+  /** Reads the packs back, checks their hashes, and records the damaged packs for `repair`. */
   async verify(packs: readonly string[]): Promise<void> {
     for (const id of packs) {
       this.#signal.throwIfAborted();
@@ -100,7 +103,7 @@ export class RepositoryWriter {
     }
   }
 
-  /** While `damaged/` has a file, every run measures all snapshots. */
+  /** Makes sure that `damaged/` has a file. While it has one, every run checks all snapshots for missing parts. */
   async noteLoss(tree: string): Promise<void> {
     if ((await this.#repository.files('damaged')).size === 0) await this.#put(`damaged/${tree}`, Buffer.alloc(0));
   }
@@ -110,7 +113,10 @@ export class RepositoryWriter {
       await this.#repository.storage.delete(this.#at(`damaged/${id}`));
   }
 
-  /** Returns what restic has saved, and its new packs. */
+  /**
+   * Serves one run of restic through the tunnel. Returns the snapshot that restic has saved, and the IDs of its new
+   * packs.
+   */
   async run(
     tunnel: Tunnel,
     snapshots: readonly Buffer[],
@@ -132,7 +138,7 @@ export class RepositoryWriter {
     return { saved: session.snapshot, packs };
   }
 
-  /** Frees what neither these snapshots nor others in the repository use. */
+  /** Has restic free the data that neither the `kept` snapshots nor other snapshots in the repository use. */
   async prune(tunnel: Tunnel, kept: readonly Snapshot[]): Promise<void> {
     const files = new Map(kept.map((snapshot) => this.fileOf(snapshot)).map((file) => [idOf(file), file]));
     for (const [id, size] of await this.#repository.files('snapshots'))

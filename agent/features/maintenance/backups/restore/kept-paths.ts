@@ -1,4 +1,7 @@
-/** A restore never writes into a host path that holds files. This tells one that is intact from one that was partly emptied. */
+/**
+ * Distinguishes an intact host path from one that was partly emptied, since a restore never writes into a host path
+ * that holds files.
+ */
 import { posix } from 'node:path';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -7,9 +10,9 @@ import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
 import type { RestoreReport } from '../public/restore.ts';
 import { NOT_FILLED } from '../storage/errors.ts';
 
-/** In a private folder, each lookup starts a process. */
+/** The most paths in one call of `services.missing-paths`. In a private folder, each lookup starts a process. */
 const LOOKUPS_AT_ONCE = 8;
-/** Of `services.missing-paths`. */
+/** The longest path that `services.missing-paths` accepts. */
 const PATH_CHARACTERS_MAX = 500;
 
 interface KeptPath {
@@ -37,7 +40,7 @@ export async function failuresOfKeptPath(
   }
 }
 
-/** Evenly spaced. A name that is not UTF-8 cannot be looked up. */
+/** Returns an evenly spaced sample of the file names. Skips names that are not UTF-8, which cannot be looked up. */
 async function sampleOf(files: AsyncIterable<string>): Promise<string[]> {
   let sample: string[] = [];
   let stride = 1;

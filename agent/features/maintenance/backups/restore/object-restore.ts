@@ -22,7 +22,7 @@ import { attributesOf, restoreBuckets } from '../objects/s3-state.ts';
 import { unknownVersions } from '../objects/unknown-versions.ts';
 
 interface ObjectOptions {
-  /** A stored file or folder. Empty for all. */
+  /** The stored file or folder to restore. Empty for all. */
   readonly files: string;
   readonly onlyMissing: boolean;
   readonly acceptRisk: boolean;

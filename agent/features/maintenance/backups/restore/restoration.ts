@@ -31,7 +31,7 @@ import { isNodeSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
 /** A restore of stored files alone, which only a command runs. */
 export interface FileSelection {
-  /** A stored file or folder. Empty for all. */
+  /** The stored file or folder to restore. Empty for all. */
   readonly name: string;
   readonly onlyMissing: boolean;
 }
@@ -49,20 +49,25 @@ interface Setup {
 }
 
 export interface Restoration extends Setup {
-  /** Of objects, or with `volume` of volumes. */
+  /** The generation of stored files to restore or, if the request names a `volume`, of volumes. */
   readonly chosen: Chosen;
   readonly saved: SavedState | undefined;
   readonly volumes: VolumeRestore;
   readonly plan: RestorePlan;
-  /** The public half of the secrets key that the mesh inherits. */
+  /** The public key of the secrets key that the mesh inherits, or null. */
   readonly recoveryKey: string | null;
-  /** Grows during the restore. It lacks the plan's failures and those of objects. */
+  /**
+   * The failures so far, which grow during the restore. Failures of the plan and of stored files are kept elsewhere.
+   */
   readonly failed: RestoreReport['failed'];
 }
 
 const isWhole = ({ request, files }: Setup): boolean => (request.app ?? request.volume ?? files) === undefined;
 
-/** Settings and volumes expire separately. An app that exists needs only its volumes. */
+/**
+ * Whether only the app's volumes are restored. Settings and volumes expire separately, and an app that exists needs
+ * only its volumes.
+ */
 async function hasOnlyVolumes({ client, backup, request, attempt }: Setup): Promise<boolean> {
   const { app, as, replace, asOf } = request;
   if (app !== undefined && isNodeSet(app)) return replace && as === undefined;
@@ -72,7 +77,7 @@ async function hasOnlyVolumes({ client, backup, request, attempt }: Setup): Prom
   return (await client.call('services.definitions', {})).some(({ name }) => name === app);
 }
 
-/** Changes nothing. */
+/** Chooses the generations to restore and plans the steps. Changes nothing. */
 export async function prepare(setup: Setup): Promise<Restoration> {
   const { client, backup, request, files, isDryRun, context, attempt } = setup;
   if (await hasOnlyVolumes(setup))
@@ -92,7 +97,8 @@ export async function prepare(setup: Setup): Promise<Restoration> {
   const chosen = await chooseObjects(folder, number, request);
   const asOf = attempt?.stateTime ?? (request.generation === undefined ? request.asOf : (chosen.generation.time ?? 0));
   const { app, secret } = request;
-  // The confirmed summary has what its choice passed over. An attempt only looks that generation up by its date.
+  // The confirmed summary already lists the generations that were skipped. An attempt only looks the chosen generation
+  // up by its date.
   const passedOver = attempt?.stateTime === undefined ? failed : [];
   const saved = files === undefined ? await chooseState(folder, app, asOf, passedOver, secret) : undefined;
   if (attempt !== undefined && saved?.time !== attempt.stateTime)
@@ -205,7 +211,7 @@ async function restoreData({
   return { ...emptyReport(), done: report.done, unchanged: report.unchanged, failed: report.failed, would: [...would] };
 }
 
-/** The dry run. */
+/** Performs a dry run: reads and checks the backup's data, and reports what a restore would do. */
 export async function verify(job: Restoration): Promise<RestoreReport> {
   const { chosen, volumes, plan, failed, request, files, context } = job;
   const only = files?.name ?? '';
@@ -226,7 +232,10 @@ export async function verify(job: Restoration): Promise<RestoreReport> {
   return report;
 }
 
-/** A dry run is also the check of a backup, so it reads what the mesh already has too. */
+/**
+ * Verifies the blobs of the features' state. A dry run also serves to check a backup, so it includes the items that the
+ * mesh already has.
+ */
 async function verifyState(
   { saved, plan, failed }: Restoration,
   isOneApp: boolean,
@@ -245,7 +254,10 @@ async function verifyState(
   }
 }
 
-/** Unless it is confirmed, only the objects and volumes are restored, as by version 0.2. */
+/**
+ * Applies the restore, and returns its report. Without `isConfirmed`, only stored files and volumes are restored, as in
+ * version 0.2.
+ */
 export async function apply(
   job: Restoration,
   isConfirmed: boolean,
@@ -253,7 +265,8 @@ export async function apply(
 ): Promise<RestoreReport> {
   const { client, backup, request, volumes, plan, failed, context } = job;
   const record = async (isFinished: boolean, missing: string[]): Promise<void> => {
-    // Otherwise a script returns this mesh's own files, and what else the backup has was removed on purpose.
+    // An unconfirmed restore of this mesh's own backup is a script that restores files. Whatever else the backup has
+    // was removed on purpose.
     if (!isWhole(job) || (!isConfirmed && !backup.isForeign)) return;
     const result = {
       from: backup.folder.path,
@@ -281,7 +294,7 @@ export async function apply(
   return { ...report, volumes: volumes.restored, damaged: volumes.damaged, state };
 }
 
-/** An app stands for its secrets and images. */
+/** Returns the titles of the plan's items and failures. An app's secrets and images are not listed separately. */
 export function titlesOf({ steps, failed }: RestorePlan): string[] {
   const needed = new Set(steps.flatMap(({ item }) => item.needs));
   const named = steps

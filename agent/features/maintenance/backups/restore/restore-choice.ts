@@ -13,7 +13,10 @@ import { namesSet, serviceOfSet } from '#agent/features/deploy/volumes/public/no
 const unlessDamaged = (error: unknown): Promise<never> | undefined =>
   isFault(error, ERROR_CODE.fileStoreBackupUnusable) ? undefined : Promise.reject(error);
 
-/** The newest generation up to the time that has the app or its `secret`, or else the newest. Damage is listed in `failed`. */
+/**
+ * Opens the newest generation of state up to `asOf` that has the app or its `secret`, or else the newest. Adds damaged
+ * generations to `failed`.
+ */
 export async function chooseState(
   folder: BackupFolder,
   app: string | undefined,
@@ -34,7 +37,10 @@ export async function chooseState(
   return saved ?? newest;
 }
 
-/** The generation of the stored files. An app needs none, and its own generation may be held for longer than they are. */
+/**
+ * Chooses the generation of the stored files. Restoring an app needs no such generation from that time, because the
+ * app's own generation may be kept for longer.
+ */
 export async function chooseObjects(
   folder: BackupFolder,
   number: number | undefined,
@@ -49,7 +55,9 @@ export async function chooseObjects(
   }
 }
 
-/** The newest generation that has a volume or a service among the generations of volumes, or else the newest. */
+/**
+ * Chooses the newest generation of volumes that contains the `wanted` volume or service, or else the newest generation.
+ */
 export async function chooseVolumes(
   backup: BackupFolder,
   wanted: string,
@@ -73,7 +81,10 @@ export async function chooseVolumes(
   return newest;
 }
 
-/** Looks in this backup, and then at the other targets that the mesh knows. */
+/**
+ * Returns the time and place of a backup that is newer than `at`, or null. Looks in this backup, and then at the other
+ * targets that the mesh knows.
+ */
 export async function findNewer(
   client: AgentClient,
   folder: BackupFolder,
@@ -102,7 +113,10 @@ export async function findNewer(
   return latest !== undefined && latest.where !== from && latest.at > at ? latest : null;
 }
 
-/** The backup of a mesh that was restored from this one without inheriting its key. */
+/**
+ * Returns the path of the nested backup of a mesh that was restored from this backup without inheriting its key, if
+ * there is one.
+ */
 export async function findSuccessor(folder: BackupFolder): Promise<string | undefined> {
   const name = (await folder.storage.list('')).find((each) => /^mesh-[0-9a-f]{8}$/.test(each));
   return name && `${folder.path}/${name}`;

@@ -9,7 +9,10 @@ import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 
 export const RECOVERY_ITEM = savedItem.parse({ kind: 'recovery', name: 'key', value: null });
 
-/** A string says why the mesh keeps a key of its own. Undefined if there is nothing to do. */
+/**
+ * Plans the step in which the mesh adopts the backup's key. Returns a string with the explanation if the mesh keeps its
+ * own key, and undefined if there is nothing to do.
+ */
 export async function planInheritance(
   client: AgentClient,
   { folder, keys }: OpenBackup,

@@ -47,9 +47,9 @@ export interface Planned {
 
 export interface RestorePlan {
   readonly steps: Planned[];
-  /** What cannot return, and why. */
+  /** The items that cannot be restored, each with the reason. */
   readonly failed: TransferReport['failed'];
-  /** What stays as it is, or was never in the backup. */
+  /** Notes on the items that stay as they are, or were never in the backup. */
   readonly notes: string[];
   readonly loss: Attempt['loss'];
   readonly opened: Record<string, string>;
@@ -65,7 +65,7 @@ export const emptyPlan = (): RestorePlan => ({
   needsKey: false,
 });
 
-/** Has the request signed, and waits until it is done. */
+/** Gets an approval request signed, and waits until it has been carried out. */
 export type Approve = (request: string | null) => Promise<void>;
 
 const NO_STEP: RestoreStep = { apply: () => Promise.resolve() };
@@ -126,7 +126,7 @@ export async function planRestore(sources: Sources, context: WorkContext): Promi
       (await restore.api.call('services.list', { name }))[0]?.spec.replicas === 0;
     const isLost =
       current !== undefined && (kind === SERVICE || state?.isLost?.(current.value, restore.nodes) === true);
-    // While the store cannot tell, the listing decides.
+    // If the check fails, the listing decides.
     const lacksContent = (await state?.lacksContent?.(name, restore.api).catch(() => false)) === true;
     const isReplaced = lacksContent || isHalfRestored || (loss !== undefined && isLost);
     // The app keeps its present version, which does not need what the mesh has dropped since.
@@ -242,7 +242,10 @@ export function describeStep({ item, step: { grants = [], notes = [] } }: Planne
   return [`restore ${titleOf(item)}${rights}`, ...notes].join('; ');
 }
 
-/** Returns the titles of what was restored. One failure stops only what depends on it. */
+/**
+ * Applies the steps, and returns the titles of the restored items. A failure stops only the items that depend on the
+ * failed item.
+ */
 export async function applySteps(
   steps: readonly Planned[],
   failed: RestorePlan['failed'],
@@ -279,7 +282,10 @@ export async function applySteps(
   return applied.map(({ item }) => titleOf(item));
 }
 
-/** Nodes keep their names. The others are spread over the nodes with new names, or else over all. */
+/**
+ * Maps each former node name to a present node. A name that still exists maps to itself. Other names are spread over
+ * the nodes with new names, or else over all nodes.
+ */
 export function substitutesOf(former: readonly string[], present: readonly string[]): Map<string, string> {
   const added = present.filter((name) => !former.includes(name));
   const takers = added.length > 0 ? added : present;
@@ -312,7 +318,10 @@ export function findApp(name: string, items: readonly SavedItem[]): SavedItem {
   });
 }
 
-/** What the restore replaces. An app that is tied to lost nodes is deployed again. Throws if it exists and is intact. */
+/**
+ * Returns whether the restore replaces the whole app or only its volumes, or undefined if there is nothing to replace.
+ * An app that is tied to lost nodes is deployed again. Throws if the app is intact and replacing it was not requested.
+ */
 async function lossOf(
   app: string,
   { volumes, attempt, request: { replace: replaces, secret, on } }: Sources,
@@ -339,7 +348,10 @@ async function lossOf(
   });
 }
 
-/** A remote device that is offline is not lost: it probably goes on running its app. */
+/**
+ * Throws if the app runs on a remote device. An offline remote device is not lost: it is probably still running its
+ * app.
+ */
 async function refuseOfflineDevices(app: string, on: readonly string[], api: ApiCaller): Promise<void> {
   const { nodes } = await api.call('status', {});
   const device = nodes.find((node) => isRemote(node) && (on.includes(node.aid) || on.includes(node.name)));
@@ -349,7 +361,10 @@ async function refuseOfflineDevices(app: string, on: readonly string[], api: Api
     });
 }
 
-/** After a short import, a replica keeps its earlier state until its next check, and then until it has been started. */
+/**
+ * Waits until a replica of the app is healthy, or throws. After a short import, a replica keeps its earlier state until
+ * its next check, and then until it has been started.
+ */
 async function awaitHealthy(name: string, api: ApiCaller): Promise<void> {
   await systemClock.sleep(SERVICE_LIMITS.checkMs);
   for (let waitedMs = 0; waitedMs < START_MS_MAX; waitedMs += SECOND) {
@@ -384,7 +399,7 @@ async function restoreContext(
     nodes.filter((node) => !node.isRemote).map(({ name }) => name),
   );
   const copy = to === from ? undefined : { from, to };
-  // A remote device gets back its own, and stands in for no other node.
+  // A remote device gets its own apps back, and replaces no other node.
   const devices = status.nodes.filter(isRemote).map(({ name }) => name);
   const nodeFor = (name: string): string =>
     chosen ?? devices.find((each) => each === name) ?? substitutes.get(name) ?? status.self.name;

@@ -1,4 +1,4 @@
-/** Tells the mesh how the restore of a whole backup has gone, so that `status` reports an incomplete one. */
+/** Records the outcome of a whole restore in the mesh, so that `status` reports an incomplete restore. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
@@ -12,7 +12,10 @@ export function isSuccessor(client: AgentClient): Promise<boolean> {
   return client.call('backups.last-restore', {}).then((last) => last?.isSuccessor === true, ifUnsupported(false));
 }
 
-/** Files can be restored without a quorum or an admin, so a failure is only noted. */
+/**
+ * Records the restore's outcome for `status`. A failure to record is only printed, because files can be restored
+ * without a quorum or an admin.
+ */
 export async function recordRestore(
   client: AgentClient,
   result: Omit<LastRestore, 'more'>,

@@ -38,9 +38,9 @@ const isLocal = (entries: readonly Entry[]): boolean => entries[0]?.etag === LOC
 const describeArchives = (archives: readonly Archive[]): { name: string; isLocal: boolean }[] =>
   archives.map(([volume, entries]) => ({ name: volume.slice(volume.indexOf('/') + 1), isLocal: isLocal(entries) }));
 
-/** The volumes of one generation. Names are `SERVICE/VOLUME`. */
+/** Restores the volumes of one generation. Volume names have the form `SERVICE/VOLUME`. */
 export class VolumeRestore {
-  /** In a dry run, those that would be. */
+  /** The volumes that were restored or, in a dry run, would be restored. */
   readonly restored: string[] = [];
   readonly damaged: string[] = [];
   readonly #folder: BackupFolder;
@@ -49,20 +49,20 @@ export class VolumeRestore {
   readonly #context: WorkContext;
   readonly #failed: Failures;
   readonly #attempted = new Set<string>();
-  /** By their name in the mesh, the archives that services will import. */
+  /** The archives that services will import, by the volume's name in the mesh. */
   readonly #planned = new Map<string, readonly Entry[]>();
   #reader: VolumeReader;
   #plannedOn: string | undefined;
   #archives = new Map<string, Entry[]>();
   #existing = new Set<string>();
-  /** Those of them whose holder has left the mesh. */
+  /** The existing volumes whose holder has left the mesh. */
   #orphaned = new Set<string>();
-  /** The services whose nodes may be away. */
+  /** The services whose nodes are expected to be offline at times. */
   #oftenAway = new Set<string>();
   #isPartial = false;
   /** The service whose existing volumes are replaced, because they are lost. */
   #lost: string | undefined;
-  /** With `--volume SERVICE`, the volumes that the generation lacks stay as they are. */
+  /** True with `--volume SERVICE`, which leaves the volumes that the generation lacks as they are. */
   #keepsOthers = false;
 
   constructor(
@@ -80,7 +80,7 @@ export class VolumeRestore {
     this.#failed = failed;
   }
 
-  /** Takes the preferred generation if it is intact, and otherwise goes by the time. */
+  /** Selects the generation to restore: `preferred` if it is intact, and otherwise the newest up to `asOf`. */
   async choose(preferred: number | undefined, asOf: number | undefined): Promise<void> {
     const numbers = await this.#folder.numbers();
     if (numbers.length > 0)
@@ -115,14 +115,17 @@ export class VolumeRestore {
     return this.#lost === service;
   }
 
-  /** Empty unless the service is global. */
+  /** Returns the names of a global service's per-node volume sets in this generation. Empty for any other service. */
   nodeSetsOf(service: string): readonly string[] {
     return [...new Set(this.#archivesOf(service).map(([volume]) => serviceOf(volume)))].filter(
       (set) => set !== service,
     );
   }
 
-  /** The step throws if the import fails, so that the service never starts on empty data. */
+  /**
+   * Plans the import of a service's volumes. The step throws if the import fails, so that the service never starts on
+   * empty data.
+   */
   planService(
     service: string,
     names: readonly string[],
@@ -141,7 +144,7 @@ export class VolumeRestore {
     }
     if (!isLost && kept.length > 0) throw new Error(onlySome(service));
     const used = names.map((name): Archive => [`${newName}/${name}`, this.#archiveOf(`${service}/${name}`)]);
-    // Those that it no longer uses belong to it too, but not to a copy.
+    // Volumes that the service no longer uses are restored with it too, but not with a copy of it.
     const all = newName === service ? this.#archivesOf(service) : used;
     const archives = all.filter(([volume]) => isLost || !this.#existing.has(volume));
     for (const [volume, entries] of archives) this.#planned.set(volume, entries);
@@ -156,7 +159,10 @@ export class VolumeRestore {
     };
   }
 
-  /** Oldest first. A run keeps the earlier copy of a node that it could not reach, so the backup's own date may be later. */
+  /**
+   * Returns notes with the dates of the oldest copies among these sets. A run keeps the earlier copy of a node that it
+   * could not reach, so the backup's own date may be later.
+   */
   #datesOf(sets: readonly string[]): string[] {
     const dated = sets.flatMap((set) => {
       const entries = this.#archivesOf(set).flatMap(([, each]) => each);
@@ -167,7 +173,10 @@ export class VolumeRestore {
     return oldest.map(({ set, at }) => `the copy of ${set} is from ${formatTimestamp(at)}`);
   }
 
-  /** Each node gets at most one set, and its own before that of a node which it replaces. */
+  /**
+   * Plans the import of a global service's per-node sets. Each node gets at most one set, and its own set takes
+   * precedence over that of a node which it replaces.
+   */
   #planNodeSets(service: string, newName: string, nodeFor: (name: string) => string): RestoreStep {
     const formerNodes = this.nodeSetsOf(service).map((set) => set.slice(service.length + 1));
     const steps = formerNodes.map((former): RestoreStep => {
@@ -176,7 +185,7 @@ export class VolumeRestore {
       const names = this.#archivesOf(set).map(([volume]) => volume.slice(set.length + 1));
       if (this.#hasVolumes(target)) {
         const step = this.planService(set, names, target, undefined);
-        // A node that is offline keeps its data, and does not hold up the others.
+        // A node that is offline keeps its data, and does not block the other nodes.
         return { ...step, apply: () => this.#attempt(`volume ${set}`, step.apply) };
       }
       const node = nodeFor(former);
@@ -190,18 +199,18 @@ export class VolumeRestore {
     };
   }
 
-  /** For a dry run. */
+  /** In a dry run, reads and checks the archives that the planned services would import. */
   verifyPlanned(): Promise<void> {
     return this.#importAll([...this.#planned], this.#plannedOn);
   }
 
-  /** For a dry run: reads the archives of the volumes that a restore would leave as they are. */
+  /** In a dry run, reads and checks the archives of the volumes that a restore would leave as they are. */
   async verifyExisting(): Promise<void> {
     for (const [name, entries] of this.#archives)
       if (this.#existing.has(name)) await this.#attempt(`volume ${name}`, () => verifyContent(this.#folder, entries));
   }
 
-  /** Those that no service has imported. It replaces no volume. */
+  /** Restores the volumes that the mesh lacks and that no service has imported. Replaces no volume. */
   async restoreAbsent(): Promise<void> {
     for (const name of [...this.#archives.keys()].filter((each) => this.#existing.has(each)))
       if (this.#orphaned.has(name)) this.#failOrphaned(name);
@@ -217,7 +226,7 @@ export class VolumeRestore {
     await this.#importAll(absent.filter((archive) => !hasSibling(archive)));
   }
 
-  /** For `replace`. Throws if the generation lacks that volume or service. */
+  /** Selects the generation that `replace` restores from. Throws if it lacks the `wanted` volume or service. */
   async select(chosen: Chosen, wanted: string): Promise<void> {
     await this.#load(chosen);
     if (this.#archives.has(wanted) || this.#archivesOf(wanted).length > 0) return;
@@ -227,7 +236,7 @@ export class VolumeRestore {
     });
   }
 
-  /** `wanted` is a volume or a service. */
+  /** Replaces the contents of one volume, or of all volumes of a service, with the backup's copy. */
   async replace(wanted: string): Promise<void> {
     if (!wanted.includes('/')) return this.#replaceService(wanted);
     await this.#attempt(`volume ${wanted}`, () =>
@@ -287,7 +296,10 @@ export class VolumeRestore {
     this.#failed.push({ name: `volume ${volume}`, error });
   }
 
-  /** Undefined if an agent is too old to import several volumes at once. */
+  /**
+   * Checks the import in a dry run, and returns whether the present volumes are lost. Undefined if an agent is too old
+   * to import several volumes at once.
+   */
   #check(
     service: string,
     archives: readonly Archive[],
@@ -318,7 +330,7 @@ export class VolumeRestore {
     for (const [index, [volume]] of archives.entries()) this.#report(volume, node, undo[index] ?? null);
   }
 
-  /** For one volume of several, and for agents of version 0.3. */
+  /** Imports the volumes one by one. Used to restore a single volume of a service, and for agents of version 0.3. */
   async #importSingly(service: string, archives: readonly Archive[], on: string | undefined): Promise<void> {
     const context = this.#context;
     const client = this.#client;
@@ -339,7 +351,10 @@ export class VolumeRestore {
     }
   }
 
-  /** An import stops the service, so damage must show before it. A dry run ends here. */
+  /**
+   * Reads the archives before an import that would stop a running service, so that damage is found first. A dry run
+   * ends after this step.
+   */
   async #verify(archives: readonly Archive[], mayBeRunning: boolean): Promise<void> {
     const isDryRun = this.#options.isDryRun === true;
     if (!isDryRun && !mayBeRunning) return;

@@ -6,7 +6,7 @@ import { intactManifestOf } from '../format/saved-state.ts';
 import { type Shrinkage, shrinkageOf } from './shrinkage.ts';
 import { hostPathOf } from '../state/manifest.ts';
 
-/** By `APP/VOLUME` or host path. */
+/** The entries of each volume and host path in a generation, by `APP/VOLUME` or host path. */
 export type Copies = ReadonlyMap<string, readonly Entry[]>;
 
 export interface WatchedRun {
@@ -17,7 +17,7 @@ export interface WatchedRun {
   readonly unrestored: ReadonlySet<string>;
   readonly time: number;
   readonly elapsedMs: number;
-  /** The owner gives up what was lost. */
+  /** True with `--allow-shrink`, by which the owner gives up the lost data. */
   readonly allowsShrink: boolean;
 }
 
@@ -35,7 +35,7 @@ export async function holdsAfter(backup: BackupFolder, run: WatchedRun): Promise
   const { previous, copies, unrestored, time, elapsedMs } = run;
   let holds: Hold[] = [];
   for (const hold of previous.holds ?? []) {
-    // While the restore's record names it, the hold shows that this was dealt with.
+    // While the restore's record names the volume, the hold shows that this loss was already handled.
     if (hold.cause === 'restore' && unrestored.has(hold.path)) holds.push(hold);
     else if (hold.generation !== null && !hasExpired(hold, elapsedMs))
       holds.push({ ...hold, isRefilled: hold.isRefilled || (await isRefilled(backup, hold, copies)) });
@@ -82,14 +82,17 @@ function compare(
   return shrinkageOf(repository, before, after, isHostPath(path));
 }
 
-/** Those of a generation of the folder `mesh`, and of its generation of volumes. */
+/** Returns the copies in a generation of the folder `mesh`, and in its generation of volumes. */
 async function copiesIn(backup: BackupFolder, generation: Generation): Promise<Copies> {
   const number = generation.run === undefined ? await volumesInManifest(backup, generation) : generation.volumes;
   const volumes = number === undefined ? undefined : (await backup.volumes().readGeneration(number)).generation;
   return copiesOf(volumes?.entries ?? [], generation.entries);
 }
 
-/** Version 0.4 names the generation only there. */
+/**
+ * Returns the number of the generation of volumes from the manifest, which is the only place where version 0.4 names
+ * it.
+ */
 async function volumesInManifest(backup: BackupFolder, generation: Generation): Promise<number | undefined> {
   return (await intactManifestOf(backup.mesh(), generation))?.volumes;
 }

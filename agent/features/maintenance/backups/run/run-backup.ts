@@ -35,9 +35,9 @@ import { attributesOf, bucketsOf } from '../objects/s3-state.ts';
 import { unknownVersions } from '../objects/unknown-versions.ts';
 
 export interface RunOptions {
-  /** Default: as in the last run. */
+  /** The retention policy. Undefined keeps the policy of the last run. */
   readonly policy: HistoryPolicy | undefined;
-  /** The schedule started it because its interval had passed. */
+  /** True if the schedule started the run because its interval had passed. */
   readonly isDue: boolean;
   readonly verifiesAll: boolean;
   readonly allowsShrink: boolean;
@@ -50,11 +50,13 @@ export interface RunResult {
   readonly generations: number;
   readonly pruned: readonly number[];
   readonly verifiedBytes: number;
-  /** Names whose damaged or missing file was copied again. */
+  /** The names of the stored files whose damaged or missing copy was written again. */
   readonly repaired: readonly string[];
-  /** Names that are kept although the store has no record of them. */
+  /** The names of the files that the backup keeps although the file store has no record of them. */
   readonly carried: readonly string[];
-  /** Names with a version in an older generation that neither the backup nor the store has intact. */
+  /**
+   * The names of the files with a version in an older generation that neither the backup nor the file store has intact.
+   */
   readonly lost: readonly string[];
   readonly damagedGenerations: readonly number[];
 }
@@ -74,7 +76,7 @@ export class BackupRun {
     this.#options = options;
   }
 
-  /** Writes nothing. */
+  /** Returns what a run would copy, keep and delete. Writes nothing. */
   async preview(): Promise<{
     readonly toCopy: number;
     readonly objects: number;
@@ -173,7 +175,10 @@ export class BackupRun {
     return promotionOf(inventory.heads(), policy, { time: systemClock.wall(), isDue, isComplete }) ?? next.run;
   }
 
-  /** A run that finds no change continues the newest generation, so repeated runs push no history out. */
+  /**
+   * Plans the next generation. A run that finds no change continues the newest generation, so repeated runs do not
+   * displace older generations.
+   */
   async #plan(): Promise<{
     inventory: Inventory;
     present: Set<string>;
@@ -231,7 +236,10 @@ export class BackupRun {
     return { inventory, present, objects, carried, next, policy };
   }
 
-  /** An entry leaves the backup only if the store has a record of that version, or of its purge. */
+  /**
+   * Returns the entries that the file store has no record of. An entry leaves the backup only if the store has a record
+   * of that version, or of its purge.
+   */
   async #unknownToStore(entries: readonly Entry[]): Promise<Entry[]> {
     const unknown = await unknownVersions(this.#client, entries, this.#context);
     if (unknown !== undefined) return entries.filter(({ version }) => unknown.has(version));
@@ -244,7 +252,7 @@ export class BackupRun {
     return entries.filter(({ name }) => !deleted.has(name));
   }
 
-  /** Reads back this run's share of the files. */
+  /** Reads back this run's share of the files to verify them, and returns the bytes read. */
   async #verify(files: readonly Entry[], present: Set<string>): Promise<number> {
     const folder = this.#folder;
     const stored = files.filter(({ version }) => present.has(version));
@@ -255,7 +263,7 @@ export class BackupRun {
     return bytes;
   }
 
-  /** Takes damaged versions out of `present`, and returns the bytes read. */
+  /** Reads the files back, and sets damaged versions aside and removes them from `present`. Returns the bytes read. */
   async #readBack(files: readonly Entry[], present: Set<string>): Promise<number> {
     const folder = this.#folder;
     if (files.length === 0) return 0;
@@ -275,7 +283,10 @@ export class BackupRun {
     return totalBytes(files);
   }
 
-  /** An object that is purged during the run, as by `restic prune`, is no failure. */
+  /**
+   * Copies the stored files that the backup lacks. A file that is purged during the run, as by `restic prune`, is no
+   * failure.
+   */
   async #copyNew(
     objects: readonly ObjectInfo[],
     present: Set<string>,

@@ -1,4 +1,4 @@
-/** Records how a run has ended, and words its report. */
+/** Records how a run has ended, and writes its report. */
 import type { TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -20,7 +20,7 @@ export interface WholeRun {
   readonly place: Place;
   readonly folder: BackupFolder;
   readonly mountPoint: string;
-  /** What `status` knew before the run. */
+  /** The backup's record from before the run, as `status` shows it. Null for a new backup. */
   readonly known: Destination | null;
   readonly result: RunResult;
   readonly volumes: VolumeResult | undefined;
@@ -34,7 +34,7 @@ export interface RunReport {
   readonly path: string;
   readonly lines: readonly string[];
   readonly notes: readonly string[];
-  /** Damage and failures. */
+  /** Lines that describe the damage and the failures that the run found. */
   readonly findings: readonly string[];
   readonly isGood: boolean;
 }
@@ -135,7 +135,7 @@ export async function reportRun(
   const mostGenerations = Math.max(rest.generations, (await folder.mesh().numbers()).length);
   if (mostGenerations > policy.keep && !(await folder.storage.canDelete()))
     notes.push(`${path} refuses deletes, so it keeps all generations`);
-  // This run clears it, and it may not have been seen.
+  // This run clears the finding of the earlier run, which the user may not have seen.
   const earlier = known?.schedule == null ? undefined : findingOf(known);
   const findings = [
     ...(earlier === undefined ? [] : [`an earlier run ${earlier}`]),
@@ -158,7 +158,7 @@ export async function reportRun(
   ];
   if (known === null)
     notes.push('the backup is encrypted: keep the recovery key somewhere else; `robonet backup key` names its file');
-  // A schedule would repeat a run that is complete.
+  // Vanished generations do not fail a scheduled run, because the schedule would repeat a run that is complete.
   const hasLost = (lost.vanished > 0 && !isScheduled) || (verifiesAll && lost.lostVersions + lost.lostGenerations > 0);
   return { document, path, lines, notes, findings, isGood: failure === undefined && !hasLost };
 }

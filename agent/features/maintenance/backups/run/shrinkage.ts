@@ -18,12 +18,15 @@ interface Amount {
   files: number;
 }
 
-/** A database empties these by itself. */
+/** Matches the journal files that a database empties by itself, which do not count as lost data. */
 const JOURNAL = /-(?:wal|shm|journal)$/;
-/** Of the top folder in FAT and tmpfs, ext4, NTFS, XFS and btrfs. */
+/** The inode numbers of the root folder in FAT and tmpfs, ext4, NTFS, XFS and btrfs. */
 const ROOT_INODES = new Set([1, 2, 5, 128, 256]);
 
-/** Undefined if nothing was lost. A copy that is an archive or damaged is judged by its size alone. */
+/**
+ * Returns how the later copy has lost most of the earlier copy's data, or undefined if it has not. A copy that is an
+ * archive or damaged is judged by its size alone.
+ */
 export async function shrinkageOf(
   trees: Trees,
   before: readonly Entry[],
@@ -63,7 +66,10 @@ class Comparison {
     return (await this.#hasFewerFiles(after, lost.files)) ? { cause: 'files' } : undefined;
   }
 
-  /** Negative after growth, so files that were moved or replaced do not count. */
+  /**
+   * Returns the net bytes and files lost below a node. The amounts are negative after growth, so files that were moved
+   * or replaced do not count.
+   */
   async #lost(before: TreeNode | undefined, after: TreeNode | undefined, path: string): Promise<Amount> {
     const lost = { bytes: ownBytes(before) - ownBytes(after), files: ownFiles(before) - ownFiles(after) };
     if (before?.subtree === after?.subtree) return lost;
@@ -85,7 +91,7 @@ class Comparison {
     return lost.bytes > left.bytes || lost.files > left.files;
   }
 
-  /** It stops counting at `count`. */
+  /** Whether the tree has fewer than `count` files. Stops counting at `count`. */
   async #hasFewerFiles(root: TreeNode, count: number): Promise<boolean> {
     const waiting = [root];
     let found = 0;
@@ -104,7 +110,10 @@ class Comparison {
 const ownFiles = (node: TreeNode | undefined): number => Number(node?.type === 'file' && !JOURNAL.test(node.name));
 const ownBytes = (node: TreeNode | undefined): number => ownFiles(node) * (node?.size ?? 0);
 
-/** Another folder is in its place, and it is older, or the earlier one was the top of a file system. */
+/**
+ * Whether a folder looks like a mount point that has lost its disk: its inode has changed, and either it is now older
+ * or it was the root of a file system.
+ */
 function looksUnmounted(before: TreeNode, after: TreeNode): boolean {
   if (before.type !== 'dir' || after.type !== 'dir' || before.inode === after.inode) return false;
   return ROOT_INODES.has(before.inode ?? 0) || Date.parse(after.mtime) < Date.parse(before.mtime);

@@ -38,7 +38,7 @@ import { isLinkFailure } from '#agent/platform/calls/resume.ts';
 export interface Listing {
   readonly items: SavedItem[];
   readonly omitted: string[];
-  /** The names of the blobs whose nodes may all be away. */
+  /** The names of the blobs that only nodes which are often offline can read. */
   readonly optionalBlobs: Set<string>;
   readonly unlisted: { readonly kind: string; readonly error: string }[];
 }
@@ -47,14 +47,14 @@ export interface StateResult extends SeriesResult {
   readonly items: readonly SavedItem[];
   readonly bytes: number;
   readonly omitted: readonly string[];
-  /** The mesh has secrets, and no recovery key to seal them to. */
+  /** True if the mesh has secrets, and no recovery key to seal them to. */
   readonly lacksSecrets: boolean;
-  /** The public recovery key. Null if nothing is sealed. */
+  /** The public recovery key to which the secrets are sealed. Null if nothing is sealed. */
   readonly sealedTo: string | null;
   readonly losses: readonly SourceLoss[];
-  /** By app, the date of its oldest generation. */
+  /** The date of each app's oldest generation. */
   readonly reach: Readonly<Record<string, number>>;
-  /** The backup keeps its earlier copy of each. */
+  /** The items that could not be copied. The backup keeps its earlier copy of each. */
   readonly failed: readonly FailedItem[];
 }
 
@@ -68,7 +68,7 @@ export const omissionsOf = ({ items, omitted }: Pick<Listing, 'items' | 'omitted
   ...new Set([...items.flatMap((item) => item.omitted), ...omitted]),
 ];
 
-/** Undefined for an older agent. */
+/** Lists the state of the mesh's features. Undefined if the agent is too old to list it. */
 export async function stateOfMesh(
   client: AgentClient,
   parts: readonly OptionalPart[],
@@ -96,7 +96,10 @@ function withInconsistency(item: SavedItem, volumes: VolumeResult | undefined): 
   return { ...item, omitted: [...item.omitted, text] };
 }
 
-/** By volume, its app. A volume that was imported since has returned, unless the restore names it too. */
+/**
+ * Returns the volumes that the last restore left out, each with its app. A volume that was imported since counts as
+ * restored, unless the restore names the volume itself.
+ */
 function leftOutBy(last: LastRestore | null, volumes: VolumeResult | undefined): Map<string, string> {
   const isMissing = (title: string): boolean => last?.missing.includes(title.slice(0, 100)) === true;
   const leftOut = new Map<string, string>();
@@ -120,7 +123,9 @@ function withLeftOut(item: SavedItem, losses: readonly SourceLoss[], leftOut: Re
   return { ...item, omitted: [...new Set([...item.omitted, ...texts])] };
 }
 
-/** For an app whose node has refused to read a host path. */
+/**
+ * Returns the next step for an app whose node has refused to read a host path. Undefined if the app has no host path.
+ */
 function hostPathAdvice({ kind, blobs }: SavedItem): string | undefined {
   const paths = blobs.flatMap(({ id }) => hostPathOf(blobName(kind, id)) ?? []);
   if (paths.length === 0) return undefined;
@@ -128,7 +133,7 @@ function hostPathAdvice({ kind, blobs }: SavedItem): string | undefined {
 }
 
 export class StateBackup {
-  /** Those that were given, or else those of the last run. */
+  /** The paths to leave out: those given with `--exclude`, or else those of the last run. */
   readonly excludes: readonly string[];
   readonly #client: AgentClient;
   readonly #context: WorkContext;
@@ -136,7 +141,7 @@ export class StateBackup {
   readonly #options: SeriesOptions;
   readonly #series: ChunkSeries;
   readonly #earlier: Manifest | undefined;
-  /** By name, the blobs of the next generation. */
+  /** The entries of the next generation's blobs, by blob name. */
   readonly #blobs = new Map<string, Entry[]>();
 
   private constructor(
@@ -155,7 +160,10 @@ export class StateBackup {
     this.#earlier = earlier;
   }
 
-  /** Call it before the volumes are copied, so that a loss of their folder is noticed. */
+  /**
+   * Opens the backup's series of state. Call it before the volumes are copied, so that a loss of their folder is
+   * noticed.
+   */
   static async open(
     client: AgentClient,
     context: WorkContext,
@@ -176,12 +184,15 @@ export class StateBackup {
     return new StateBackup(client, context, { backup, options, series }, earlier, excludes);
   }
 
-  /** The generations of the state that the backup has now. */
+  /** Returns the summaries of the state's generations that the backup has now. */
   heads(): Head[] {
     return this.#series.heads();
   }
 
-  /** Without `given`, it includes the same parts as the last run. Undefined for an older agent. */
+  /**
+   * Copies the features' state as a new generation. Without `given`, includes the same optional parts as the last run.
+   * Undefined if the agent is too old to list its state.
+   */
   async run(
     given: readonly OptionalPart[] | undefined,
     volumes: VolumeResult | undefined,
@@ -281,7 +292,10 @@ export class StateBackup {
     ];
   }
 
-  /** Returns the item as the backup holds it. An optional blob that is out of reach keeps its earlier copy, if any. */
+  /**
+   * Copies an item's blobs, and returns the item as the backup holds it. An optional blob whose node is unreachable
+   * keeps its earlier copy, if any.
+   */
   async #copyBlobs(item: SavedItem, recoveryKey: string | null, optional: ReadonlySet<string>): Promise<SavedItem> {
     const blobs: SavedItem['blobs'] = [];
     const omitted = [...item.omitted];
@@ -324,7 +338,10 @@ export class StateBackup {
     this.#blobs.set(name, entries);
   }
 
-  /** What a restore has left out must stay in the backup, so that the restore can be repeated. */
+  /**
+   * Returns the earlier items that the last restore may have left out. They must stay in the backup, so that the
+   * restore can be repeated.
+   */
   #carryUnrestored(present: readonly SavedItem[], last: LastRestore | null): SavedItem[] {
     if (last === null) return [];
     const mayBeMissing = (item: SavedItem): boolean =>

@@ -22,22 +22,25 @@ import { ifUnsupported, isUnsupportedByPeer } from '#agent/platform/calls/older-
 /** The ETag of a volume that has no snapshots. */
 export const LOCAL = 'local';
 
-/** A call has timed out, or its node is out of reach. */
+/** The error codes of a call that has timed out, or whose node is unreachable. */
 const UNANSWERED: readonly string[] = [ERROR_CODE.peerTimeout, ERROR_CODE.noLinkToPeer];
 
 export interface VolumeResult extends SeriesResult {
-  /** The sets of global apps, and of nodes that may be away, that were skipped. */
+  /**
+   * The volume sets that were skipped because their node is offline. Only sets of global apps, and of nodes that are
+   * often offline, are skipped.
+   */
   readonly offline: readonly string[];
   readonly names: readonly string[];
   readonly entries: readonly Entry[];
   /** The services whose volumes were imported, as by a restore. */
   readonly imported: readonly string[];
   readonly bytes: number;
-  /** The backup keeps its earlier copy of each. */
+  /** The volumes that could not be copied. The backup keeps its earlier copy of each. */
   readonly failed: readonly (Failure & { readonly name: string })[];
-  /** The services whose volumes are from different times, because a local one changed during the copy. */
+  /** The services whose volumes are from different times, because a local volume changed during the copy. */
   readonly inconsistent: readonly string[];
-  /** The volumes that changed during the copy, and are their service's only one. */
+  /** The volumes that changed during the copy, and are their service's only volume. */
   readonly changed?: readonly string[];
 }
 
@@ -70,14 +73,14 @@ export class VolumeBackup {
     this.#folder = backup.volumes();
   }
 
-  /** Undefined if neither the mesh nor the backup has a volume. */
+  /** Copies all volumes as a new generation. Undefined if neither the mesh nor the backup has a volume. */
   async run(options: SeriesOptions): Promise<VolumeResult | undefined> {
     const folder = this.#folder;
     const { volumes, removed } = await volumesOfMesh(this.#client, this.#context);
     if (volumes.length === 0 && (await folder.numbers()).length === 0) return undefined;
     const series = await ChunkSeries.open(this.#client, this.#context, folder, options);
     this.#series = series;
-    // It may take longer than a holder keeps a snapshot.
+    // Verify first, because that may take longer than a holder keeps a snapshot.
     await series.snapshots.verify();
     const { earlier } = series;
     const next = new Map(earlier);
@@ -148,12 +151,18 @@ export class VolumeBackup {
     };
   }
 
-  /** Call it when the state has been copied, which may have ended the need for a generation of volumes. */
+  /**
+   * Deletes the generations of volumes that no generation of state needs any more. Call it after the state has been
+   * copied.
+   */
   async expireReleased(): Promise<Failure | undefined> {
     return this.#series?.expireReleased();
   }
 
-  /** The failure detector may not know yet, so it asks the holder. */
+  /**
+   * Whether the holder of the service's volumes is offline. Contacts the holder, because the failure detector may not
+   * have noticed yet.
+   */
   async #hasLeft(service: string): Promise<boolean> {
     const isSilent = await this.#fingerprint(service).then(
       () => false,
@@ -163,7 +172,7 @@ export class VolumeBackup {
     return isSilent || volumes.some((each) => each.service === service && each.isOffline === true);
   }
 
-  /** Repeats an inconsistent copy only once, because a busy service never stops writing. */
+  /** Copies a service's volumes. Repeats an inconsistent copy only once, because a busy service never stops writing. */
   async #copyService(service: string, volumes: MeshVolumes['volumes'], series: ChunkSeries): Promise<ServiceCopy> {
     const first = await this.#copyOnce(service, volumes, series);
     if (first.isConsistent) return first;
@@ -174,7 +183,10 @@ export class VolumeBackup {
     });
   }
 
-  /** Local volumes have no snapshot. They match the others if they stay unchanged from before the snapshot until they are read. */
+  /**
+   * Copies each of a service's volumes once. Local volumes have no snapshot, so the copy is consistent only if they
+   * stay unchanged from before the snapshot until they are read.
+   */
   async #copyOnce(service: string, volumes: MeshVolumes['volumes'], series: ChunkSeries): Promise<ServiceCopy> {
     const archives = new Map<string, Entry[]>();
     const copy = async (volume: string, snapshot?: string, isFollowed?: boolean): Promise<void> => {
@@ -187,7 +199,7 @@ export class VolumeBackup {
     const local = volumes.filter(({ kind }) => kind === 'local');
     const replicated = volumes.filter(({ kind }) => kind !== 'local');
     const before = local.length > 0 ? await this.#fingerprint(service) : undefined;
-    // The holder keeps the snapshot only while it is read, so those volumes come first.
+    // The holder keeps the snapshot only while it is read, so the replicated volumes come first.
     let snapshot: string | undefined;
     for (const { name } of replicated) {
       snapshot ??= await this.#client.call('volumes.checkpoint', { volume: service }, patient(this.#context));
@@ -197,7 +209,10 @@ export class VolumeBackup {
     return { archives, isConsistent: before === undefined || before === (await this.#fingerprint(service)) };
   }
 
-  /** Undefined if the holder's agent is too old to tell. */
+  /**
+   * Returns a value that changes when the service's local volumes change. Undefined if the holder's agent is too old to
+   * compute it.
+   */
   #fingerprint(service: string): Promise<string | undefined> {
     return this.#client
       .call('volumes.fingerprint', { volume: service }, patient(this.#context))

@@ -17,7 +17,10 @@ interface BlobReference {
   readonly on?: readonly string[] | undefined;
 }
 
-/** From approved keys, so that no caller chooses who can read a blob. */
+/**
+ * Decides who may read the blobs of a backup. Its answers come from approved keys, so that no caller chooses the
+ * readers.
+ */
 export interface ExportPolicy {
   recoveryKey(): string | null;
   mayReadHostPaths(node: string): boolean;
@@ -51,7 +54,7 @@ export async function* readBlob(
 ): AsyncGenerator<Uint8Array> {
   let failure: unknown = new Fault('RN-MESH-023', 'no node that can read it is online');
   const readers = platform.members.online().filter((node) => on.includes(node.aid));
-  // A remote device could falsify a value that others use too, so it is asked last.
+  // A remote device could falsify a value that other nodes use too, so it is tried last.
   for (const { aid } of readers.toSorted((a, b) => Number(isRemote(a)) - Number(isRemote(b)))) {
     let hasBegun = false;
     try {

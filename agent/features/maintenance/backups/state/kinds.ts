@@ -5,7 +5,7 @@ export interface DeclaredKind {
   readonly state: StateKind;
 }
 
-/** By kind, in the order of a restore. */
+/** Returns the kinds of state that the features back up, by name, in the order in which they are restored. */
 export async function kindsOf(features: readonly Feature[]): Promise<Map<string, DeclaredKind>> {
   const declared: DeclaredKind[] = [];
   for (const feature of features)

@@ -2,9 +2,9 @@
 import * as z from 'zod';
 import { OPTIONAL_PARTS } from '#agent/platform/contract/backup.ts';
 
-/** The name of the manifest's entries. Those of a blob are called `KIND ID`. */
+/** The name of the manifest's entries in a generation. A blob's entries are named `KIND ID`. */
 export const MANIFEST = 'manifest';
-/** The kind of apps and other services. */
+/** The `kind` of the saved items that are apps or other services. */
 export const SERVICE = 'service';
 export const BACKUP_SCHEDULE = 'backup schedule';
 
@@ -47,11 +47,13 @@ export const manifestSchema = z.object({
   parts: optionalParts,
   excludes: z.array(z.string()).optional(),
   nodes: z.array(z.string()),
-  /** Ends with the mesh that wrote it. */
+  /**
+   * The IDs of the meshes that were each restored from the one before, ending with the mesh that wrote this manifest.
+   */
   lineage: lineage.optional(),
-  /** The public key that its secrets are sealed to. */
+  /** The public key to which this generation's secrets are sealed. */
   recoveryKey: z.string().nullish(),
-  /** The generation of volumes from the same run. */
+  /** The number of the generation of volumes from the same run. */
   volumes: z.int().optional(),
   items: z.array(savedItem),
   omitted: z.array(z.string()),
@@ -63,17 +65,17 @@ export type Manifest = z.infer<typeof manifestSchema>;
 export const keyOf = ({ kind, name }: Pick<SavedItem, 'kind' | 'name'>): string => `${kind} ${name}`;
 export const titleOf = ({ kind, name, label }: SavedItem): string => `${kind} ${label ?? name}`;
 export const blobName = (kind: string, id: string): string => `${kind} ${id}`;
-/** Undefined unless the blob of this name is a host path of a service. */
+/** Returns the host path that a blob name stands for. Undefined unless the blob is a host path of a service. */
 export const hostPathOf = (name: string): string | undefined => /^service host \S+ (\/.*?)\/?$/s.exec(name)?.[1];
 
-/** The apps of which the run has copied everything that it was to copy. */
+/** Returns the apps that the run has copied completely. */
 export function restorableApps({ items, outdated }: Manifest): string[] {
   const isOutdated = (item: SavedItem): boolean =>
     outdated.some((name) => name === titleOf(item) || name.split(/[/@]/)[0] === item.name);
   return items.filter((item) => item.kind === SERVICE && !isOutdated(item)).map(({ name }) => name);
 }
 
-/** The item after those that it needs. */
+/** Returns the items that `item` needs, followed by `item` itself. */
 export function withNeeds(item: SavedItem, items: readonly SavedItem[]): SavedItem[] {
   return [...items.filter((other) => item.needs.includes(keyOf(other))), item];
 }

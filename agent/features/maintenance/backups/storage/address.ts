@@ -1,4 +1,4 @@
-/** The addresses of remote targets. Every member can read an address, so it holds no credentials. Pure. */
+/** The addresses of remote targets. Every node can read an address, so it holds no credentials. Pure. */
 import { Fault } from '#core/errors/fault.ts';
 
 export type Address = { readonly text: string; readonly path: string } & (
@@ -18,13 +18,19 @@ const SFTP = new RegExp(String.raw`^sftp://${USER}@${HOST}(?::(?<port>\d{1,5}))?
 const SCP = new RegExp(String.raw`^(?:sftp:)?${USER}@${HOST}:(?<path>.+)$`, 'i');
 const RCLONE = /^(?:rclone:)?(?<remote>\w[\w.-]*):(?!\/\/)(?<path>[^:]+)$/;
 
-/** As for `scp` and `rclone`, an address has a colon before its first separator. A drive of Windows is no address. */
+/**
+ * Whether the text is a remote address rather than a folder. As for `scp` and `rclone`, an address has a colon before
+ * its first separator. With `mayHaveDrive`, a Windows drive is no address.
+ */
 export function isRemoteAddress(text: string, mayHaveDrive: boolean): boolean {
   const hasDrive = mayHaveDrive && /^[a-z]:/i.test(text);
   return !hasDrive && /^[^/\\]*:/.test(text);
 }
 
-/** Undefined for a folder. The error does not repeat the text, which may hold a password. */
+/**
+ * Parses a typed target, and returns undefined for a folder. The error for an invalid address does not repeat the text,
+ * which may hold a password.
+ */
 export function addressOf(typed: string): Address | undefined {
   if (!isRemoteAddress(typed, process.platform === 'win32')) return undefined;
   const address = parseAddress(typed);

@@ -12,7 +12,7 @@ export const credentialsSchema = z.object({
 export type Credentials = z.infer<typeof credentialsSchema>;
 export type Options = Record<string, string>;
 
-/** The remote of an S3 or SFTP address. */
+/** The name of the rclone remote that is made for an S3 or SFTP address. */
 export const OWN_REMOTE = 'target';
 
 const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY-----[^]+?-----END [A-Z ]*PRIVATE KEY-----/;
@@ -31,7 +31,10 @@ export function optionName(typed: string): string {
   return SYNONYMS.get(name) ?? name;
 }
 
-/** Lines before the first section belong to `OWN_REMOTE`. */
+/**
+ * Parses a credentials file: NAME=VALUE lines, an SSH key or an rclone.conf. Lines before the first section belong to
+ * `OWN_REMOTE`.
+ */
 export function parseCredentials(text: string, file: string): Credentials {
   const whole = text.replaceAll(/\r\n?/g, '\n');
   const certificates = whole
@@ -67,10 +70,13 @@ export function parseCredentials(text: string, file: string): Credentials {
   };
 }
 
-/** As rclone's `key_pem` takes a key. */
+/** Returns a PEM key on one line with escaped line breaks, as rclone's `key_pem` takes it. */
 export const singleLine = (key: string): string => key.trim().replaceAll(/\s*\n\s*/g, String.raw`\n`);
 
-/** Only what the address needs, so that the other accounts in a file are not passed on. */
+/**
+ * Returns only the remotes that the address needs, so that the other accounts in a file are not passed on. Throws if
+ * credentials are missing.
+ */
 export function selectRemotes(address: Address, remotes: Credentials['remotes']): Credentials['remotes'] {
   if (address.kind === 'rclone') return withUpstreams(address.remote, remotes);
   const sections = Object.values(remotes);
@@ -91,7 +97,7 @@ export function selectRemotes(address: Address, remotes: Credentials['remotes'])
   return { [OWN_REMOTE]: given };
 }
 
-/** A remote such as `crypt` or `union` refers to others. */
+/** Returns the named remote and all remotes that it refers to, as a `crypt` or `union` remote does. */
 function withUpstreams(name: string, remotes: Credentials['remotes']): Credentials['remotes'] {
   if (!Object.hasOwn(remotes, name))
     throw badCredentials(

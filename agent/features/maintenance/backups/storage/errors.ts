@@ -129,7 +129,7 @@ export const errors = defineErrors({
   },
 });
 
-/** Begins the error of each file that a restore could not bring back intact. */
+/** The start of the error message for each file that a restore could not bring back intact. */
 export const DAMAGED = 'damaged in the backup';
 
 export const backupGone = (path: string): Fault =>
@@ -138,7 +138,7 @@ export const backupGone = (path: string): Fault =>
     next: 'Mount the disk, and run the command again.',
   });
 
-/** A failure of the whole target ends a run, because it would repeat for every file. */
+/** Whether the error concerns the whole target. Such an error ends a run, because it would repeat for every file. */
 export function isTargetFault(error: unknown): boolean {
   return isFaultAmong(error, [
     ERROR_CODE.backupCredentialsRefused,
@@ -147,5 +147,5 @@ export function isTargetFault(error: unknown): boolean {
   ]);
 }
 
-/** Begins the failure of a host path that a restore has left as it is. */
+/** The start of the error message for a host path that a restore has left as it is. */
 export const NOT_FILLED = 'it was not filled, because it holds files';

@@ -27,7 +27,7 @@ export function credentialsInFile(address: Address, file: string, env: Environme
   return complete(address, parseCredentials(readText(file), file), env);
 }
 
-/** From the variables for AWS, or rclone's configuration. */
+/** Returns the credentials from the AWS environment variables, or from rclone's configuration. */
 export async function credentialsInEnvironment(address: Address, env: Environment): Promise<Credentials> {
   if (address.kind === 'rclone') {
     const dump = await runRclone(['config', 'dump', '--ask-password=false'], env);
@@ -38,7 +38,10 @@ export async function credentialsInEnvironment(address: Address, env: Environmen
   return complete(address, { remotes: { [OWN_REMOTE]: options } }, env);
 }
 
-/** The user's own SSH key opens more than the backup, so it is never stored. */
+/**
+ * Returns credentials that use the user's own SSH agent or key. That key opens more than the backup, so it must never
+ * be stored.
+ */
 export function personalSshKey(address: Address, env: Environment): Promise<Credentials> {
   const file = ['id_ed25519', 'id_ecdsa', 'id_rsa'].map((name) => inHome(`~/.ssh/${name}`, env)).find(existsSync);
   const fromFile: Options = file === undefined ? {} : { key_file: file };

@@ -9,7 +9,7 @@ import type { Content, Storage } from './storage.ts';
 
 const MARKER = 'backup.json';
 const READ_BYTES = 256 * 1024;
-/** These are created when they get their first file. */
+/** Matches the folders that are created only when they get their first file. */
 const ON_DEMAND = /(?:^|\/)(?:restic|overflow)(?:\/|$)/;
 
 export function ifExists<Value>(reading: Promise<Value>): Promise<Value | undefined> {
@@ -82,7 +82,10 @@ export class LocalStorage implements Storage {
     return file?.createReadStream({ highWaterMark: READ_BYTES });
   }
 
-  /** Follows no link at either name, and frees the space of a write that fails. */
+  /**
+   * Writes a file atomically. Follows no link at its temporary or final name, and deletes the temporary file if the
+   * write fails.
+   */
   async put(path: string, _size: number, content: Content): Promise<void> {
     await this.#prepareParent(path);
     const final = join(this.name, path);
@@ -122,7 +125,10 @@ export class LocalStorage implements Storage {
     return Promise.resolve();
   }
 
-  /** Throws if the marker has vanished too, so that an unmounted disk does not pass for a damaged backup. */
+  /**
+   * Returns the result, or undefined if the file is missing. Throws if `backup.json` has vanished too, so that an
+   * unmounted disk is not mistaken for a damaged backup.
+   */
   async #ifPresent<Value>(reading: Promise<Value>): Promise<Value | undefined> {
     const value = await ifExists(reading);
     if (value !== undefined || !this.#hasSeenMarker) return value;

@@ -3,7 +3,7 @@ import { buffer, json } from 'node:stream/consumers';
 import * as z from 'zod';
 import type { Storage } from './storage.ts';
 
-/** See `backups.read`. */
+/** The folder to list, or the file or byte range to read, in a call of `backups.read`. */
 export interface DiskFile {
   readonly folder: string;
   readonly name?: string | undefined;

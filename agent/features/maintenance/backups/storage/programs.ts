@@ -22,7 +22,10 @@ export async function runRclone(words: readonly string[], env: Environment, inpu
   return (await running.catch(rethrow)).stdout.trim();
 }
 
-/** Its standard input and output are one socket, `stdio[3]`. HTTP/2 over a pair of streams would run in JavaScript. */
+/**
+ * Starts rclone with its standard input and output on one socket, `stdio[3]`. HTTP/2 over a pair of streams would run
+ * in JavaScript.
+ */
 export async function startRclone(words: readonly string[], env: Environment): Promise<ChildProcess> {
   if (process.platform === 'win32')
     throw new Fault(errors['RN-BACKUP-006'], 'a remote target cannot be opened on Windows', {
@@ -37,7 +40,7 @@ export async function startRclone(words: readonly string[], env: Environment): P
   return child;
 }
 
-/** For a scheduled run, which has root's rights. */
+/** Installs rclone with apt if it is missing. Used by a scheduled run, which has root's rights. */
 export async function installRclone(): Promise<void> {
   await execute('/bin/sh', ['-euc', `${APT_FUNCTIONS}require rclone rclone ca-certificates`]).catch(
     (cause: unknown) => {
@@ -46,7 +49,10 @@ export async function installRclone(): Promise<void> {
   );
 }
 
-/** Empty if the host is unknown. The names in the file may be hashed, so OpenSSH looks them up. */
+/**
+ * Returns the host's lines in a known_hosts file, or an empty string if it is unknown. The names in the file may be
+ * hashed, so OpenSSH looks them up.
+ */
 export function knownHostKeys(host: string, file: string): Promise<string> {
   return execute('ssh-keygen', ['-F', host, '-f', file]).then(
     ({ stdout }) => stdout.replaceAll(/^#.*\n/gm, '').trim(),

@@ -18,9 +18,14 @@ import { messageOf } from '#core/node/command-line/report.ts';
 const WINDOW_BYTES = 4 * 1024 * 1024;
 const SESSION_MEGABYTES = 128;
 const LOG_CHARACTERS_MAX = 4_000;
-/** rclone logs the cause of a failure on another pipe than its response. */
+/**
+ * The wait for rclone's log after a failed request, because rclone logs the cause on another pipe than its response.
+ */
 const LOG_DELAY_MS = 100;
-/** The server spreads a folder called `data` over subfolders. Under other names they stay as in a local backup. */
+/**
+ * The folders that are served under other names. rclone's restic server would spread a folder called `data` over
+ * subfolders, unlike a local backup.
+ */
 const DATA_FOLDERS = ['data', 'volumes/data', 'mesh/data'];
 const FLAGS = [
   '--config=',
@@ -50,7 +55,10 @@ export class Rclone {
   readonly #ended: Promise<unknown>;
   readonly #env: Environment;
   #log = '';
-  /** A bucket with Object Lock demands checksums, which rclone sends only for an upload of unknown length. */
+  /**
+   * True to upload without a content length. A bucket with Object Lock demands checksums, which rclone sends only for
+   * an upload of unknown length.
+   */
   #hidesLengths = false;
 
   private constructor(connection: Connection, child: Child, folder: string, env: Environment) {
@@ -103,7 +111,10 @@ export class Rclone {
     return this.#session.destroyed || this.#session.closed;
   }
 
-  /** The response's body, or undefined for the status 404. An error of `upload.content` is thrown as it is. */
+  /**
+   * Sends one request to rclone. For a GET, returns the response's body, or undefined for the status 404. An error of
+   * `upload.content` is thrown as it is.
+   */
   async request(
     method: 'GET' | 'POST' | 'DELETE',
     path: string,
@@ -135,7 +146,7 @@ export class Rclone {
     throw await this.failure();
   }
 
-  /** Explains the request that has just failed. */
+  /** Returns the fault that explains the request that has just failed, from rclone's log. */
   async failure(): Promise<Fault> {
     await systemClock.sleep(LOG_DELAY_MS);
     this.#connection.signal.throwIfAborted();
@@ -161,7 +172,7 @@ export class Rclone {
   }
 }
 
-/** Stops early if the server responds, which it then does with an error. */
+/** Writes the content to the request. Stops early if the server responds, which it then does with an error. */
 async function send(content: Content, stream: ClientHttp2Stream, responded: Promise<unknown>): Promise<void> {
   const over = new AbortController();
   void responded.then(() => over.abort());
@@ -172,7 +183,7 @@ async function send(content: Content, stream: ClientHttp2Stream, responded: Prom
   stream.end();
 }
 
-/** The name of a remote becomes part of the names of variables. */
+/** Returns a remote's name in the form that is valid inside the name of an environment variable. */
 function asVariable(remote: string): string {
   return remote.replaceAll(/\W/g, '_');
 }
@@ -190,7 +201,10 @@ function urlOf(path: string): string {
   return index < 0 ? `/top/${path}` : `/files${index}${path.slice(path.lastIndexOf('/'))}`;
 }
 
-/** Credentials go into variables, which other users cannot read as they can arguments. */
+/**
+ * Returns rclone's environment, which configures its remotes. Other users could read credentials in arguments, but not
+ * in variables.
+ */
 function environmentOf({ address, credentials, env }: Connection, knownHosts: string): Environment {
   const top = topOf(address);
   const upstreams = [`"top=${top}"`, ...DATA_FOLDERS.map((folder, index) => `"files${index}=${top}/${folder}"`)];

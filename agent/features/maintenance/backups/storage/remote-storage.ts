@@ -1,4 +1,4 @@
-/** A backup on a remote of rclone. Each folder is listed once, and that listing says which files exist. */
+/** A backup on a remote of rclone. Each folder is listed once, and that listing determines which files exist. */
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
@@ -11,13 +11,16 @@ import { installRclone } from './programs.ts';
 import { type Connection, Rclone } from './rclone.ts';
 import type { Content, Storage } from './storage.ts';
 
-/** The waits between them double, and add up to 25 s. */
+/** The most attempts of one request. The waits between them double, and add up to 25 s. */
 const ATTEMPTS = 9;
-/** Until the target has responded once, and for a request that it may always refuse. */
+/** The most attempts of a request before the target has responded once, and of a request that it may always refuse. */
 const FEW_ATTEMPTS = 4;
 const FIRST_WAIT_MS = 100;
 const PROBE = 'expected/probe';
-/** The folder whose listing has a path. A listing includes the files in subfolders. */
+/**
+ * Matches the start of a path up to the folder whose listing contains the file. A listing includes the files in
+ * subfolders.
+ */
 const LISTED_FOLDER = /^(?:.*\/)?(?:data|overflow|generations|expected|index|keys|snapshots|damaged)(?=\/)/;
 
 /** rclone's types of remote that show a file only once it is complete. */
@@ -30,7 +33,7 @@ export class RemoteStorage implements Storage {
   readonly isRemote: boolean = true;
   readonly hasAtomicUploads: boolean;
   readonly #rclone: Rclone;
-  /** By folder, the size of each file. Writes and deletes keep it current. */
+  /** The cached listing of each folder, with the size of each file. Writes and deletes keep it current. */
   readonly #listings = new Map<string, Promise<Map<string, number>>>();
   #canDelete: Promise<boolean> | undefined;
   #hasResponded = false;
@@ -67,7 +70,10 @@ export class RemoteStorage implements Storage {
     return (await this.#siblingsOf(path))?.get(posix.basename(path));
   }
 
-  /** rclone answers 404 to any failed look-up, and may end a failed download early. Neither must pass for damage. */
+  /**
+   * Returns a file's content, or undefined if the listing lacks it. rclone responds with 404 to any failed look-up, and
+   * may end a failed download early; neither must be mistaken for damage.
+   */
   async get(path: string): Promise<AsyncIterable<Uint8Array> | undefined> {
     if ((await this.#siblingsOf(path)) === undefined) return this.#getUnlisted(path);
     const size = await this.size(path);
@@ -136,7 +142,7 @@ export class RemoteStorage implements Storage {
     await systemClock.sleep(backoffMs(attempt - 1, { firstMs: FIRST_WAIT_MS }));
   }
 
-  /** Such a file is small. */
+  /** Downloads a file outside the listed folders into memory. Such files are small. */
   #getUnlisted(path: string): Promise<AsyncIterable<Uint8Array> | undefined> {
     return this.#retry(async () => {
       const body = await this.#rclone.request('GET', path);
@@ -144,7 +150,10 @@ export class RemoteStorage implements Storage {
     });
   }
 
-  /** Resumes where it broke off. It ends early only if the listing says that the file has no more. */
+  /**
+   * Yields a range of a file, and resumes an interrupted download. Ends early only if the listing shows that the file
+   * is shorter.
+   */
   async *#download(path: string, start: number, end: number): AsyncGenerator<Uint8Array> {
     for (let position = start, attempt = 1; position < end; attempt += 1)
       try {
@@ -172,7 +181,7 @@ export class RemoteStorage implements Storage {
     return known;
   }
 
-  /** A folder that does not exist has an empty listing, so 404 is a failure. */
+  /** Requests a folder's listing. A folder that does not exist has an empty listing, so 404 is a failure. */
   async #fetchListing(folder: string): Promise<Map<string, number>> {
     const body = await this.#rclone.request('GET', folder === '' ? '' : `${folder}/`);
     if (body === undefined) throw await this.#rclone.failure();

@@ -7,9 +7,12 @@ import { MINUTE } from '#core/time/time.ts';
 import { READ_BACKUP } from '../shell/scripts.ts';
 import type { DiskFile } from '../storage/node-storage.ts';
 
-/** `path` is relative to `folder`. One that does not exist is empty. */
+/**
+ * Reads a backup folder on this node as root. `path` is relative to `folder`, and a path that does not exist reads as
+ * empty.
+ */
 export interface BackupDisk {
-  /** Each entry's name and size, down to this depth of subfolders. */
+  /** Returns each entry's name and size, down to `depth` levels of subfolders. */
   list(folder: string, path: string, depth?: number): Promise<[string, number][]>;
   read(folder: string, path: string, range?: DiskFile['range']): AsyncIterable<Uint8Array>;
 }
@@ -36,7 +39,10 @@ const FILE = /^(?:backup\.json|index|restarted|[0-9a-f]{64}|[0-9a-f]{32}(?:\.\d+
 
 type Request = DiskFile & { readonly path: string };
 
-/** Yields the file `name`, or without a name the folder's files as JSON. Root reads them, so only a backup's are offered. */
+/**
+ * Yields the file `name` or, without a name, the folder's listing as JSON. The files are read as root, so only a
+ * backup's own files are served.
+ */
 export async function* readDisk(
   { machine }: Platform,
   { path, folder, name, range }: Request,

@@ -10,13 +10,13 @@ import { tryLock } from '#core/node/process-lock.ts';
 import type { Space } from '../model/space.ts';
 import { errors } from '../storage/errors.ts';
 
-/** By convention, only mount points are in these folders. */
+/** The folders that, by convention, contain only mount points. */
 const MOUNT_FOLDERS = ['/mnt', '/media', '/run/media'];
 
 export interface Place {
-  /** Without links. The folder may not exist yet. */
+  /** The folder's path with symbolic links resolved. The folder may not exist yet. */
   readonly path: string;
-  /** Of the file system that holds it now. */
+  /** The mount point of the file system that holds the folder now. */
   readonly mountPoint: string;
 }
 
@@ -25,7 +25,7 @@ export interface Expectation {
   readonly mountPoint: string | undefined;
   readonly fstab: string;
   readonly isNew: boolean;
-  /** Nobody reads the output of a scheduled run. */
+  /** True for a scheduled run, which is checked more strictly because nobody reads its output. */
   readonly isScheduled: boolean;
 }
 
@@ -48,7 +48,7 @@ export async function locate(absolute: string): Promise<Place> {
   return { path: (real ?? existing) + absolute.slice(existing.length), mountPoint };
 }
 
-/** Undefined if the file system does not tell. */
+/** Returns the free and total space of the folder's file system. Undefined if the file system does not report them. */
 export async function spaceOf(folder: string): Promise<Space | undefined> {
   const found = await statfs(folder).catch(() => undefined);
   if (found === undefined || found.blocks === 0) return undefined;
@@ -59,7 +59,7 @@ export async function readFstab(): Promise<string> {
   return (await ifExists(readFile('/etc/fstab', 'utf8'))) ?? '';
 }
 
-/** Why the folder seems to be under the mount point of an absent disk; undefined if it does not. */
+/** Returns why the folder seems to be under the mount point of an absent disk, or undefined if it does not. */
 export function whyUnmounted({ path, mountPoint }: Place, expected: Expectation): string | undefined {
   const isAbsent = (point: string): boolean =>
     point !== mountPoint && isInside(point, mountPoint) && isInside(path, point);
@@ -77,7 +77,10 @@ export function whyUnmounted({ path, mountPoint }: Place, expected: Expectation)
     : undefined;
 }
 
-/** A bind mount may be on the same device as its parent, so it cannot be told from a folder. */
+/**
+ * Returns the mount points in an fstab. Bind mounts are left out: one may be on the same device as its parent, and then
+ * looks like a plain folder.
+ */
 function mountPointsOf(fstab: string): string[] {
   return fstab.split('\n').flatMap((line) => {
     const [source = '', point = '', , options = ''] = line.trim().split(/\s+/);
@@ -97,7 +100,10 @@ export async function lockFolder(path: string): Promise<() => void> {
   return release;
 }
 
-/** An error of the backup's disk ends the run, because it would repeat for every object. */
+/**
+ * Converts a system error of the backup's disk into a fault that ends the run, because it would repeat for every file.
+ * Returns other errors unchanged.
+ */
 export function diskFault(error: unknown, folder: string): unknown {
   if (isFault(error) || !(error instanceof Error) || !('syscall' in error)) return error;
   const state = diskRefusalOf(error);

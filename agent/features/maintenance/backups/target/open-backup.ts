@@ -8,7 +8,7 @@ import type { Target } from './target.ts';
 export interface OpenBackup {
   readonly folder: BackupFolder;
   readonly keys: RecoveryFile;
-  /** The key was given, so the backup may be another mesh's. */
+  /** True if the key was given, so that the backup may be another mesh's. */
   readonly isForeign: boolean;
 }
 

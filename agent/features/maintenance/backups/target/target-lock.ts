@@ -9,7 +9,7 @@ import { secretOf } from '../model/keys.ts';
 
 export const LEASE_MS = 60 * SECOND;
 
-/** Yields once it has the lock, and ends when the caller disconnects or the lease is lost. */
+/** Takes the lock on a remote target, and yields once. Ends when the caller disconnects or the lease is lost. */
 export async function* holdLock(
   { store, clock }: Platform,
   path: string,
@@ -19,7 +19,7 @@ export async function* holdLock(
   try {
     const take = async (): Promise<boolean> =>
       (await store.put(`trusted/locks/${secretOf(path)}`, true, { ifRevision: 0, lease: lease.id })).succeeded;
-    // A run that has just ended may still be releasing it.
+    // A run that has just ended may still be releasing the lock.
     const isTaken = (await take()) || (await clock.sleep(SECOND, { signal }).then(take));
     if (!isTaken) throw new Fault(errors['RN-BACKUP-003'], `another backup is writing to ${path}`);
     yield true;
@@ -30,7 +30,10 @@ export async function* holdLock(
   }
 }
 
-/** `work` must stop when its signal is aborted. */
+/**
+ * Runs `work` while the mesh holds the lock on a remote target. `work` must stop when its signal is aborted, as it is
+ * if the lock is lost.
+ */
 export async function withLock<Result>(
   client: AgentClient,
   path: string,

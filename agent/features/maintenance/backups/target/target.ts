@@ -18,7 +18,7 @@ import type { Place } from '../model/schemas.ts';
 export interface Target {
   readonly folder: BackupFolder;
   readonly found: Awaited<ReturnType<BackupFolder['identify']>>;
-  /** The target has the backup of another mesh, so this mesh's is in a subfolder. */
+  /** True if the target has the backup of another mesh, so that this mesh's backup is in a subfolder. */
   readonly isNested: boolean;
   /** The credentials that a restore needs, for the recovery file. */
   readonly toKeep: RecoveryFile['targets'];
@@ -29,20 +29,26 @@ export interface TargetAccess {
   readonly client: AgentClient;
   readonly env: Environment;
   readonly signal: AbortSignal;
-  /** The process is a node's worker: it may install rclone, and it needs its agent. */
+  /** True if the process is a node's worker, which may install rclone and needs its agent. */
   readonly isWorker: boolean;
   readonly credentialsFile?: string | undefined;
   readonly bytesPerSecond?: number | undefined;
 }
 
-/** An address, or a folder of this computer, which is either the agent's node or an operator's. */
+/**
+ * Returns the place that a typed target names: a remote address, or a folder of this computer, which is either the
+ * agent's node or an operator's computer.
+ */
 export async function placeOf(client: AgentClient, typed: string): Promise<Place> {
   const address = addressOf(typed);
   if (address !== undefined) return { path: address.text };
   return { path: resolve(typed), ...((await client.remote()) === undefined ? {} : { computer: hostname() }) };
 }
 
-/** The key selects the backup, so the same address serves a mesh that was restored from it. The caller closes the storage. */
+/**
+ * Opens the backup in a folder or at an address. The key selects the backup, so the same address also serves a mesh
+ * that was restored from it. The caller closes the storage.
+ */
 export async function openTarget(
   typed: string,
   keys: RecoveryFile,
@@ -68,7 +74,7 @@ export async function openTarget(
   });
 }
 
-/** Read-only. */
+/** Opens a backup in a node's folder through the mesh, for reading only. */
 export function openOnNode(
   node: string,
   path: string,
@@ -108,7 +114,10 @@ export async function identify(
   return nested.found === 'ours' || top.found === 'other-key' ? nested : { ...nested, found: 'other-files' };
 }
 
-/** From `--credentials`, the recovery file, the mesh's secret or the environment. Undefined for SFTP without any. */
+/**
+ * Returns a target's credentials from `--credentials`, the recovery file, the mesh's secret or the environment, in this
+ * order. Undefined for SFTP without any.
+ */
 export async function credentialsOf(
   address: Address,
   keys: RecoveryFile,
@@ -126,7 +135,10 @@ export async function credentialsOf(
   }
 }
 
-/** A backup can be listed with its key and without an agent. */
+/**
+ * Returns the target's credentials from the mesh's secret, or null. Outside a worker a failure is ignored, because a
+ * backup can be listed with its key and without an agent.
+ */
 function secretOfMesh({ text: path }: Address, { client, isWorker }: TargetAccess): Promise<string | null> {
   return client
     .call('backups.credentials', { path })

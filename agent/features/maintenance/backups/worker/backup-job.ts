@@ -31,17 +31,17 @@ import { SavedState } from '../format/saved-state.ts';
 import { ifUnsupported, isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 export interface BackupInput extends Omit<RunOptions, 'policy'> {
-  /** It counts only for a target without a schedule. Default: as in the last run. */
+  /** The number of generations to keep. It applies only to a target without a schedule. Default: as in the last run. */
   readonly keep: number | undefined;
-  /** A folder of this computer, or an address. */
+  /** Where to write the backup: a folder of this computer, or a remote address. */
   readonly target: string;
-  /** Undefined keeps those of the last run, as for `excludes`. */
+  /** The optional parts to include. Undefined keeps those of the last run, and so does an undefined `excludes`. */
   readonly parts: readonly OptionalPart[] | undefined;
   readonly excludes: readonly string[] | undefined;
-  /** It writes although no disk is mounted there. */
+  /** True to write to the folder although no separate disk is mounted there. */
   readonly systemDisk: boolean;
   readonly isScheduled: boolean;
-  /** A drill follows a good run. */
+  /** True to run a backup drill after a good run. */
   readonly drill: boolean;
 }
 
@@ -58,13 +58,13 @@ export interface BackupReport extends RunReport {
 interface Job extends Target {
   readonly input: BackupInput;
   readonly place: Place;
-  /** What `status` knew before the run. */
+  /** The backup's record from before the run, as `status` shows it. Null for a new backup. */
   readonly known: Destination | null;
   readonly mountPoint: string;
   readonly options: RunOptions;
 }
 
-/** Records the outcome for `status`, also if it throws. */
+/** Runs one backup, and returns its report. Records the outcome for `status`, also if it throws. */
 export async function backUp(input: BackupInput, context: BackupContext): Promise<BackupReport> {
   const { client, signal } = context;
   const place = await placeOf(client, input.target);
@@ -84,7 +84,7 @@ export async function backUp(input: BackupInput, context: BackupContext): Promis
   }
 }
 
-/** The dry run. */
+/** Returns what a backup run would do, without writing anything. */
 export async function previewBackup(input: BackupInput, context: BackupContext): Promise<Preview> {
   const place = await placeOf(context.client, input.target);
   return withTarget(input, place, context, (job) => preview(job, context)).catch((cause: unknown) => {
@@ -92,13 +92,13 @@ export async function previewBackup(input: BackupInput, context: BackupContext):
   });
 }
 
-/** Throws unless this process can write there. Returns the credentials that it has used. */
+/** Throws unless this process can write to the target. Returns the credentials that it has used. */
 export async function checkUsable(input: BackupInput, context: BackupContext): Promise<Target['toKeep']> {
   const place = await placeOf(context.client, input.target);
   return withTarget(input, place, context, ({ toKeep }) => Promise.resolve(toKeep));
 }
 
-/** Returns whether `status` has the outcome. */
+/** Records the run's outcome for `status`. Returns false if that failed. */
 function record(place: Place, outcome: Outcome, { client, output }: BackupContext): Promise<boolean> {
   return client.call('backups.record', { ...place, outcome }).then(
     () => true,
@@ -138,7 +138,8 @@ async function write(job: Job, context: BackupContext): Promise<BackupReport> {
   const unlock = folder.storage.isRemote ? undefined : await lockFolder(folder.path);
   try {
     await context.beforeCopy?.(job.toKeep);
-    // So that a first run that is killed is listed. If this fails, the record of the result says so.
+    // Record the start, so that a first run that is killed is listed. If this fails, recording the result reports the
+    // error.
     if (known === null) await client.call('backups.record', place).catch(() => null);
     const hasNewKey = job.isNested && known?.lastGood?.needsFormerKey === true && known.lastGood.keyId !== folder.keyId;
     if (
@@ -156,7 +157,10 @@ async function write(job: Job, context: BackupContext): Promise<BackupReport> {
   }
 }
 
-/** The copy is the last good one by now, which a failure must not seem to contradict. */
+/**
+ * Runs the backup drill after a good run. Its errors state that the copy is complete, because that is already recorded
+ * as the last good run.
+ */
 async function drill({ folder, place }: Job, context: BackupContext): Promise<readonly DrillResult[]> {
   const { drillApps, planDrill } = await import('../drill/drill.ts');
   try {
@@ -167,7 +171,10 @@ async function drill({ folder, place }: Job, context: BackupContext): Promise<re
   }
 }
 
-/** A single run cannot shorten the history of a schedule. */
+/**
+ * Returns the retention policy of this run. A schedule's policy overrides `keep`, so a single run cannot shorten its
+ * history.
+ */
 function policyOf(
   known: Destination | null,
   keep: number | undefined,
@@ -180,7 +187,7 @@ function policyOf(
   return policy;
 }
 
-/** Throws unless this store may write there. Returns the mount point of the disk. */
+/** Throws unless this mesh may write to the target. Returns the mount point of the disk. */
 async function checkTarget(
   { input, place, folder, found, isNested, known }: Omit<Job, 'mountPoint' | 'options'>,
   client: AgentClient,
@@ -212,7 +219,10 @@ async function hasRotatedKey(client: AgentClient): Promise<boolean> {
   return state?.rotatedKeyId !== undefined;
 }
 
-/** A mesh that returns after its backup was restored elsewhere would make its old data the newest generation. */
+/**
+ * Throws if another mesh was restored from this backup and now writes to it. A mesh that returns after that would make
+ * its old data the newest generation.
+ */
 async function refuseIfReplaced(folder: BackupFolder, client: AgentClient): Promise<void> {
   const saved = await SavedState.open(folder, undefined, []).catch((error: unknown) =>
     isFault(error, ERROR_CODE.fileStoreBackupUnusable) ? undefined : Promise.reject(error),

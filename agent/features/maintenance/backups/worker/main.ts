@@ -24,7 +24,9 @@ export async function runWorkerProcess(features: LoadFeatures): Promise<void> {
   process.stdout.write('', () => process.exit(0));
 }
 
-/** The last event is `end`, unless the signal has stopped the work. */
+/**
+ * Performs the worker's task, and emits its events. The last event is `end`, unless the signal has stopped the work.
+ */
 export async function work(
   { socket, token, task }: WorkerInput,
   features: LoadFeatures,

@@ -57,13 +57,13 @@ function emitReport(report: RestoreReport, emit: Emit): void {
       emit({ kind: 'report', part: { [field]: rows.slice(start, start + ROWS_PER_EVENT) } });
 }
 
-/** The agent has the request approved. */
+/** Returns a function that passes an approval request to the agent, and waits until it is approved and carried out. */
 function approver(client: AgentClient, emit: Emit, signal: AbortSignal): Approve {
   let isUnattended = false;
   return async (request) => {
     if (request === null) return;
     const { method = '', input } = client.originOf(request) ?? {};
-    // Every member can read the origin, and another method's input may hold a key.
+    // Every node can read the origin, and another method's input may hold a key.
     const origin = { method, input: method.startsWith('approvals.') ? (input as Call['input']) : {} };
     emit({ kind: 'request', request, origin });
     for (let polls = 0; ; polls += 1) {

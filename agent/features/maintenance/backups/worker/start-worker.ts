@@ -9,21 +9,21 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { parseLines } from '../public/restore.ts';
 import type { Emit, WorkerEvent, WorkerInput } from './worker-protocol.ts';
 
-/** An upper bound. The sandbox lowers it on a small machine. */
+/** The upper memory limit of the worker. The sandbox lowers it on a small machine. */
 const MEMORY_BYTES = 2 * 1024 ** 3;
 
 export interface WorkerSpec {
   readonly name: string;
   readonly task: WorkerInput['task'];
-  /** The worker calls the API in this name. */
+  /** Returns the principal as which the worker calls the API. */
   readonly by: () => Principal;
-  /** Whom `status` and `top` name, if not `by`. */
+  /** The owner that `status` and `top` show for the worker. Default: the principal of `by`. */
   readonly owner?: Pick<Principal, 'kind' | 'name' | 'via'> | undefined;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
 
-/** It runs as root. Returns how the process ended, such as `exited with 0`. */
+/** Runs a worker process as root, and passes on its events. Returns how the process ended, such as `exited with 0`. */
 export function runWorker(
   { authority, workloads, runDirectory }: Platform,
   { name, task, by, owner, timeoutMs, signal }: WorkerSpec,
@@ -44,7 +44,7 @@ export function runWorker(
     });
     const input: WorkerInput = { socket: join(runDirectory, SOCKET_NAME), token, task };
     run.stderr.resume();
-    run.stdin?.on('error', () => undefined).end(JSON.stringify(input)); // its exit tells of the failure
+    run.stdin?.on('error', () => undefined).end(JSON.stringify(input)); // its exit reports the failure
     const stop = (): void => run.stop();
     const read = async (): Promise<void> => {
       signal.throwIfAborted();

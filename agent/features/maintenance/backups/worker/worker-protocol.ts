@@ -7,11 +7,11 @@ export interface BackupTask {
   readonly kind: 'backup';
   readonly input: BackupInput;
   readonly bytesPerSecond: number | undefined;
-  /** As JSON. Default: the secret of the target's schedule. */
+  /** The remote target's credentials as JSON. Default: the secret of the target's schedule. */
   readonly credentials?: string;
 }
 
-/** Without `attempt` it only plans. */
+/** A worker's task for a restore. Without `attempt`, the worker only plans the restore. */
 export interface RestoreTask {
   readonly kind: 'restore';
   readonly request: RestoreRequest;

@@ -8,7 +8,7 @@ import { type InterfaceChange, interfaceChange } from './schemas.ts';
 
 const operation = z.object({ name: z.literal('board.change'), input: interfaceChange, nodes: z.tuple([z.string()]) });
 
-/** For a remedy that requests this feature's operation. */
+/** Returns the button for a remedy that requests `board.change`. Undefined for any other request. */
 export function interfaceActionFor(api: ApiCaller, request: unknown): Action | undefined {
   const { data } = operation.safeParse(request);
   return data && interfaceAction(api, data.nodes[0], data.input);

@@ -1,4 +1,7 @@
-/** What a change of interfaces means. The command and the page ask with it, and the node checks with it again. */
+/**
+ * Describes and checks a change of interfaces. The command and the page use it for the confirmation, and the node
+ * repeats the check.
+ */
 import { Fault } from '#core/errors/fault.ts';
 import { type InterfaceName, TITLES } from './names.ts';
 import type { BoardInterface, InterfaceChange, NodeInterfaces } from './schemas.ts';
@@ -20,7 +23,7 @@ const IF_UNSUPPORTED: Readonly<Partial<Record<InterfaceName, string>>> = {
 
 export const needsReboot = ({ state }: BoardInterface): boolean => state.endsWith('-after-reboot');
 
-/** Completes "Would …". Throws if the node would refuse. */
+/** Describes the change in words that complete "Would …". Throws if the node would refuse it. */
 export function describeChange({ node, interfaces }: NodeInterfaces, { enable, disable }: InterfaceChange): string {
   for (const name of [...enable, ...disable]) {
     if (enable.includes(name) && disable.includes(name))

@@ -13,7 +13,7 @@ const operation = z.discriminatedUnion('name', [
   z.object({ name: z.literal('disks.control'), input: controlRequest, nodes }),
 ]);
 
-/** For a remedy that requests one of this feature's operations. */
+/** Returns the button for a remedy that requests `disks.use` or `disks.control`. Undefined for any other request. */
 export function diskActionFor(api: ApiCaller, request: unknown): Action | undefined {
   const { data } = operation.safeParse(request);
   if (data === undefined) return undefined;
@@ -37,13 +37,16 @@ export function useDiskAction(api: ApiCaller, node: string, input: UseRequest): 
   );
 }
 
-/** Of the nodes that answer. */
+/** Returns the disk reports of all online nodes that respond. */
 export async function disksOfMesh(api: ApiCaller): Promise<readonly NodeDisks[]> {
   const online = (await api.call('status', {})).nodes.filter(({ self, liveness }) => self || liveness === 'up');
   return (await Promise.all(online.map(({ aid }) => api.call('disks.list', { node: aid }).catch(() => [])))).flat();
 }
 
-/** One for each unused disk. None erases a disk if `isForRestore`. */
+/**
+ * Returns a button for each unused disk, which mounts it for backups. With `isForRestore`, disks that would need
+ * erasing are left out.
+ */
 export async function backupDiskActions(api: ApiCaller, isForRestore: boolean): Promise<readonly Action[]> {
   return (await disksOfMesh(api)).flatMap((report) =>
     report.disks.flatMap((disk): Action | [] => {

@@ -1,4 +1,7 @@
-/** What using a disk means. The command and the page ask with it, and the node checks with it again. */
+/**
+ * Describes and checks the use of a disk. The command and the page use it for the confirmation, and the node repeats
+ * the check.
+ */
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -26,7 +29,7 @@ export function roleOf(report: NodeDisks, disk: Device): 'data' | 'system' | 'mo
   return isMounted(disk) ? 'mounted' : 'unused';
 }
 
-/** The largest file system that keeps owners, links and sparse files. */
+/** Returns the disk's largest file system that keeps owners, links and sparse files, if it has one. */
 export function usableOn({ contents }: Device): Content | undefined {
   const isUsable = ({ type, uuid }: Content): boolean =>
     ['ext4', 'xfs', 'btrfs'].includes(type ?? '') && /^[\da-f-]{36}$/.test(uuid ?? '');
@@ -56,12 +59,12 @@ export function findDisk({ node, disks }: NodeDisks, device: string): Device {
   throw refusal(`${node} has no disk ${device}`, `Name a whole disk from \`robonet store disk --on ${node}\`.`);
 }
 
-/** Completes "Would …". Throws if the node would refuse. */
+/** Describes the move to a disk in words that complete "Would …". Throws if the node would refuse it. */
 export function describeUse(report: NodeDisks, { disk: device, erase, replace }: UseRequest): string {
   const { node, problem, move } = report;
   if (move?.failure === null)
     throw refusal(`${node} is already moving its data`, `Wait, or run \`robonet store disk --cancel --on ${node}\`.`);
-  // Without a recorded UUID, any disk that keeps its contents may be the missing one.
+  // Without a recorded UUID, any disk that keeps its contents may be the missing disk.
   const mayBeMissingOne =
     erase === undefined &&
     device !== 'system' &&
@@ -76,7 +79,9 @@ export function describeUse(report: NodeDisks, { disk: device, erase, replace }:
   return `${describePreparation(report, device, erase)}, and ${effectOn('it')}`;
 }
 
-/** The same for formatting or mounting alone. */
+/**
+ * Describes the formatting or mounting of a disk in words that complete "Would …". Throws if the node would refuse it.
+ */
 export function describePreparation(report: NodeDisks, device: string, erase: string | undefined): string {
   const { node, problem } = report;
   const disk = findDisk(report, device);

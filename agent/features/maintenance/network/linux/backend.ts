@@ -2,16 +2,16 @@
 import type { NetworkState } from '../model/schemas.ts';
 import type { Setting } from '../model/settings.ts';
 
-/** The parts that shell/survey.sh prints, by name. They hold passwords. */
+/** The parts of the output of shell/survey.sh, by name. They contain passwords. */
 export type Survey = ReadonlyMap<string, string>;
 
-/** What shell/trial.sh does for one setting. */
+/** The file changes that shell/trial.sh makes for one setting, and the program and interface that they affect. */
 export interface Edit {
-  /** By path. Null removes the file. */
+  /** The new text of each file, by path. Null removes the file. */
   readonly files: Readonly<Record<string, string | null>>;
   readonly program: 'networkd' | 'wpa_supplicant' | 'NetworkManager';
   readonly link: string;
-  /** The UUID of the NetworkManager profile to activate, and of the one that is active. */
+  /** The UUID of the NetworkManager profile to activate. `oldProfile` is that of the active profile. */
   readonly profile?: string | undefined;
   readonly oldProfile?: string | undefined;
 }
@@ -23,14 +23,14 @@ export interface Backend {
   edit(setting: Setting): Edit;
 }
 
-/** The parts named `KIND SUBJECT`. */
+/** Returns the subject and text of each part of the survey that is named `KIND SUBJECT`. */
 export function partsOf(survey: Survey, kind: string): readonly (readonly [subject: string, text: string])[] {
   return [...survey].flatMap(([name, text]) =>
     name.startsWith(`${kind} `) ? [[name.slice(kind.length + 1), text]] : [],
   );
 }
 
-/** Of the first line `KEY=VALUE`. */
+/** Returns the value of the first line `KEY=VALUE`. `key` is a regular expression. */
 export function valueOf(text: string, key: string): string | undefined {
   return new RegExp(`^[ \\t]*${key}[ \\t]*=[ \\t]*(.*)$`, 'm').exec(text)?.[1];
 }
@@ -39,7 +39,7 @@ export function withoutKeys(text: string, keys: string): string {
   return text.replace(new RegExp(`^[ \\t]*(?:${keys})[ \\t]*=.*\\n?`, 'gm'), '');
 }
 
-/** Each begins with its `[heading]`, and ends with a line break. */
+/** Splits an INI file into its sections. Each begins with its `[heading]`, and ends with a line break. */
 export function sectionsOf(text: string): readonly string[] {
   const pieces = text.split(/^[ \t]*(?=\[)/m).filter((piece) => piece.startsWith('['));
   return pieces.map((piece) => piece.replace(/\n*$/, '\n'));

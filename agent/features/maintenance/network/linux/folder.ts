@@ -3,11 +3,11 @@ import { readTextFile } from '#core/node/read-text-file.ts';
 import { type Trial, trial } from '../model/schemas.ts';
 import type { Edit } from './backend.ts';
 
-/** As in shell/files.sh. */
+/** The folder of the root scripts' records. It must match the folder in shell/files.sh. */
 export const FOLDER = '/var/lib/robonet-network';
 const RECORD_BYTES_MAX = 1_048_576;
 
-/** Returns undefined for a file that is missing or cannot be read. */
+/** Returns the text of a record in the scripts' folder, or undefined if it is missing or cannot be read. */
 export function readRecord(name: string): string | undefined {
   const file = readTextFile(`${FOLDER}/${name}`, RECORD_BYTES_MAX);
   return file.kind === 'problem' ? undefined : file.text;
@@ -23,7 +23,7 @@ export function lastTrial(): Trial | null {
     : { id, state: trial.shape.state.catch('reverted').parse(state), text: lines.join(' ') };
 }
 
-/** The input of `put_all` in shell/files.sh. */
+/** Encodes the files to write or remove as the input of `put_all` in shell/files.sh. */
 export function fileLines(files: Edit['files']): Uint8Array {
   const lines = Object.entries(files).map(([path, text]) => {
     // networkd does not run as root, and its files hold no password.

@@ -1,4 +1,7 @@
-/** NetworkManager's keyfiles. A profile that is not roboNet's is outranked instead of edited, since netplan may generate it. */
+/**
+ * Reads and writes NetworkManager's keyfiles. A profile that is not roboNet's is overridden with a higher priority
+ * instead of edited, since netplan may generate it.
+ */
 import { randomUUID } from 'node:crypto';
 import { refusal } from '../model/errors.ts';
 import type { AddressSetting, FixedAddress, WifiSetting } from '../model/settings.ts';
@@ -53,7 +56,7 @@ export function networkManager(survey: Survey): Backend {
   };
 }
 
-/** The profiles that NetworkManager has loaded, the preferred one first. */
+/** Returns the profiles that NetworkManager has loaded, by falling priority. */
 export function profilesOf(survey: Survey): readonly Profile[] {
   return partsOf(survey, 'profile')
     .map(([path, text]) => profileOf(path, text, survey.get(`uuid ${path}`)))
@@ -135,7 +138,10 @@ function rankAmong(profiles: readonly Profile[], place: 'first' | 'last'): numbe
   return place === 'first' ? Math.min(PRIORITY_MAX, Math.max(0, ...priorities) + 1) : Math.min(0, ...priorities) - 1;
 }
 
-/** A new UUID shows whether NetworkManager has activated these very settings. */
+/**
+ * Returns the keyfile of a new profile. It gets a new UUID, which shows whether NetworkManager has activated exactly
+ * these settings.
+ */
 function newProfile(title: string, text: string, priority: number): Changes {
   const uuid = randomUUID();
   const identity = [`id=robonet ${escaped(title)}`, `uuid=${uuid}`, `autoconnect-priority=${priority}`];

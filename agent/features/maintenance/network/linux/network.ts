@@ -17,7 +17,7 @@ const ask = (...words: readonly string[]): Promise<string> => runAsRoot({ script
 
 export function linuxNetwork({ stateDirectory }: MachineFolders): NetworkCalls {
   const survey = async (): Promise<Survey> => parseSurvey(isSystemAgent(stateDirectory) ? await ask('survey') : '');
-  /** Of the last trial that this agent began. */
+  /** The UUID of the NetworkManager profile of the last trial that this agent began. */
   let profile: string | undefined;
   return {
     describe: async () => stateOf(await survey()),
@@ -60,7 +60,7 @@ export function linuxNetwork({ stateDirectory }: MachineFolders): NetworkCalls {
   };
 }
 
-/** Any response counts, since the LAN may have no internet. */
+/** Whether the name server responds to a query. Any response counts, since the LAN may have no internet. */
 function answersQueries(server: string): Promise<boolean> {
   const resolver = new Resolver({ timeout: SECOND, tries: 2 });
   resolver.setServers([server]);

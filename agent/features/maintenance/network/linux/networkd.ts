@@ -4,7 +4,7 @@ import type { AddressSetting, Setting } from '../model/settings.ts';
 import { type Backend, linesOf, partsOf, sectionsOf, type Survey, valueOf, withoutKeys } from './backend.ts';
 
 const IPV4_LINE = /^[ \t]*(?:Address|Gateway|DNS)[ \t]*=[ \t]*\d+\.\d.*\n/gm;
-/** As the images have them for DHCP. */
+/** The metrics of the default routes, the same as the system images use for DHCP. */
 const METRICS = { wired: 100, wireless: 600 };
 
 export function networkd(survey: Survey): Backend {
@@ -35,7 +35,10 @@ export function networkd(survey: Survey): Backend {
   };
 }
 
-/** networkd applies only the first file that matches, so this one repeats the other settings of the present file. */
+/**
+ * Returns the `.network` file for an address setting. networkd applies only the first file that matches, so the new
+ * file repeats the other settings of the present file.
+ */
 function networkFile(present: string, { interface: link, fixed }: AddressSetting, wifi: string | null): string {
   const isReplaced = (section: string): boolean => {
     const isDefaultRoute = section.startsWith('[Route]') && (valueOf(section, 'Destination') ?? '0.').startsWith('0.');
@@ -62,7 +65,10 @@ function networkFile(present: string, { interface: link, fixed }: AddressSetting
   ].join('\n');
 }
 
-/** Keeps the other networks and settings, such as those of the seed. */
+/**
+ * Returns wpa_supplicant's configuration with a network added or removed. Keeps the other networks and settings, such
+ * as those of the seed file.
+ */
 function wpaConfig(present: string, setting: Exclude<Setting, AddressSetting>): string {
   let header = present.replace(NETWORK_BLOCK, '').replace(/[^\n]$/, '$&\n');
   let blocks = blocksOf(present).filter((block) => nameOf(block) !== setting.network);
@@ -78,7 +84,7 @@ function wpaConfig(present: string, setting: Exclude<Setting, AddressSetting>): 
   return CHANGED_MARK + header.replace(CHANGED_MARK, '') + ranked.join('');
 }
 
-/** The preferred one first. */
+/** Returns the network blocks of wpa_supplicant's configuration, by falling priority. */
 function blocksOf(config: string): readonly string[] {
   const priorityOf = (block: string): number => Number(valueOf(block, 'priority') ?? 0);
   return [...(config.match(NETWORK_BLOCK) ?? [])].sort((a, b) => priorityOf(b) - priorityOf(a));
@@ -89,7 +95,7 @@ function nameOf(block: string): string {
   return /^"(.*)"/.exec(value)?.[1] ?? Buffer.from(value, 'hex').toString();
 }
 
-/** wpa_cli escapes quotes, backslashes and the bytes outside ASCII. */
+/** Decodes an SSID from wpa_cli, which escapes quotes, backslashes and the bytes outside ASCII. */
 function unescaped(text = ''): string {
   const bytes = text.replace(/\\(x[\da-f]{2}|["\\])/g, (_, code: string) =>
     code.length === 1 ? code : String.fromCharCode(Number(`0${code}`)),

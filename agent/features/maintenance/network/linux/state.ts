@@ -6,7 +6,7 @@ import { networkd } from './networkd.ts';
 
 const IN_RANGE_MAX = 200;
 
-/** As `ip -json` prints them. */
+/** An interface and its addresses, as `ip -json` prints them. */
 interface IpLink {
   readonly ifname: string;
   readonly address?: string;
@@ -29,7 +29,7 @@ export function backendOf(survey: Survey): Backend | undefined {
 export function stateOf(survey: Survey): NetworkState {
   const { manager = null, links = [], wifi = null } = backendOf(survey) ?? {};
   const known = JSON.parse(survey.get('addresses') || '[]') as readonly IpLink[];
-  // The kernel lists them by metric.
+  // The kernel lists the routes by metric.
   const routes = (JSON.parse(survey.get('routes') || '[]') as readonly IpRoute[]).filter(({ gateway }) => gateway);
   const interfaces = links.map(({ name, isWireless }): Link => {
     const { address: mac = '', addr_info: all = [] } = known.find(({ ifname }) => ifname === name) ?? {};

@@ -4,23 +4,23 @@ import type { Setting } from './settings.ts';
 
 export interface Probe {
   readonly state: NetworkState;
-  /** The interfaces whose gateway answers. */
+  /** The names of the interfaces whose gateway responds. */
   readonly routed: readonly string[];
   readonly hasNameServer: boolean;
-  /** False while NetworkManager uses another profile than the one on trial. */
+  /** False while NetworkManager uses another profile than the profile on trial. */
   readonly isApplied: boolean;
 }
 
 export interface NetworkCalls {
   describe(): Promise<NetworkState>;
-  /** Sends a packet to each gateway and name server. */
+  /** Returns the network's state, and whether the gateways and name servers respond to a packet. */
   probe(): Promise<Probe>;
-  /** Whether another device on that interface's network has the address. */
+  /** Whether another machine on that interface's network has the address. */
   isTaken(link: string, host: string): Promise<boolean>;
   lastTrial(): Promise<Trial | null>;
   /** Applies the setting. Unless it is kept, the system reverts it after `revertMs` or at the next boot, without the agent. */
   begin(id: string, setting: Setting): Promise<void>;
-  /** This and `revert` do nothing unless a trial is open. */
+  /** Ends the open trial, and keeps its settings. Like `revert`, does nothing unless a trial is open. */
   keep(outcome: string): Promise<void>;
   revert(reason: string): Promise<void>;
   /** Turns Wi-Fi power saving off, and avoids known faults of the radio. */

@@ -2,23 +2,28 @@
 import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const NETWORK_LIMITS = {
-  /** Time for new settings to work; otherwise the agent reverts them. */
+  /** The time allowed for new network settings to work. After it, the agent reverts them. */
   trialMs: 90 * SECOND,
-  /** That time on a remote device, which takes longer to notice a dead link. */
+  /** The time allowed for new network settings to work on a remote device, which takes longer to notice a dead link. */
   remoteTrialMs: 3 * MINUTE,
-  /** Time after which systemd reverts them, should the agent have stopped. */
+  /** The time after which systemd reverts new network settings, in case the agent has stopped. */
   revertMs: 4 * MINUTE,
-  /** Time between the checks of new settings. Two in a row must pass. */
+  /** The time between the checks of new network settings. Two checks in a row must pass. */
   checkMs: 3 * SECOND,
   /** Time for a Wi-Fi network to appear before it counts as out of range. */
   scanMs: 20 * SECOND,
-  /** Time after its start in which a node with a fixed address must reach a gateway; otherwise it tries DHCP once. */
+  /**
+   * The time after its start within which a node with a fixed address must reach a gateway. Otherwise it tries DHCP
+   * once.
+   */
   rescueMs: 10 * MINUTE,
-  /** Time between the checks of whether the gateway answers. */
+  /** The time between the checks of whether the gateway responds. */
   gatewayCheckMs: 30 * SECOND,
-  /** Time without a gateway before the first attempt to recover. The time between attempts then doubles. */
+  /**
+   * The time without a gateway before the first attempt to recover the network. The time between attempts then doubles.
+   */
   recoveryDelayMs: MINUTE,
-  /** Longest time between two attempts to recover. */
+  /** The longest time between two attempts to recover the network. */
   recoveryDelayMsMax: 5 * MINUTE,
   /** Time between the first two restarts of the network service in one outage. It then doubles. */
   restartDelayMs: 20 * MINUTE,
@@ -30,10 +35,10 @@ export const NETWORK_LIMITS = {
   recoveryShownMs: DAY,
   /** Running time for which `status` shows that a network profile was restored. */
   restoreShownMs: 7 * DAY,
-  /** Wi-Fi networks of one node; a further one is refused. */
+  /** The most Wi-Fi networks that one node can have. */
   wifiNetworksMax: 16,
-  /** Name servers of a fixed address; more are refused. */
+  /** The most name servers of a fixed address. */
   nameServersMax: 3,
-  /** Nodes in one change; more are refused. */
+  /** The most nodes in one change of network settings. */
   nodesMax: 100,
 } as const;

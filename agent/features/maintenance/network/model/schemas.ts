@@ -76,7 +76,7 @@ export type NodeNetwork = z.infer<typeof nodeNetwork>;
 
 export const trial = z.object({
   id: z.string().regex(/^[\w-]{1,80}$/),
-  /** `interrupted`: a boot has reverted it. */
+  /** The state of the trial of new settings. `interrupted` means that a boot has reverted them. */
   state: z.enum(['open', 'kept', 'reverted', 'interrupted']),
   /** The outcome, or the reason for the revert. */
   text: z.string(),

@@ -7,7 +7,7 @@ import { NETWORK_LIMITS } from './limits.ts';
 import type { Change, NetworkState } from './schemas.ts';
 
 export interface FixedAddress {
-  /** With the prefix length. */
+  /** The IPv4 address with its prefix length, such as `192.168.1.20/24`. */
   readonly address: string;
   readonly gateway: string | null;
   readonly dns: readonly string[];
@@ -16,7 +16,7 @@ export interface FixedAddress {
 export interface AddressSetting {
   readonly kind: 'address';
   readonly interface: string;
-  /** Null for DHCP. */
+  /** The fixed address to set, or null for DHCP. */
   readonly fixed: FixedAddress | null;
 }
 
@@ -24,7 +24,7 @@ export interface WifiSetting {
   readonly kind: 'add-wifi';
   readonly network: string;
   readonly country: string;
-  /** Undefined for an open network. */
+  /** The Wi-Fi password. Undefined for an open network. */
   readonly password: string | undefined;
   readonly security: 'auto' | 'wpa3';
   readonly isFallback: boolean;
@@ -39,7 +39,7 @@ const RESERVED = /^(?:0|127|169\.254|22[4-9]|2[3-5]\d)\./;
 export const hostOf = (address: string): string => address.replace(/\/.*/, '');
 const numberOf = (host: string): number => host.split('.').reduce((sum, octet) => sum * 256 + Number(octet), 0);
 
-/** Why a change does not concern this node, as a clause that follows its name. */
+/** Returns why a change cannot apply to this node, as a clause that follows its name. Undefined if it can apply. */
 export function obstacleTo(change: Change, { manager, wifi }: NetworkState): string | undefined {
   if (manager === null) return UNMANAGED;
   if (change.kind === 'address') return undefined;
@@ -59,7 +59,10 @@ export function settingOf(node: string, change: Change, state: NetworkState, pas
 const noPassword = (): Fault =>
   refusal('that is no Wi-Fi password', 'Give 8 to 63 characters, or a key of 64 hexadecimal digits.');
 
-/** The check of `settingOf`, for a client that does not send the password with its request for a plan. */
+/**
+ * Throws if the Wi-Fi password is invalid. This is the check of `settingOf`, for a client that does not send the
+ * password with its request for a plan.
+ */
 export function checkPassword(password: string, security: unknown): void {
   const wifi = { country: 'DE', network: 'any', password, security: security === 'wpa3' ? 'wpa3' : 'auto' };
   if (!wifiSchema.safeParse(wifi).success) throw noPassword();
@@ -121,7 +124,7 @@ function checkSubnet(address: string, prefix: number, gateway: string | null): v
     throw refusal(`the gateway ${gateway} is outside ${address}`, 'Check the address, or also give its gateway.');
 }
 
-/** Completes "Would …". */
+/** Describes a setting in words that complete "Would …". */
 export function describeSetting(node: string, setting: Setting): string {
   if (setting.kind === 'remove-wifi') return `remove the Wi-Fi network "${setting.network}" from ${node}`;
   if (setting.kind === 'add-wifi')

@@ -3,14 +3,17 @@ import type { Probe } from './calls.ts';
 import type { Setting } from './settings.ts';
 
 export interface Reach extends Probe {
-  /** The names of the members that answer. */
+  /** The names of the nodes that respond. */
   readonly peers: readonly string[];
-  /** The names of the remote devices that connect only through this node, and answer. */
+  /** The names of the remote devices that connect only through this node, and respond. */
   readonly devices?: readonly string[];
 }
 
 export interface Verdict {
-  /** `untested`: all works as before, but the new Wi-Fi network has not appeared. */
+  /**
+   * Whether the new settings work. `untested` means that all works as before, but the new Wi-Fi network has not
+   * appeared.
+   */
   readonly kind: 'works' | 'untested' | 'fails';
   readonly text: string;
 }
@@ -18,7 +21,10 @@ export interface Verdict {
 const works = (text: string): Verdict => ({ kind: 'works', text });
 const fails = (text: string): Verdict => ({ kind: 'fails', text });
 
-/** `seen` has every Wi-Fi network that was in range before or during the trial. */
+/**
+ * Judges new settings by what the node reached before and after. `seen` has every Wi-Fi network that was in range
+ * before or during the trial.
+ */
 export function verdictOf(setting: Setting, before: Reach, after: Reach, seen: ReadonlySet<string>): Verdict {
   const own = settingVerdict(setting, before, after, seen);
   if (own.kind === 'fails') return own;
@@ -32,7 +38,10 @@ export function verdictOf(setting: Setting, before: Reach, after: Reach, seen: R
   return own;
 }
 
-/** A router that was only off must not cost a node its fixed address. */
+/**
+ * Judges the fallback from a fixed address to DHCP, which passes only if it finds another gateway. A node must not lose
+ * its fixed address because its router was off.
+ */
 export function rescueVerdict(setting: Setting, before: Reach, after: Reach, seen: ReadonlySet<string>): Verdict {
   const known = before.state.interfaces.map(({ gateway }) => gateway);
   const routed = after.state.interfaces.filter(({ name }) => after.routed.includes(name));

@@ -1,16 +1,22 @@
 import type { Trial } from '../model/schemas.ts';
 import type { Inspection, Step } from './policy.ts';
 
-/** What the recovery needs from the machine. */
+/** The calls with which the recovery of a lost network inspects and changes the machine. */
 export interface RecoveryCalls {
-  /** Cheap, and up to two calls behind. */
+  /** Whether a gateway responds. The check is cheap, and its result may lag by up to two calls. */
   hasGateway(): Promise<boolean>;
   lastTrial(): Promise<Trial | null>;
-  /** Sends packets to the gateways and to known neighbours, and takes some seconds. */
+  /**
+   * Returns the state of the network manager and the interfaces. Sends packets to the gateways and to known neighbours,
+   * and takes some seconds.
+   */
   inspect(): Promise<Inspection>;
-  /** For a network that works: restores profiles that are certainly damaged, and copies the rest. Returns the paths of the damaged ones. */
+  /**
+   * Restores the profiles that are certainly damaged, and saves a copy of the rest. Returns the paths of the damaged
+   * profiles. Call it while the network works.
+   */
   saveProfiles(): Promise<readonly string[]>;
-  /** For a network that is lost: restores and loads all profiles that may be damaged, and returns their paths. */
+  /** Restores and loads all profiles that may be damaged, and returns their paths. Call it when the network is lost. */
   restoreProfiles(): Promise<readonly string[]>;
   perform(step: Step): Promise<void>;
 }

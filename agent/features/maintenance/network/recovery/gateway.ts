@@ -35,7 +35,10 @@ function lacksArp(link: string): boolean {
   return (Number(readFileSync(`/sys/class/net/${link}/flags`, 'utf8')) & IFF_NOARP) !== 0;
 }
 
-/** A packet that cannot be sent leaves the gateway unresolved, which the next check finds. */
+/**
+ * Sends an empty UDP packet, which makes the kernel resolve the host by ARP. A packet that cannot be sent leaves the
+ * gateway unresolved, which the next check finds.
+ */
 function sendPacket(host: string): Promise<void> {
   const socket = createSocket('udp4');
   return new Promise((resolve) => {

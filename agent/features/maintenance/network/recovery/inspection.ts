@@ -5,7 +5,7 @@ import { backendOf, stateOf } from '../linux/state.ts';
 import type { Link } from '../model/schemas.ts';
 import type { Inspection, LinkStatus, Manager } from './policy.ts';
 
-/** As `ip -json` prints them. */
+/** An interface and its addresses, as `ip -json` prints them. */
 interface IpLink {
   readonly ifname: string;
   readonly flags?: readonly string[];
@@ -67,7 +67,10 @@ function statusOf(link: Link, survey: Survey, wifi: Backend['wifi'], neighbours:
   };
 }
 
-/** Leaves out hotspots, the profiles of other interfaces, and those that the owner activates by hand. */
+/**
+ * Whether NetworkManager would connect the interface with this profile by itself. False for hotspots, the profiles of
+ * other interfaces, and profiles that the owner activates by hand.
+ */
 function connectsByItself({ text }: Profile, link: string): boolean {
   const isClient = (valueOf(text, 'mode') ?? 'infrastructure') === 'infrastructure';
   return isClient && valueOf(text, 'autoconnect') !== 'false' && (valueOf(text, 'interface-name') ?? link) === link;

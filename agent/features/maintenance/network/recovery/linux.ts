@@ -11,7 +11,7 @@ import { inspectionOf, managerOf } from './inspection.ts';
 import type { Step } from './policy.ts';
 import { type Copy, parseCopies, planRepair, updatedCopies } from './working-profiles.ts';
 
-/** Holds Wi-Fi passwords, and only root can read it. */
+/** The file with the copies of the working profiles. It holds Wi-Fi passwords, and only root can read it. */
 const COPIES = `${FOLDER}/working.json`;
 
 type ScriptCalls = Omit<RecoveryCalls, 'hasGateway' | 'lastTrial'>;

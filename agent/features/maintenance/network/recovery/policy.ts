@@ -13,33 +13,33 @@ export interface LinkStatus {
   readonly isWireless: boolean;
   /** False for a wired interface without a cable, and for a radio without a saved network. */
   readonly canConnect: boolean;
-  /** An interface that was set down has none. */
+  /** True if the interface is up and has an address. */
   readonly hasAddress: boolean;
   readonly hasGateway: boolean;
-  /** Another device answers on it, or it belongs to a bridge or a bond. */
+  /** True if another machine responds on this interface, or the interface belongs to a bridge or a bond. */
   readonly hasNeighbour: boolean;
   /** False for a radio that sees none of its saved networks. */
   readonly isInRange: boolean;
-  /** The UUIDs of NetworkManager's profiles that could connect it now, the preferred one first. */
+  /** The UUIDs of NetworkManager's profiles that could connect the interface now, by falling priority. */
   readonly profiles: readonly string[];
 }
 
 export interface Inspection {
   readonly manager: Manager | null;
-  /** The manager runs and responds. */
+  /** True if the network manager runs and responds. */
   readonly isRunning: boolean;
-  /** A gateway answers. */
+  /** True if a gateway responds. */
   readonly isOnline: boolean;
   readonly links: readonly LinkStatus[];
 }
 
-/** A function of shell/recovery.sh. */
+/** One step of a recovery. `kind` names a function of shell/recovery.sh. */
 export type Step =
   | { readonly kind: 'search' | 'reassociate' | 'reconfigure'; readonly link: string }
   | { readonly kind: 'activate'; readonly link: string; readonly profile: string }
   | { readonly kind: 'restart'; readonly units: readonly string[] };
 
-/** All times are monotonic. */
+/** The state of the attempts to end one network outage. All times are monotonic. */
 export interface Outage {
   readonly since: Millis;
   readonly attempts: number;
@@ -52,7 +52,10 @@ export interface Outage {
 
 export interface Attempt {
   readonly steps: readonly Step[];
-  /** Completes "it got its network back by …". Undefined if the steps only look for a network that is out of range. */
+  /**
+   * What the steps do, in words that complete "it got its network back by …". Undefined if they only look for a network
+   * that is out of range.
+   */
   readonly remedy: string | undefined;
   readonly outage: Outage;
 }
@@ -93,8 +96,9 @@ export function planAttempt(outage: Outage, inspection: Inspection, now: Millis)
 }
 
 /**
- * A wired interface would lose its lease while the router is off, and one without a gateway may lead to a robot's own
- * sensors or serve a hotspot. Only a radio can keep its address although its link is dead.
+ * Whether an interface may be in use, and must be left alone. A wired interface would lose its lease while the router
+ * is off, and an interface without a gateway may lead to a robot's own sensors or serve a hotspot. Only a radio can
+ * keep its address although its link is dead.
  */
 function isInUse({ hasNeighbour, hasAddress, isWireless, hasGateway }: LinkStatus): boolean {
   const mayBeDead = isWireless && hasGateway;
@@ -132,7 +136,7 @@ function stepsToReconnect(manager: Manager | null, status: LinkStatus, attempts:
     const reconfigure = { kind: 'reconfigure', link } as const;
     return isWireless ? [reconfigure, { kind: 'reassociate', link }] : [reconfigure];
   }
-  // A radio takes turns among its networks and passwords.
+  // A radio tries its networks and passwords in rotation.
   const profile = profiles[isWireless ? attempts % profiles.length : 0];
   if (profile !== undefined) return [{ kind: 'activate', link, profile }];
   return isWireless ? [{ kind: 'search', link }] : [];

@@ -7,7 +7,7 @@ import type { RecoveryCalls } from './calls.ts';
 import { afterAttempt, beginOutage, type Outage, planAttempt } from './policy.ts';
 import type { Reports } from './reports.ts';
 
-/** A network that returns later than this after a step has returned by itself. */
+/** The longest time after a step in which a returning network is credited to that step. */
 const EFFECT_MS_MAX = 2 * MINUTE;
 
 type Reporter = Pick<Reports, 'recovered' | 'restored' | 'show'>;
@@ -17,12 +17,12 @@ export class Recovery {
   readonly #reports: Reporter;
   readonly #mono: () => Millis;
   readonly #log: Log;
-  /** Undefined while a gateway answers. */
+  /** The current outage. Undefined while a gateway responds. */
   #outage: Outage | undefined;
   /** The last step of the present outage that could have ended it. */
   #remedy: { readonly text: string; readonly at: Millis } | undefined;
   #copyDueAt: Millis = 0;
-  /** The last change of the settings that the copy of the profiles includes. */
+  /** The ID of the last trial of settings that the copy of the profiles includes. */
   #copiedTrial: string | undefined;
 
   constructor(system: RecoveryCalls, reports: Reporter, mono: () => Millis, log: Log) {
@@ -32,7 +32,7 @@ export class Recovery {
     this.#log = log;
   }
 
-  /** Call it every `gatewayCheckMs`. */
+  /** Checks the gateway, and makes an attempt to recover if one is due. Call it every `gatewayCheckMs`. */
   async check(): Promise<void> {
     this.#reports.show();
     const trial = await this.#system.lastTrial();
@@ -59,7 +59,7 @@ export class Recovery {
 
   async #saveProfilesIfDue(): Promise<void> {
     if (this.#mono() < this.#copyDueAt) return;
-    // This delay stands if the copy fails.
+    // This shorter delay applies if the copy fails.
     this.#copyDueAt = this.#mono() + NETWORK_LIMITS.recoveryDelayMsMax;
     const damaged = await this.#system.saveProfiles();
     this.#copyDueAt = this.#mono() + NETWORK_LIMITS.profileCopyMs;

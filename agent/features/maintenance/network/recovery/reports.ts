@@ -1,4 +1,4 @@
-/** What `status` says after a recovery. The record outlasts a restart, and expires by running time. */
+/** What `status` reports after a recovery. The record outlasts a restart, and expires by running time. */
 import { basename } from 'node:path';
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -50,7 +50,10 @@ export class Reports {
     );
   }
 
-  /** Dates each report anew, because the clock of a node without a network is often wrong until later. */
+  /**
+   * Raises or clears the problem of each report. Dates each report anew, because the clock of a node without a network
+   * is often wrong until later.
+   */
   show(): void {
     const { state, health, clock } = this.#host;
     for (const kind of Object.keys(this.#record) as Kind[]) {

@@ -5,7 +5,7 @@ import { profileOf, profilesOf, standaloneKeyfile } from '../linux/network-manag
 import { backendOf } from '../linux/state.ts';
 
 const copies = z.array(z.object({ path: z.string(), text: z.string(), isActive: z.boolean() }));
-/** `isActive`: the node was connected through this profile. */
+/** The saved copy of one network profile. `isActive` is true if the node was connected through it. */
 export type Copy = z.infer<typeof copies>[number];
 
 export interface Repair {
@@ -16,14 +16,17 @@ export interface Repair {
   readonly copies: readonly Copy[];
 }
 
-/** `possible`: the owner may have meant the change, so it is undone only on a node that has lost its network. */
+/**
+ * How certain it is that a profile is damaged. With `possible`, the owner may have meant the change, so it is undone
+ * only on a node that has lost its network.
+ */
 type Damage = 'none' | 'possible' | 'certain';
 
 const isGenerated = (path: string): boolean => path.startsWith('/run/NetworkManager/system-connections/netplan-');
 const isUnreadable = (text: string): boolean => text.trim() === '' || text.includes('\0');
 const hasKey = (text: string): boolean => valueOf(text, '(?:psk|sae_password)') !== undefined;
 
-/** A damaged record holds no copies, and is replaced when the network next works. */
+/** Parses the saved copies. A damaged record yields no copies, and is replaced when the network next works. */
 export function parseCopies(record: string | undefined): readonly Copy[] {
   try {
     return copies.parse(JSON.parse(record ?? '[]'));
@@ -33,7 +36,10 @@ export function parseCopies(record: string | undefined): readonly Copy[] {
   }
 }
 
-/** For a network that works. An earlier copy stays while its file exists and the manager does not use it. */
+/**
+ * Returns the copies to save while the network works: the loaded profiles, and each earlier copy whose file exists but
+ * is not in use.
+ */
 export function updatedCopies(earlier: readonly Copy[], survey: Survey): readonly Copy[] {
   const loaded = loadedProfiles(survey);
   const isUnused = ({ path }: Copy): boolean =>
@@ -55,7 +61,10 @@ export function planRepair(earlier: readonly Copy[], survey: Survey, isOnline: b
   };
 }
 
-/** netplan's own files are left alone, because NetworkManager rewrites them and could lose them again. */
+/**
+ * Returns the files that replace a damaged profile. A profile from netplan becomes a standalone keyfile, because
+ * NetworkManager rewrites netplan's own files and could lose them again.
+ */
 function replacementsOf(copy: Copy): readonly Copy[] {
   if (!isGenerated(copy.path)) return [copy];
   const files = Object.entries(standaloneKeyfile(profileOf(copy.path, copy.text)));
@@ -83,7 +92,7 @@ function supersedes(other: Copy, copy: Copy): boolean {
   return networkOf(copy) !== undefined && networkOf(other) === networkOf(copy);
 }
 
-/** The readable files that the manager uses, except those that it makes up by itself at each start. */
+/** Returns the readable profile files that the manager uses, except those that it generates by itself at each start. */
 function loadedProfiles(survey: Survey): readonly Copy[] {
   const active = backendOf(survey)?.links.map(({ profile }) => profile) ?? [];
   const keyfiles = profilesOf(survey)

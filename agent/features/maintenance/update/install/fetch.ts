@@ -18,23 +18,26 @@ import { FETCH_FAILURES_MAX, SPARE_BYTES_MIN } from '../public/limits.ts';
 import type { Candidate, Offer, OfferBy } from './offer.ts';
 
 const PROGRESS_MS = 3 * SECOND;
-/** One holder that fails is no problem, because the next is tried. */
+/**
+ * The number of failures in a row from which a download's failure is reported. One failing peer is no problem, because
+ * the next is tried.
+ */
 const REPORTED_FAILURES = 2;
 
 export interface Fetching {
-  /** Bytes that a neighbour has from `offset` on. */
+  /** Streams the release from the peer with this identity, starting at `offset`. */
   readonly read: (aid: string, offset: number) => AsyncIterable<Uint8Array>;
   readonly stateDirectory: string;
   readonly offer: Offer;
   readonly holders: readonly OfferBy['node'][];
   readonly note: (text: string) => void;
-  /** Gets the cause once several attempts have failed in a row, and undefined when data arrives. */
+  /** Called with the cause once several attempts have failed in a row, and with undefined when data arrives. */
   readonly onFailure?: ((cause: string | undefined) => void) | undefined;
   readonly signal: AbortSignal;
 }
 
 export interface FetchingFirst extends Pick<Fetching, 'stateDirectory' | 'note' | 'onFailure' | 'signal'> {
-  /** Bytes that a neighbour has of the release with this digest. */
+  /** Streams the release with this digest from the peer with this identity, starting at `offset`. */
   readonly read: (aid: string, digest: string, offset: number) => AsyncIterable<Uint8Array>;
 }
 
@@ -66,7 +69,7 @@ export async function fetchFirst<Value>(
   throw fault;
 }
 
-/** Returns the path of the complete file. */
+/** Downloads a release and checks its digest. Returns the path of the complete file. */
 export async function fetchRelease(fetching: Fetching): Promise<string> {
   const { holders, note, offer, signal } = fetching;
   let fault: unknown;
@@ -88,7 +91,10 @@ export async function fetchRelease(fetching: Fetching): Promise<string> {
   throw fault;
 }
 
-/** A full state disk would take the node offline, so a partial download is deleted too. */
+/**
+ * Throws if the rest of the download would leave too little space, and then deletes the partial download. A full state
+ * disk would take the node offline.
+ */
 function requireSpace(path: string, missingBytes: number): void {
   const { bavail, bsize } = statfsSync(dirname(path));
   const shortBytes = missingBytes + SPARE_BYTES_MIN - bavail * bsize;

@@ -14,13 +14,13 @@ import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
 import { SIGNATURE_BYTES_MAX } from '../public/limits.ts';
 import { type Dated, type Offer, offerSchema, signedAt } from './offer.ts';
 
-/** In the state folder. */
+/** The subfolder of the state folder that holds the releases. */
 const FOLDER = 'release';
 const FILE = 'signed';
 const DESCRIPTION = 'offer.json';
 const INCOMING = 'incoming-';
 
-/** The path of an incoming release. Other partial downloads are deleted. */
+/** Returns the path for an incoming release, and deletes other partial downloads. */
 export function incomingPath(stateDirectory: string, { digest }: Pick<Offer, 'digest'>): string {
   const folder = join(stateDirectory, FOLDER);
   ensureDirectory(folder);
@@ -30,7 +30,7 @@ export function incomingPath(stateDirectory: string, { digest }: Pick<Offer, 'di
   return join(folder, wanted);
 }
 
-/** Copies a file that the user supplied. */
+/** Copies a file that the user supplied to the path of the incoming release. */
 export async function bringRelease(stateDirectory: string, file: string, offer: Offer): Promise<void> {
   const path = incomingPath(stateDirectory, offer);
   if (path === file) return;
@@ -62,7 +62,10 @@ export function keptRelease(stateDirectory: string): Offer | undefined {
     : undefined;
 }
 
-/** The running release. Its signing time is known only if `robonet update` installed it; otherwise only the version counts. */
+/**
+ * Returns the running release. Its signing time is known only if `robonet update` installed it; otherwise it is 0, and
+ * only the version counts.
+ */
 export function releaseInUse(stateDirectory: string): Dated {
   const kept = keptRelease(stateDirectory);
   return { ...buildIdentity, signedAt: kept?.build === buildIdentity.build ? signedAt(kept.signature) : 0 };
@@ -77,7 +80,7 @@ export function streamKept(stateDirectory: string, digest: string, offset: numbe
   });
 }
 
-/** Bytes of the kept release from `offset` on. */
+/** Returns up to `bytesMax` bytes of the release that this node offers, from `offset` on. */
 export function readKept(stateDirectory: string, offset: number, bytesMax: number): Uint8Array {
   const file = openSync(join(stateDirectory, FOLDER, FILE), 'r');
   try {

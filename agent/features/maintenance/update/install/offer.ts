@@ -17,7 +17,7 @@ export const offerSchema = z.strictObject({
   bytes: z.int().min(1).max(RELEASE_BYTES_MAX),
   /** The signed digest, in hexadecimal. */
   digest: z.string().regex(/^[0-9a-f]{128}$/),
-  /** The whole `.minisig`. */
+  /** The whole text of the release's `.minisig` file. */
   signature: z.string().max(SIGNATURE_BYTES_MAX),
 });
 
@@ -78,7 +78,10 @@ export function signedAt(signatureText: string): number {
   return typeof signature === 'string' ? 0 : Number(/\btimestamp:(\d{1,12})\b/.exec(signature.comment)?.[1] ?? 0);
 }
 
-/** An old signed release could bring back a fixed vulnerability, so a downgrade needs explicit consent on the machine. */
+/**
+ * Throws if the release is older than the release in use. An old signed release could bring back a fixed vulnerability,
+ * so a downgrade needs explicit consent on the machine.
+ */
 export function refuseOlder(release: Dated, inUse: Dated): void {
   if (release.build === inUse.build || compareReleases(release, inUse) >= 0) return;
   const how =

@@ -10,12 +10,15 @@ import { previousPath, TRIAL_NAME } from '#provisioner/plan/gate.ts';
 import type { Release } from './release.ts';
 import { type Expected, trialText } from './trial-file.ts';
 
-/** Where a release is verified. Leftovers from an interrupted update are overwritten. */
+/**
+ * Returns the path at which a new executable is staged and verified. Leftovers from an interrupted update are
+ * overwritten.
+ */
 export function freshPath(executable: string): string {
   return join(dirname(executable), '.robonet.new');
 }
 
-/** Stages the previous executable as the next one. */
+/** Stages the previous executable for installation, as a rollback. Returns false if there is none. */
 export function takePrevious(executable: string): boolean {
   const previous = previousPath(executable);
   if (!existsSync(previous)) return false;
@@ -35,7 +38,7 @@ export interface Installation {
 export function placeRelease({ executable, stateDirectory, from, to, expected }: Installation): void {
   const previous = previousPath(executable);
   const fresh = freshPath(executable);
-  // It was private while it was unverified. The agent is also the command that every user runs.
+  // The file was private while it was unverified. The agent is also the command that every user runs.
   attempt('write', fresh, () => {
     chmodSync(fresh, 0o755);
   });
@@ -45,7 +48,7 @@ export function placeRelease({ executable, stateDirectory, from, to, expected }:
   moveAside(fresh, executable);
 }
 
-/** Uses a hard link, so that the executable is never missing. */
+/** Makes `name` a hard link to `path`. Unlike a move, this never leaves the executable missing. */
 function link(path: string, name: string): void {
   removeFile(name);
   attempt('write', name, () => {

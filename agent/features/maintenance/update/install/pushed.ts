@@ -17,14 +17,14 @@ import type { Expected } from './trial-file.ts';
 /** A file in the state folder that describes the release being installed. */
 const PLACED_NAME = 'pushed';
 
-/** Says why `agent place` did not install the latest release. */
+/** A file in the state folder with the reason why `agent place` did not install the latest release. */
 const REFUSAL_NAME = 'push-refused';
 
 const pushedSchema = z.strictObject({ offer: offerSchema, expected: z.enum(['nothing', 'membership', 'peers']) });
 
 export type Pushed = z.infer<typeof pushedSchema>;
 
-/** Requests installation before the next start. */
+/** Writes the marker that makes `agent place` install the release before the agent's next start. */
 export function leavePushed(stateDirectory: string, pushed: Pushed): void {
   removeFile(join(stateDirectory, REFUSAL_NAME));
   replaceFile(join(stateDirectory, PUSH_NAME), utf8(JSON.stringify(pushed)));
@@ -45,12 +45,15 @@ export function refusalOfPushed(stateDirectory: string): string | undefined {
   return bytes && textOf(bytes);
 }
 
-/** Writes the same marker for a release that the user installs. */
+/** Writes the marker of the release being installed, for a release that the user installs directly. */
 export function notePlaced(stateDirectory: string, offer: Offer, expected: Expected): void {
   replaceFile(join(stateDirectory, PLACED_NAME), utf8(JSON.stringify({ offer, expected })));
 }
 
-/** The running agent has passed its health check. Offers it to peers if it is signed, and withdraws the offer of any other release. */
+/**
+ * Offers the running release to peers if it is signed, and withdraws the offer of any other release. Call it once the
+ * agent has passed its health check.
+ */
 export function keepPlaced(stateDirectory: string): void {
   const offer = readPlaced(stateDirectory)?.offer;
   removeFile(join(stateDirectory, PLACED_NAME));

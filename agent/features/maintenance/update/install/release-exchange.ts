@@ -1,4 +1,7 @@
-/** Offers this node's release to members and downloads theirs. The chunked calls remain for version 1 agents and API clients. */
+/**
+ * Offers this node's release to other nodes and downloads their releases. The chunked calls remain for version 1 agents
+ * and API clients.
+ */
 import * as z from 'zod';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { TASK_LIMITS } from '#agent/features/work/tasks/public/limits.ts';
@@ -14,7 +17,10 @@ import { keptRelease, readKept } from './kept.ts';
 import { PIECES_AT_ONCE } from '../public/limits.ts';
 import { type OfferBy, offerSchema } from './offer.ts';
 
-/** How long an offer may take, and the stall after which a download continues from another member. */
+/**
+ * The timeouts on the LAN: how long an offer may take, and the stall after which a download continues from another
+ * node.
+ */
 const ON_LAN = { offerMs: 5 * SECOND, stallMs: 20 * SECOND };
 const ON_REMOTE_DEVICE = { offerMs: MINUTE, stallMs: 2 * MINUTE };
 
@@ -62,7 +68,7 @@ export class ReleaseExchange {
     return encodeMessage({ data: readKept(this.#stateDirectory, offset, bytesMax) });
   }
 
-  /** The offers for this architecture from this node and all reachable members, except remote devices. */
+  /** Returns the offers for this architecture from this node and all reachable nodes, except remote devices. */
   async offers(arch: string): Promise<readonly OfferBy[]> {
     const kept = keptRelease(this.#stateDirectory);
     const { aid: ownAid, name: ownName } = this.#node.ownStatus().self;
@@ -98,7 +104,7 @@ export class ReleaseExchange {
     }
   }
 
-  /** Reads one batch of a member's release from `offset` on; empty at the end. */
+  /** Reads one batch of a node's release from `offset` on. The result is empty at the end. */
   async read(aid: string, digest: string, offset: number): Promise<Uint8Array> {
     if (aid === this.#node.ownStatus().self.aid && keptRelease(this.#stateDirectory)?.digest === digest)
       return readKept(this.#stateDirectory, offset, PIECES_AT_ONCE * TASK_LIMITS.pieceBytes);

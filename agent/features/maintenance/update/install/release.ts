@@ -27,7 +27,7 @@ export interface ReleaseSource {
   readonly keyFile: string;
 }
 
-/** Which build an executable is. */
+/** The version and build that identify an executable. */
 export interface Release {
   readonly version: string;
   readonly build: string;
@@ -49,7 +49,7 @@ export interface VerifiedSignature {
   readonly keys: string;
 }
 
-/** Check a release and put it, executable, at `target`. */
+/** Verifies a release, and unpacks it as an executable at `target`. */
 export async function unpackRelease(
   source: ReleaseSource,
   target: string,
@@ -164,7 +164,7 @@ async function firstBytes(path: string, count: number): Promise<Buffer> {
   }
 }
 
-/** Asks the new executable for its version. Throws if it is not roboNet or cannot run here. */
+/** Runs the new executable to get its version. Throws if it is not roboNet or cannot run here. */
 export async function askRelease(executable: string, file: string): Promise<Release> {
   const { version, build } = await askVersion(executable, file);
   return { version, build };

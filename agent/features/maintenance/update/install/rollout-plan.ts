@@ -6,13 +6,19 @@ import type { Release } from './release.ts';
 
 export interface RolloutPlan {
   readonly release: Release;
-  /** In rollout order. The local node is last, because the command is connected to it. */
+  /** The nodes to update, in rollout order. The local node is last, because the command is connected to it. */
   readonly targets: readonly NodeView[];
-  /** `isCurrent`: the node is offline with the right version, so only its build is unknown. */
+  /**
+   * The nodes that are left out, with the reason. `isCurrent` is true for an offline node with the right version, of
+   * which only the build is unknown.
+   */
   readonly skipped: readonly { readonly node: NodeView; readonly why: string; readonly isCurrent: boolean }[];
 }
 
-/** `own` is the release that the local agent runs. */
+/**
+ * Chooses the newest release that a node runs, and the nodes to update to it. `own` is the release that the local agent
+ * runs.
+ */
 export function planRollout(own: Release, nodes: readonly NodeView[], offers: readonly OfferBy[]): RolloutPlan {
   // An older agent still offers a release after it was rolled back.
   const running = offers.filter(({ node: { aid }, offer }) =>
@@ -33,7 +39,7 @@ export function planRollout(own: Release, nodes: readonly NodeView[], offers: re
     const version = node.self ? own.version : node.capabilities?.agentVersion;
     const hasVersion = version === release.version;
     const isSigned = copies.some(({ offer }) => offer.arch === archOf(node));
-    // Members announce their version but not their build, which only their offer shows.
+    // Nodes announce their version but not their build, which only their offer shows.
     const hasBuild = node.self ? own.build === release.build : copies.some((copy) => copy.node.aid === node.aid);
     const skip = (why: string, isCurrent = false): void => void skipped.push({ node, why, isCurrent });
     if (hasBuild || (hasVersion && !isSigned && !node.self)) continue;

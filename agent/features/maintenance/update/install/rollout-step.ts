@@ -24,7 +24,7 @@ export interface RolloutOptions {
   readonly log: Log;
 }
 
-/** Returns only if there is nothing to do; otherwise the agent exits first. */
+/** Downloads the requested release, and stops the agent to install it. Returns only if that release already runs. */
 export async function beginRolloutStep(
   { node, stateDirectory, releases, executable, log }: RolloutOptions,
   args: Uint8Array,
@@ -57,7 +57,7 @@ export async function beginRolloutStep(
   await new Promise(() => undefined);
 }
 
-/** After the restart, waits for the trial's result. */
+/** Waits for the trial's result after the restart. Throws unless the requested release runs. */
 export async function finishRolloutStep(
   { node, stateDirectory }: Pick<RolloutOptions, 'node' | 'stateDirectory'>,
   args: Uint8Array,

@@ -21,7 +21,7 @@ export function trialText({ from, to, expected }: Trial): string {
   return `from ${from.version} ${from.build}\nto ${to.version} ${to.build}\nexpects ${expected}\n`;
 }
 
-/** Undefined if the text is not a trial file. */
+/** Parses a trial file. Undefined if the text is not a trial file. */
 export function readTrial(text: string): TrialNote | undefined {
   const release = (word: string): Release | undefined => {
     const [, version, build] = new RegExp(`^${word} (\\S+) (\\S+)$`, 'm').exec(text) ?? [];
@@ -40,15 +40,18 @@ export function readTrial(text: string): TrialNote | undefined {
   };
 }
 
-/** The earlier agent recognises this cause by its text. */
+/**
+ * The cause of a trial that failed because the node reached no peer. The previous agent recognises this cause by its
+ * text, so do not reword it.
+ */
 export const CUT_OFF = 'no member of its mesh responds to it';
 
-/** How far the new agent has come. */
+/** The state that the new agent has reached during its trial. */
 export interface Progress {
   readonly runsMs: number;
   readonly isMember: boolean;
   readonly peersUp: number;
-  /** What else worked before, and does not now. */
+  /** A description of something else that worked before the update and fails now, or null. */
   readonly broken?: string | null;
 }
 

@@ -23,9 +23,9 @@ export interface TrialParts {
   readonly node: Pick<MeshNode, 'status' | 'record'>;
   readonly stateDirectory: string;
   readonly clockRate: number;
-  /** In a rollout: what worked on this node before, and does not now. */
+  /** Returns what worked on this node before the update and fails now, or null. Given only in a rollout. */
   readonly broken?: (() => string | null) | undefined;
-  /** The agent must exit; the previous release starts next. */
+  /** Called when the trial fails. The agent must then exit, so that the previous release starts. */
   readonly onFatal: (fault: unknown) => void;
 }
 
@@ -102,7 +102,9 @@ export function settleUpdate(parts: TrialParts): () => void {
   };
 }
 
-/** A disk error while keeping a release for peers must not stop this node. */
+/**
+ * Runs an action and ignores its fault, because a disk error while keeping a release for peers must not stop this node.
+ */
 function orGoOn(action: () => void): void {
   try {
     action();

@@ -7,24 +7,29 @@ import { readTextFile } from '#core/node/read-text-file.ts';
 import { SIGNATURE_BYTES_MAX } from '../public/limits.ts';
 import type { Publisher } from '../public/manifest.ts';
 
-/** JSON, which the bundler defines for a published release. */
+/** The `Publisher` as JSON, which the bundler defines for a published release. */
 declare const ROBONET_PUBLISHER: string;
 
-/** The service itself cannot write it. */
+/** The owner's file of trusted release keys. The agent's systemd service cannot write it. */
 export const RELEASE_KEY_PATH = join(CONFIG_DIRECTORY, 'release.pub');
 
 export function publisher(): Publisher | undefined {
   return typeof ROBONET_PUBLISHER === 'string' ? (JSON.parse(ROBONET_PUBLISHER) as Publisher) : undefined;
 }
 
-/** The owner's file replaces the built-in keys. Any key of the publisher in it stands for that publisher's present keys. */
+/**
+ * Returns the keys to trust. The owner's file replaces the built-in keys, but any key of the publisher in that file
+ * stands for the publisher's present keys.
+ */
 export function combineKeys(owners: string | undefined, { keys, formerKeys }: Publisher): string {
   const lines = owners?.trim().split(/[\r\n]+/) ?? keys;
   const publishers = [...keys, ...formerKeys];
   return lines.flatMap((line) => (publishers.includes(line.trim()) ? keys : line)).join('\n');
 }
 
-/** Throws if the file is unusable, or if there is no key. */
+/**
+ * Returns the text of the trusted release keys. Throws if the file is unusable, or is missing and no key is built in.
+ */
 export function trustedKeyText(file = RELEASE_KEY_PATH): string {
   const builtIn = file === RELEASE_KEY_PATH ? publisher() : undefined;
   const read = readTextFile(file, SIGNATURE_BYTES_MAX);

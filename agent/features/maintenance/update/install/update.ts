@@ -87,7 +87,10 @@ export async function refuseIncompatible(executable: string, client: AgentClient
     );
 }
 
-/** If several voters are updated at once, each waits until the others are back. */
+/**
+ * Waits, on a voter, until the other voters are online or `TURN_MS_MAX` has passed, so that voters that are updated at
+ * once restart one at a time.
+ */
 async function ownTurn(
   client: AgentClient,
   before: StatusAnswer,
@@ -117,7 +120,7 @@ export async function statusOf(client: AgentClient, signal: AbortSignal): Promis
   }
 }
 
-/** The state that the next agent must reach. */
+/** Returns the state that the new agent must regain in its trial, from the present agent's status. */
 export function expectedOf(status: Pick<StatusView, 'state' | 'nodes'> | undefined): Expected {
   if (status?.state !== 'member') return 'nothing';
   return status.nodes.some(({ self, liveness }) => !self && liveness === 'up') ? 'peers' : 'membership';

@@ -6,7 +6,10 @@ import { type Source, source as sourceSchema } from './schemas.ts';
 import { startUpdate } from './start-change.ts';
 import { cancelUpdate } from './schedule-changes.ts';
 
-/** Without a source, the dialog asks for an address. Nothing is fetched before the preview. */
+/**
+ * Returns the button that starts an update of roboNet. Without a source, the dialog asks for an address. Nothing is
+ * fetched before the preview.
+ */
 export function startUpdateAction(api: ActionContext['api'], source: Source | undefined, url?: string): Action {
   const form = async (): Promise<readonly Field[]> => {
     const { channel, defaultUrl } = await api.call('update.status', {});
@@ -22,7 +25,10 @@ export function startUpdateAction(api: ActionContext['api'], source: Source | un
   });
 }
 
-/** For a remedy. Any member can report one, so the address is shown before it is contacted. */
+/**
+ * Returns the button for a remedy that starts an update. Any node can report a remedy, so its address is shown before
+ * it is contacted.
+ */
 export function retryUpdateAction(api: ApiCaller, input: unknown): Action | undefined {
   const { data } = sourceSchema.safeParse(input);
   if (data === undefined) return undefined;

@@ -1,7 +1,7 @@
 /** Limits of updates. */
 import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
-/** Largest executable of a release; more is refused. */
+/** The largest executable of a release that a node accepts. */
 export const RELEASE_BYTES_MAX = 512 * 1024 * 1024;
 /** Free space that a download must leave, for the unpacked agent and the node's own state. */
 export const SPARE_BYTES_MIN = 128 * 1024 * 1024;
@@ -17,9 +17,14 @@ export const TURN_MS_MAX = 2 * MINUTE;
 export const SELF_TEST_MS_MAX = 30 * SECOND;
 /** How long a new release may take to rejoin its mesh; then it is rolled back. */
 export const TRIAL_MS_MAX = 2 * MINUTE;
-/** The same on a remote device that reaches no member, whose link may be down. */
+/**
+ * How long a new release may take to rejoin its mesh on a remote device that reaches no other node, whose link may be
+ * down.
+ */
 export const CUT_OFF_TRIAL_MS_MAX = HOUR;
-/** Such trials that a remote device begins in one rollout; then the release has failed. */
+/**
+ * The most trials of one rollout in which a remote device reaches no other node. After that, the release has failed.
+ */
 export const CUT_OFF_TRIALS_MAX = 3;
 /** The shortest trial of a new release. */
 export const TRIAL_MS_MIN = 5 * SECOND;
@@ -29,19 +34,19 @@ export const UPDATE_MS_MAX = 3 * MINUTE;
 export const ROLLOUT_TRIAL_MS_MIN = MINUTE;
 /** Largest manifest of a release. */
 export const MANIFEST_BYTES_MAX = 12 * 1024;
-/** How long the server of a release may stay silent. */
+/** The longest time that the server of a release may send nothing. */
 export const SERVER_SILENCE_MS_MAX = 15 * SECOND;
-/** Nodes that install a release at one time, once a node of their processor type runs it. */
+/** The number of nodes that install a release at one time, once a node of their processor type runs it. */
 export const NODES_AT_ONCE = 8;
-/** How long a rollout waits for a node that has gone offline in its step; then another node goes. */
+/** How long a rollout waits for a node that has gone offline in its step, before it continues with another node. */
 export const LOST_MS = 5 * MINUTE;
 /** How long a download may keep failing before `status` warns. It keeps trying. */
 export const DOWNLOAD_FAILING_MS = 20 * SECOND;
 /** How long a node may take to install a release before `status` warns. It keeps trying. */
 export const INSTALL_MS_MAX = HOUR;
-/** Between two looks for a release that is only reported. */
+/** The time between two checks for a new release, if releases are only reported. */
 export const CHECK_MS = DAY;
-/** After a look that has failed. */
+/** The time until a failed check for a new release is repeated. */
 export const CHECK_RETRY_MS = 6 * HOUR;
-/** Failed looks in a row before `status` warns. */
+/** The number of failed checks for a new release in a row after which `status` warns. */
 export const CHECK_FAILURES_MAX = 4;

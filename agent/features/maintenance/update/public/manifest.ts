@@ -4,12 +4,15 @@ import { RELEASE_BYTES_MAX, SIGNATURE_BYTES_MAX } from './limits.ts';
 
 export const MANIFEST_NAME = 'manifest.json';
 export const SIGNATURES_NAME = 'manifest.json.minisig';
-/** A tar archive of the manifest, its signatures and the agents, in that order. */
+/** The name of a release's tar archive, which has the manifest, its signatures and the agents, in that order. */
 export const ARCHIVE_NAME = 'robonet-update.tar';
 
 const fileName = z.string().regex(/^\w[\w.+-]{0,99}$/);
 
-/** Not strict, because every later release's manifest must open in this one. */
+/**
+ * The schema of a release's manifest. It allows unknown fields, because this release must be able to read every later
+ * release's manifest.
+ */
 export const manifestSchema = z.object({
   product: z.literal('robonet'),
   version: z.string().regex(/^\d{1,6}\.\d{1,6}\.\d{1,6}$/),
@@ -19,7 +22,7 @@ export const manifestSchema = z.object({
       arch: z.string().max(16),
       file: fileName,
       bytes: z.int().min(1).max(RELEASE_BYTES_MAX),
-      /** BLAKE2b-512, which minisign signs. */
+      /** The file's BLAKE2b-512 digest in hexadecimal, which minisign signs. */
       digest: z.string().regex(/^[0-9a-f]{128}$/),
       /** A `.minisig` for each signing key. */
       signatures: z.array(z.string().max(SIGNATURE_BYTES_MAX)),

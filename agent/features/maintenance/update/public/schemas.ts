@@ -3,7 +3,10 @@ import { RELEASES_PREFIX } from '#agent/features/storage/objects/public/releases
 import type { Immutable } from '#agent/platform/contract/contract.ts';
 import { releaseAddress } from '#agent/platform/contract/inputs.ts';
 
-/** After the default times of the packages' and the apps' updates. */
+/**
+ * The default schedule for updates of roboNet: Sunday at 05:00, after the default times of the packages' and the apps'
+ * updates.
+ */
 export const DEFAULT_CRON = '0 5 * * 0';
 
 export const address = releaseAddress;

@@ -1,4 +1,4 @@
-/** The leader's look for a new release at the address that the owner has approved. */
+/** The leader's check for a new release at the address that the owner has approved. */
 import { randomBytes } from 'node:crypto';
 import { dueOf } from '#agent/features/work/workflows/public/timing.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -13,7 +13,10 @@ import { type Check, CHECK_KEY, readRecords, type Rollout, SCHEDULED_KEY } from 
 import { type Reading, readManifest } from './source.ts';
 import { refuseOlderManifest, verifyManifest } from './verify.ts';
 
-/** Throws unless the source has a signed release that is not older than this agent. */
+/**
+ * Reads and verifies the source's manifest, and returns a new rollout of it. Throws unless the release is signed and
+ * not older than this agent.
+ */
 export async function draftRollout(reading: Reading): Promise<{ rollout: Rollout; manifest: Manifest }> {
   const keys = trustedKeys();
   const signed = await readManifest(reading);
@@ -26,7 +29,10 @@ export async function draftRollout(reading: Reading): Promise<{ rollout: Rollout
   };
 }
 
-/** The first look at an address only reports. */
+/**
+ * Returns whether to wait, to check the address, or to check it and install a new release. The first check of an
+ * address never installs.
+ */
 export function dueAction(
   { cron, timezone }: Channel,
   last: Check | undefined,

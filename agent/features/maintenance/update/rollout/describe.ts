@@ -1,4 +1,7 @@
-/** Texts with several readers. Those of a rollout and a channel complete "Would …". */
+/**
+ * Descriptions of rollouts and release channels that several clients show. `describeRollout` and `describeChannel`
+ * complete "Would …".
+ */
 import type { Channel, Source } from '../public/schemas.ts';
 import type { Rollout } from './records.ts';
 
@@ -20,7 +23,10 @@ export function describeChannel(channel: Channel | null): string {
 
 export const describeUpdate = (version: string): string => `the update to roboNet ${version}`;
 
-/** Without a `failure`, the nodes in `names` were lost. */
+/**
+ * Describes why a rollout has stopped at the nodes in `names`. Without a `failure`, those nodes went offline and have
+ * not returned.
+ */
 export function describeStop(version: string, names: string, failure: string | undefined): string {
   const cause = failure ?? 'they went offline while they installed it, and have not returned';
   return `${describeUpdate(version)} has stopped at ${names}: ${cause}`;

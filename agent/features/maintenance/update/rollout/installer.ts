@@ -35,9 +35,9 @@ const saved = installation.extend({
   rollout: z.string(),
   version: z.string(),
   before: working.optional(),
-  /** The operation was cancelled after the download, so the trial must fail. */
+  /** True if the operation was cancelled after the download, so that the trial must fail. */
   isCancelled: z.boolean().optional(),
-  /** The trials that were undone because this remote device reached no member. */
+  /** The number of trials that were rolled back because this remote device reached no other node. */
   cutOffTrials: z.int().optional(),
 });
 type State = z.output<typeof saved>;
@@ -47,9 +47,12 @@ export class Installer {
   readonly #releases: ReleaseExchange;
   readonly #file: StateFile;
   #state: State | undefined;
-  /** This process has asked for the restart, so the trial has not begun. */
+  /** True once this process has requested its restart, and the trial has therefore not begun yet. */
   #isExiting = false;
-  /** The operation ends with a failed download, so that it does not lock this node while the source is unreachable. */
+  /**
+   * When a failed download is next tried (monotonic), and the delay after that. The operation ends with each failed
+   * download, so that it does not lock this node while the source is unreachable.
+   */
   #retry = { at: 0, delayMs: RETRY_MS_MIN };
 
   constructor(platform: Platform, releases: ReleaseExchange) {
@@ -63,14 +66,20 @@ export class Installer {
     return this.#state && { phase: this.#state.phase, detail: this.#state.detail };
   }
 
-  /** The returned function says why the trial should fail. Undefined unless a rollout's release is on trial. */
+  /**
+   * Starts to watch this node's apps during a trial. The returned function gives the reason why the trial should fail,
+   * or null. Undefined unless a rollout's release is on trial.
+   */
   watchTrial(): (() => string | null) | undefined {
     if (this.#state?.phase !== 'restarting' || this.#state.before === undefined) return undefined;
     const broken = watchTrial(this.#platform, this.#state.before);
     return () => (this.#state?.isCancelled === true ? CANCELLED : broken());
   }
 
-  /** Begins this node's turn, or reports on it. Any member can ask, so the node reads its turn from the store. */
+  /**
+   * Begins this node's step of a rollout, or reports on it. Any node can send the request, so this node checks in the
+   * key-value store that its step has come.
+   */
   async request(id: string): Promise<Installation> {
     const { authority, clock, members, stateDirectory } = this.#platform;
     const { version } = this.#ownTurn(id);
@@ -91,7 +100,7 @@ export class Installer {
     return state;
   }
 
-  /** One step of the operation. */
+  /** Performs one step of the operation: downloads and installs the release, or waits for its trial. */
   async advance(signal: AbortSignal): Promise<void> {
     const state = this.#state;
     if (state?.phase === 'downloading') return this.#install(state, signal);
@@ -141,7 +150,7 @@ export class Installer {
     }
   }
 
-  /** A program may have taken a hold during the download. */
+  /** Throws if a hold postpones the update. A program may have taken a hold during the download. */
   async #requireNoHold(version: string, signal: AbortSignal): Promise<void> {
     const platform = this.#platform;
     const interruption = { what: describeUpdate(version), isUnattended: readRecords(platform.store).isScheduled };
@@ -168,7 +177,10 @@ export class Installer {
     return offer;
   }
 
-  /** From a node that has it. Otherwise a voter, or at last this node, passes it on from the source. */
+  /**
+   * Downloads the release from a node that has it. Otherwise a voter, or as a last resort this node, relays it from the
+   * source.
+   */
   async #download(offer: Offer, signal: AbortSignal): Promise<void> {
     const { log, members, stateDirectory } = this.#platform;
     const copies = (await this.#releases.offers(offer.arch)).filter((each) => each.offer.digest === offer.digest);
@@ -180,7 +192,7 @@ export class Installer {
     await fetchFirst([{ offer, holders }], { read, stateDirectory, note, onFailure, signal }, () => undefined);
   }
 
-  /** Keeps the cause of a download that is failing, and forgets it once data arrives again. */
+  /** Records the cause of a download that is failing, and clears it once data arrives again. */
   #reportDownload(cause: string | undefined): void {
     const state = this.#state;
     if (state?.phase !== 'downloading' || (cause === undefined) === (state.detail === '')) return;

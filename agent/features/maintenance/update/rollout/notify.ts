@@ -1,4 +1,7 @@
-/** Tells the owner's alert receivers of failures. The store records what was sent, so the next leader sends the rest. */
+/**
+ * Notifies the owner's alert receivers of failures. The key-value store records what was sent, so the next leader sends
+ * only the rest.
+ */
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
 import { CHECK_FAILURES_MAX } from '../public/limits.ts';

@@ -1,4 +1,7 @@
-/** A node's turn as an operation, whose lock keeps other work on the node apart. It restarts a voter, so it is local. */
+/**
+ * A node's step of a rollout as an operation, whose lock excludes other work on the node. The operation is local,
+ * because it may restart a voter.
+ */
 import * as z from 'zod';
 import { nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
 import type { OperationSteps } from '#agent/platform/feature.ts';

@@ -6,7 +6,10 @@ import { archOf } from '../install/rollout-plan.ts';
 import type { Records, Turn } from './records.ts';
 import { isNewer } from './verify.ts';
 
-/** A node rolls back a release that does not start, so one lost canary is more likely a fault of its machine. */
+/**
+ * The rollout policy for releases. It tolerates one lost canary: a node rolls back a release that does not start, so
+ * the cause is more likely its machine.
+ */
 export const RELEASE_POLICY: RolloutPolicy = {
   nodesAtOnce: NODES_AT_ONCE,
   lostAfterMs: LOST_MS,
@@ -22,7 +25,10 @@ export function hasJustStopped({ liveness, lastSeen }: NodeView, now: number): b
   return liveness === 'stopped' && lastSeen !== null && now - lastSeen < UPDATE_MS_MAX;
 }
 
-/** The steps of the present rollout. A repeated rollout inherits those under way, so that a node on trial is no proof. It does pass over a canary that has died. */
+/**
+ * Returns the steps of the current rollout. A repeated rollout inherits the steps in progress, so that a node on trial
+ * does not count as a success. The step of a canary that has died is not inherited.
+ */
 export function turnsOf({ turns, earlierTurns }: Records, nodes: readonly NodeView[], now: number): readonly Turn[] {
   const present = nodes.filter((node) => isOnline(node) || hasJustStopped(node, now));
   const inherited = earlierTurns
@@ -31,11 +37,14 @@ export function turnsOf({ turns, earlierTurns }: Records, nodes: readonly NodeVi
   return [...turns, ...inherited];
 }
 
-/** A node whose version is unknown counts as outdated. */
+/** Whether the node runs an older version than `version`. A node whose version is unknown counts as outdated. */
 export const isOutdated = ({ capabilities }: NodeView, version: string): boolean =>
   capabilities === null || isNewer(version, capabilities.agentVersion);
 
-/** A release that has failed or was cancelled is not tried again unasked. Its publisher may go back to an earlier one. */
+/**
+ * Whether a published version may be reported or installed by the schedule. A release that has failed or was cancelled
+ * is not tried again without a request, but its publisher may go back to an earlier release.
+ */
 export function isUndecided(version: string, { latest, turns }: Records, nodes: readonly NodeView[]): boolean {
   if (latest === undefined || isNewer(version, latest.version)) return true;
   const isAbandoned = latest.isCancelled || turns.some(hasFailed);
@@ -46,7 +55,10 @@ export function isKnownOutdated(node: NodeView, version: string): boolean {
   return node.capabilities !== null && isOutdated(node, version);
 }
 
-/** Each processor type has its own canary. */
+/**
+ * Returns each node's state in the current rollout. Nodes are grouped by processor type, and each group has its own
+ * canary.
+ */
 export function participantsOf(
   records: Records,
   members: readonly NodeView[],
@@ -61,7 +73,7 @@ export function participantsOf(
     const state = turn === undefined ? idleStateOf(node, version) : stateOf(turn, node, now);
     return { node, state, since: turn?.since, group: archOf(node), mayBeAway: mayBeAway(node) };
   });
-  // The removal of the node on which a release has failed must not let the next one go.
+  // The rollout must stay stopped if the node on which the release has failed is removed.
   const isFailureRemoved = turns.some(hasFailed) && !listed.some(({ state }) => state === 'failed');
   const [anyNode] = members;
   if (!isFailureRemoved || anyNode === undefined) return listed;
@@ -77,6 +89,6 @@ function idleStateOf(node: NodeView, version: string): Participant['state'] {
 function stateOf({ phase }: Turn, node: NodeView, now: number): Participant['state'] {
   if (phase === 'failed' || phase === 'done') return phase;
   if (phase === 'skipped') return 'excluded';
-  // A node restarts as soon as its download ends, usually before it is asked again.
+  // A node restarts as soon as its download ends, usually before it is polled again.
   return phase === 'restarting' || hasJustStopped(node, now) ? 'changing' : 'preparing';
 }

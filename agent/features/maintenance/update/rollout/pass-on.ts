@@ -8,7 +8,7 @@ import { readRecords } from './records.ts';
 import { type Reading, readFile, readManifest } from './source.ts';
 import { verifyManifest } from './verify.ts';
 
-/** This node's own release, or an agent of the approved rollout, for a node that cannot reach its source. */
+/** Streams this node's own release or, for a node that cannot reach the source, an agent of the approved rollout. */
 export function streamRelease(
   { api, store, stateDirectory }: Platform,
   { digest, offset }: { readonly digest: string; readonly offset: number },
@@ -22,7 +22,10 @@ export function streamRelease(
   return streamKept(stateDirectory, digest, offset);
 }
 
-/** A later release replaces the folder, so the manifest is read before the far larger agent. */
+/**
+ * Streams an agent from the rollout's source. Checks the manifest before the far larger agent, because a later release
+ * replaces the folder.
+ */
 async function* fromSource(
   reading: Reading,
   { digest, file, bytes }: Manifest['agents'][number],

@@ -78,7 +78,10 @@ export const releaseRollout: ApprovedRollout<Input> = {
     return reports.flatMap(({ turn, isStalled }) => (isStalled === true && turn !== undefined ? turn.node : []));
   },
 
-  /** Agents of release 0.5 do not see the cancellation, but a failed step stops them too. */
+  /**
+   * Records a failed step for the next outdated node. Agents of release 0.5 do not see the cancellation, but a failed
+   * step stops them too.
+   */
   async onCancel(platform, { version }) {
     const records = readRecords(platform.store);
     const hasRestarted = (aid: string): boolean =>
@@ -96,7 +99,7 @@ export const releaseRollout: ApprovedRollout<Input> = {
   },
 };
 
-/** Returns false if another node has changed the progress since `records` was read. */
+/** Stores the rollout's steps. Returns false if another node has changed the progress since `records` was read. */
 async function saveTurns({ store }: Platform, records: Records, turns: readonly Turn[]): Promise<boolean> {
   const { rollout, progressRevision } = records;
   const { succeeded } = await store.transact({
@@ -107,7 +110,7 @@ async function saveTurns({ store }: Platform, records: Records, turns: readonly 
 }
 
 interface Report {
-  /** Undefined once the node's step is over. */
+  /** The node's step as it reports it now. Undefined once the step is over. */
   readonly turn: Turn | undefined;
   readonly isStalled?: boolean;
 }

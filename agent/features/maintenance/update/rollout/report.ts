@@ -1,4 +1,4 @@
-/** What `update status`, the page and `status` say about releases. It asks no other node. */
+/** What `update status`, the page and `status` report about releases. Contacts no other node. */
 import {
   hasLeftUnchanged,
   isLost,
@@ -43,7 +43,10 @@ export function situationOf(platform: Platform): Situation {
   return { records: readRecords(store), members: members.list(), now: clock.wall(), mayBeAway };
 }
 
-/** Undefined unless the release has failed on a node, or too many canaries are lost. */
+/**
+ * Returns why the rollout has stopped. Undefined unless the release has failed on a node, or too many canaries are
+ * lost.
+ */
 export function whyStopped({ records, members, now, mayBeAway }: Situation): string | undefined {
   const { rollout, turns } = records;
   if (rollout === undefined) return undefined;
@@ -173,7 +176,9 @@ function* rolloutProblems(situation: Situation): Generator<Problem> {
     };
 }
 
-/** Says why a node's step does not advance. Undefined while it does, or while the node is away as expected. */
+/**
+ * Returns why a node's step does not advance. Undefined while it advances, or while the node is offline as expected.
+ */
 function delayOf(turn: Turn, version: string, { members, now, mayBeAway }: Situation): string | undefined {
   const node = members.find(({ aid }) => aid === turn.node);
   if (node === undefined || !isActive(turn) || hasJustStopped(node, now)) return undefined;
@@ -190,7 +195,10 @@ function delayOf(turn: Turn, version: string, { members, now, mayBeAway }: Situa
     : undefined;
 }
 
-/** The leader may not have heard that the download has ended, so a clean stop in either phase counts. */
+/**
+ * Yields a notice for each node that is restarting for the update. A clean stop counts in either phase, because the
+ * leader may not have recorded the end of the download.
+ */
 function* restarts({ turns }: Records, members: readonly NodeView[], now: number): Generator<Problem> {
   for (const { aid, name } of members.filter((node) => hasJustStopped(node, now))) {
     if (!isUpdating(aid, turns)) continue;

@@ -8,7 +8,7 @@ import { type Manifest, manifestSchema } from '../public/manifest.ts';
 
 export interface SignedManifest {
   readonly manifest: string;
-  /** A `.minisig` for each signing key, one after the other. */
+  /** The contents of one `.minisig` file for each signing key, concatenated. */
   readonly signatures: string;
 }
 
@@ -27,13 +27,19 @@ export function verifyManifest({ manifest, signatures }: SignedManifest, keys: r
   return data;
 }
 
-/** An old manifest that is served again could bring back a fixed vulnerability. */
+/**
+ * Throws if the manifest's version is older than the running version. An old manifest that is served again could bring
+ * back a fixed vulnerability.
+ */
 export function refuseOlderManifest({ version }: Manifest, running: string): void {
   if (isNewer(running, version))
     throw new Fault('RN-AGENT-029', `release ${version} is older than ${running}, which is in use`, { next: NEXT });
 }
 
-/** Undefined if the release has no agent for this processor that one of the keys has signed. */
+/**
+ * Returns the offer of the manifest's agent for this processor type. Undefined if there is no such agent that one of
+ * the keys has signed.
+ */
 export function offerFor(manifest: Manifest, arch: string, keys: readonly ReleaseKey[]): Offer | undefined {
   const agent = manifest.agents.find((each) => each.arch === arch);
   if (agent === undefined) return undefined;

@@ -9,7 +9,10 @@ export const working = z.object({ services: z.array(z.string()), failedFeatures:
 export type Working = z.output<typeof working>;
 
 interface Observed extends Working {
-  /** Placed on this node, and not healthy. A service that has moved or was stopped is in neither list. */
+  /**
+   * The services that are placed on this node and are not healthy. A service that has moved or was stopped is neither
+   * here nor in `services`.
+   */
   readonly unhealthy: readonly string[];
 }
 
@@ -33,7 +36,9 @@ export function whatIsMissing(before: Working, now: Observed): string | null {
   return broken === undefined ? null : `${broken} is no longer healthy`;
 }
 
-/** Compares until the trial ends. The returned function gives the latest finding. */
+/**
+ * Compares this node with `before` until the trial ends. The returned function gives what has stopped working, or null.
+ */
 export function watchTrial(platform: Platform, before: Working): () => string | null {
   let finding: string | null = 'its apps could not be checked';
   const loop = platform.loop('checking the new agent', { every: 5 * SECOND, startNow: true }, async () => {
