@@ -6,7 +6,7 @@ export const BODY_BYTES_MAX = 1024 * 1024;
 export const STREAMS_MAX = 32;
 /** A stream whose reader is this far behind is closed. */
 export const STREAM_BACKLOG_BYTES_MAX = 1024 * 1024;
-/** Events returned at once. */
+/** The most events that one request returns. */
 export const EVENTS_MAX = 1_000;
 /** The client's default timeout. Commands that wait for other nodes set their own. */
 export const ANSWER_MS_MAX = 15_000;

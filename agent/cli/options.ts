@@ -67,7 +67,7 @@ export const machineOptions: readonly OptionSpec[] = [
   dryRunOption,
 ];
 
-/** A count from 1 to 1000. */
+/** Parses a count from 1 to 1000. */
 export function parseCount(text: string): Parsed<number> {
   const count = Number(text);
   return /^\d{1,4}$/.test(text) && count >= 1 && count <= 1_000

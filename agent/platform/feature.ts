@@ -239,7 +239,7 @@ export interface NodeApp {
 
 export type WireHandler = (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array;
 
-/** One handler for several wire calls. */
+/** Returns a table of wire handlers that routes all these call names to one function. */
 export function wireHandlers<Name extends string>(
   names: readonly Name[],
   handle: (name: Name, body: Uint8Array, from: string) => ReturnType<WireHandler>,

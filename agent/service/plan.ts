@@ -85,12 +85,12 @@ export function planUnmounts(mountInfo: string, pool: string | undefined): reado
   });
 }
 
-/** A step that must succeed. */
+/** Returns a step that runs `systemctl` with these arguments, and must succeed. */
 export function systemctl(...words: readonly string[]): ServiceStep & { readonly kind: 'systemctl' } {
   return { kind: 'systemctl', arguments: words, optional: false };
 }
 
-/** One line for `--dry-run` and progress. */
+/** Describes a step in one line, for `--dry-run` and progress output. */
 export function describeStep(step: ServiceStep): string {
   switch (step.kind) {
     case 'write-unit':

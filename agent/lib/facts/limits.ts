@@ -28,7 +28,7 @@ export const limits = {
   clearedConditionMs: 24 * 3_600_000,
   /** A condition that returns this soon after it cleared is the same episode. */
   sameEpisodeMs: 60_000,
-  /** Uptime before an unsynchronised clock counts. */
+  /** The uptime after which an unsynchronised clock is reported as a problem. */
   clockGraceSeconds: 120,
   /** How often sensors are looked for again. */
   sensorSearchMs: 300_000,

@@ -154,7 +154,7 @@ type Intersection<Union> = (Union extends unknown ? (part: Union) => void : neve
   ? All
   : never;
 
-/** One section of every contract, merged. */
+/** One section, such as `api` or `rpc`, of all features' contracts, merged into one type. */
 export type Declared<Section extends keyof Contract> = Intersection<
   { [Name in keyof Contracts]: Contracts[Name] extends Record<Section, infer Specs> ? Specs : never }[keyof Contracts]
 >;
@@ -169,7 +169,7 @@ export type Immutable<Value> = Value extends string | number | Uint8Array
       ? { readonly [Key in keyof Value]: Immutable<Value[Key]> }
       : Value;
 
-/** What a caller passes. */
+/** The type of a method's input as a caller passes it, before defaults are applied. */
 export type InputOf<Spec> = Spec extends { input: z.ZodType } ? Immutable<z.input<Spec['input']>> : never;
 /** What a handler receives, with defaults applied. */
 export type ParsedInputOf<Spec> = Spec extends { input: z.ZodType } ? Immutable<z.output<Spec['input']>> : never;

@@ -96,7 +96,7 @@ export const ALL_APPS = appLock('*');
 export interface OperationEvent {
   readonly kind: 'line' | 'note' | 'progress' | 'data';
   readonly text?: string | undefined;
-  /** JSON of at most 16 KiB. */
+  /** The event's payload, as JSON of at most 16 KiB. */
   readonly data?: unknown;
 }
 

@@ -7,7 +7,7 @@ const hostName = z.string().min(1).max(253);
 
 export const listenSchema = z.object({
   host: hostName,
-  /** 0 takes any free port. */
+  /** The TCP port to listen on; 0 takes any free port. */
   port: z.int().min(0).max(65_535),
   tls: z.union([z.enum(['off', 'self-signed']), z.object({ cert: pem, key: pem })]).default('off'),
   allowedHosts: z.array(hostName).max(32).default([]),

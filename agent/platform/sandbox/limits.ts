@@ -8,7 +8,7 @@ export const SANDBOX_LIMITS = {
   memoryShareDefault: 0.5,
   /** Largest memory limit of a command, as a share of the machine's memory. */
   memoryShareMax: 0.8,
-  /** Processes and threads of one command. */
+  /** The most processes and threads of one sandboxed command. */
   processesMax: 128,
   /** Devices in one grant, and writable folders in one grant. */
   grantedPathsMax: 8,

@@ -18,7 +18,7 @@ export type TokenPair = readonly [request: string, response: string];
 
 /** A standby that the fence can contact. By responding, it promises to wait for a whole lease before it writes. */
 export interface Promiser {
-  /** An IP address. */
+  /** The standby's IP address. */
   readonly host: string;
   readonly port: number;
   readonly tokens: readonly TokenPair[];

@@ -23,7 +23,7 @@ const PROPERTIES = [
 ];
 
 export interface GuardKill {
-  /** Milliseconds since boot. */
+  /** When the process was killed, in milliseconds since boot. */
   readonly at: number;
   readonly unit: string;
   readonly process: string;
@@ -53,7 +53,7 @@ export class MemoryGuard {
     this.#isStarted = true;
   }
 
-  /** The last kill in each unit. */
+  /** Returns the guard's last kill in each unit. */
   kills(): readonly GuardKill[] {
     const report = existsSync(this.#report) ? readFileSync(this.#report, 'utf8') : '';
     return [...report.matchAll(/^(\d+) (\S+) (.*)\n/gm)].map(([, seconds, unit = '', process = '']) => ({

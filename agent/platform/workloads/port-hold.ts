@@ -118,7 +118,7 @@ export const PORT_HOLDS: Port<PortHolds> = {
 
 class NftablesHolds implements PortHolds {
   readonly #runDirectory: string;
-  /** The rules, by service. */
+  /** The nftables rules that were last applied, by service. */
   readonly #applied = new Map<string, string>();
   /** Serializes rule changes, so that a release cannot overtake an `apply` that has passed its deadline. */
   readonly #inOrder = new Semaphore(1);

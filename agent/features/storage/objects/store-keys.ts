@@ -42,7 +42,7 @@ export class StoreKeys {
     return this.#published;
   }
 
-  /** Reads the mesh's list again. */
+  /** Rereads the mesh's list of published data keys. */
   refresh(): void {
     this.#published = this.#list.local.list('').entries.map(({ value }) => value);
   }

@@ -73,7 +73,7 @@ export interface Environment {
   call<Name extends Method>(node: string, method: Name, request: Message<Input<Name>>): Promise<Message<Output<Name>>>;
   /** Whether a late chunk is on its way from that node, and no other node would deliver it sooner. */
   isWorthAwaiting?(node: string): boolean;
-  /** Milliseconds since 1970. */
+  /** Returns the wall-clock time in milliseconds since 1970. */
   now(): number;
   /** Returns this node's total running time in milliseconds. Setting the clock does not change it. */
   elapsed(): number;

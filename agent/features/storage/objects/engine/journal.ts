@@ -141,7 +141,7 @@ export class Journal {
     return isCurrent;
   }
 
-  /** Appends everything, and ends a rewrite. */
+  /** Appends all records that the journal lacks, and finishes a rewrite if one is under way. */
   async catchUp(isIndexComplete: () => boolean): Promise<void> {
     if (this.#state === 'closed') return;
     while (!this.append(isIndexComplete())) await new Promise<void>((resolve) => this.#env.after(0, resolve));

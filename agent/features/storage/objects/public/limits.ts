@@ -16,7 +16,7 @@ export const OBJECT_LIMITS = {
   metadataBytesMax: 4 * KIB,
   /** Entries in one page of a listing. */
   pageEntriesMax: 1_000,
-  /** Parts of a multipart upload. */
+  /** The most parts of a multipart upload. */
   partsMax: 10_000,
   /** An unfinished multipart upload is deleted after this time. */
   uploadMsMax: 7 * 24 * 60 * MINUTE,

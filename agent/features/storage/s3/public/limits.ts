@@ -6,21 +6,21 @@ export const S3_LIMITS = {
   clockSkewMsMax: 15 * MINUTE,
   /** Longest validity of a presigned URL. */
   presignedMsMax: 7 * 24 * 60 * MINUTE,
-  /** UTF-8 bytes of a key. */
+  /** The longest object key, in UTF-8 bytes. */
   keyBytesMax: 1_024,
   /** Every part of a multipart upload but the last has at least this size. */
   partBytesMin: 5 * 1024 * 1024,
   /** An XML request body; a larger one is refused. */
   xmlBytesMax: 2 * 1024 * 1024,
-  /** Keys in one batch delete. */
+  /** The most object keys in one batch delete. */
   deleteKeysMax: 1_000,
-  /** Tags of an object. */
+  /** The most tags on an object. */
   objectTagsMax: 10,
-  /** Tags of a bucket. */
+  /** The most tags on a bucket. */
   bucketTagsMax: 50,
-  /** Characters of a tag's key. */
+  /** The longest key of a tag, in characters. */
   tagKeyMax: 128,
-  /** Characters of a tag's value. */
+  /** The longest value of a tag, in characters. */
   tagValueMax: 256,
   /** The largest size of a bucket's CORS rules, or of its expiry rules. */
   settingBytesMax: 32 * 1024,
@@ -28,9 +28,9 @@ export const S3_LIMITS = {
   formBytesMax: 20 * 1024,
   /** An object records the checksums of this many parts, and this many changes of the part size. With more, it records none. */
   recordedPartsMax: 256,
-  /** Named keys of a mesh. */
+  /** The most named access keys in a mesh. */
   keysMax: 20,
-  /** Buckets of one named key. */
+  /** The most buckets that one named access key can list. */
   keyBucketsMax: 8,
   /** A node confirms with the quorum that its copy of the keys is current, unless it did so this recently. */
   keyCheckMs: 2_000,
