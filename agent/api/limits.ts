@@ -1,8 +1,8 @@
 /** Limits of the local API. */
 
-/** Largest request body; more is refused with 413. */
+/** The largest JSON request body; a larger one is refused with RN-AGENT-008. */
 export const BODY_BYTES_MAX = 1024 * 1024;
-/** Event streams open at once; further ones are refused with 503. */
+/** The most event streams that are open at once; further ones are refused with RN-AGENT-002. */
 export const STREAMS_MAX = 32;
 /** A stream whose reader is this far behind is closed. */
 export const STREAM_BACKLOG_BYTES_MAX = 1024 * 1024;
