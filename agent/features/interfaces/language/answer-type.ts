@@ -26,10 +26,10 @@ const TYPES: readonly AnswerType[] = [
   },
   { question: /\bwhy\b.*\b(?:slow|sluggish)\b/, value: /%|\bslow/, subject: 'The cause' },
 ];
-/** The answer already says that there is no such value. */
+/** Matches an answer that already states that there is no such value. */
 const DENIAL = /\b(?:unknown|no|not|none|never|nothing|nobody|0)\b/i;
 
-/** A sentence that says what the answer lacks, or the empty string. */
+/** Returns a sentence that names the value that the answer lacks, or the empty string if it lacks none. */
 export function missingFrom(answer: string, question: string): string {
   const missing = TYPES.find((type) => type.question.test(question) && !type.value.test(answer));
   return missing === undefined || DENIAL.test(answer) ? '' : `${missing.subject} is unknown.`;

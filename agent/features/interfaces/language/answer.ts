@@ -48,7 +48,10 @@ export function answerOf(
 
 export const isAboutDisks = (stage: Graph): boolean => stepOf(stage, 'scatter')?.questions.includes('disk') === true;
 
-/** The disk query measures only the usage of what is mounted, so a missing or failing disk does not show in it. */
+/**
+ * Adds the mesh's disk problems to an answer about disk usage. The disk query measures only mounted disks, so it does
+ * not show a missing or failing disk.
+ */
 function withDiskHealth(usage: string, stage: Graph, result: Conclusion, problems: readonly ListedProblem[]): string {
   const on = stepOf(stage, 'query')?.on ?? [];
   const warnings = problems.filter(({ severity }) => severity !== 'notice');
@@ -60,7 +63,10 @@ function withDiskHealth(usage: string, stage: Graph, result: Conclusion, problem
   return `${usage} \`robonet status\` has ${warnings.length === 0 ? 'no' : 'other'} warnings.`;
 }
 
-/** Packages, processes and systemd units are easily taken for the mesh's services. */
+/**
+ * Returns a note on what the answer covers, or the empty string. Users easily mistake packages, processes and systemd
+ * units for the mesh's apps and services.
+ */
 function coverageOf(stage: Graph, { found }: Conclusion): string {
   const updates = conditionsOf(stage).find(({ match }) => match?.['finding'] === OUTDATED);
   const mayReassure = updates !== undefined && (updates.rows === 'none' || found?.length === 0);
@@ -87,7 +93,10 @@ export function scopeOf(stage: Graph): Record<'isPresence' | 'isNarrow' | 'names
   };
 }
 
-/** The problems that the queries do not report. "Is anything down?" and "is anything failing?" also mean apps, workflows and backups. */
+/**
+ * Returns a clause with the mesh's problems that the node queries do not report. "Is anything down?" and "is anything
+ * failing?" also ask about apps, workflows and backups.
+ */
 function meshClauses(stage: Graph, problems: readonly ListedProblem[], answered: readonly string[]): readonly string[] {
   const isAboutAll = (stepOf(stage, 'query')?.on.length ?? 0) === 0;
   const { isPresence, isNarrow, namesProblems } = scopeOf(stage);
@@ -105,7 +114,10 @@ function meshClauses(stage: Graph, problems: readonly ListedProblem[], answered:
   return texts.length === 0 ? [] : [`the mesh's problems include: ${listOf(texts, 3)}`];
 }
 
-/** The missing values, after the alternatives of an "or" that can be ruled out without them. */
+/**
+ * Returns clauses that name the values that are unknown for some nodes. A first clause names the alternatives of an
+ * "or" that can be ruled out without those values.
+ */
 function unknownClauses(
   stage: Graph,
   { answered, found, unknown, silent, failed }: Conclusion,
@@ -224,7 +236,10 @@ function matchClause(
   return `${only} ${predicateOf(condition, verbs, false, false)}${values.length === 0 ? '' : ` (${listOf(values, 3)})`}`;
 }
 
-/** The rows to show: those of the matching nodes, and for a query with conditions only the rows that pass one. */
+/**
+ * Returns the rows to show: the rows of the matching nodes, and for a query with conditions only the rows that pass a
+ * condition.
+ */
 export function detailsOf(stage: Graph, { answered, found }: Conclusion, verbs: Verbs): readonly Details[] {
   if (stepOf(stage, 'synthesize')?.as === 'presence') return [];
   return answered.flatMap(({ question: name, answers }) => {
@@ -240,7 +255,7 @@ export function detailsOf(stage: Graph, { answered, found }: Conclusion, verbs: 
   });
 }
 
-/** The same as one table, with anomalies or missing nodes first. */
+/** Returns the result of a stage as one table. Anomalies, and nodes that gave no result, come first. */
 export function rowsOf(stage: Graph, conclusion: Conclusion, verbs: Verbs): readonly Row[] {
   const { anomalies, failed, silent, unknown } = conclusion;
   const notes = [...failed, ...silent, ...unknown].map(({ name, why }) => ({ node: name, note: why }));

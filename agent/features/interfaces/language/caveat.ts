@@ -1,9 +1,12 @@
-/** What an answer says first if its plan does not cover the whole question. Pure. */
+/** The caveats that an answer begins with if its plan does not cover the whole question. Pure. */
 import { listOf, withLead } from '#agent/platform/contract/answers.ts';
 import type { PlanReading } from './reading.ts';
 import { ONLY_PRESENT } from './tense.ts';
 
-/** The result has no `sentence`, so that a client runs the one that was typed, and gets the caveat. */
+/**
+ * Marks a plan as ignoring some words of the question, so that its answer names them. The result has no `sentence`, so
+ * a client runs the sentence as typed and gets the caveat.
+ */
 export function ignoring(reading: PlanReading, ignored: readonly string[]): PlanReading {
   const plan = { ...reading };
   delete plan.sentence;

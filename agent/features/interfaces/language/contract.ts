@@ -8,7 +8,7 @@ import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 
 export interface SentencePlan {
   readonly kind: 'plan';
-  /** The same for the same sentence on every node. */
+  /** The plan ID. A sentence has the same ID on every node. */
   readonly id: string;
   readonly steps: Graph;
   /** After a correction, the whole sentence to pass to `language.run`. */
@@ -29,28 +29,34 @@ export interface SentencePlan {
 
 export type Interpretation =
   | SentencePlan
-  /** At most three choices. Each is a whole sentence that has a plan. */
+  /** The sentence is ambiguous. Offers at most three choices, each a whole sentence that has a plan. */
   | { readonly kind: 'choices'; readonly message: string; readonly choices: readonly string[] }
-  /** `unsupported`: a change that no sentence makes. `not-an-order`: a prohibition, or a question about a change. */
+  /**
+   * The sentence is refused. The reason `unsupported` means a change that sentences cannot make; `not-an-order` means a
+   * prohibition, or a question about a change.
+   */
   | {
       readonly kind: 'refusal';
       readonly reason: 'unknown-word' | 'incomplete' | 'unsupported' | 'not-an-order';
       readonly message: string;
-      /** The command that does it in a terminal. */
+      /** The words of the command that does what the sentence asks for in a terminal. */
       readonly command?: readonly string[];
       /** The input of `changes.plan`, if that command is a change. `message` then includes its plan. */
       readonly change?: AskedChange;
-      /** Where the web page does the same. */
+      /** The place on the web page that does what the sentence asks for. */
       readonly page?: PageTarget;
     };
 
 export interface SentenceResult {
   readonly id: string;
-  /** One plain sentence. */
+  /** The answer, as one plain sentence. */
   readonly answer: string;
   /** Details with formatted values, exceptions first. The keys are the headings. */
   readonly rows: readonly Readonly<Record<string, Cell>>[];
-  /** The high-risk request that was made. Follow it with the `request` method. */
+  /**
+   * The ID of the high-risk request that the sentence made, or null if it made none. Follow it with the `request`
+   * method.
+   */
   readonly request: string | null;
 }
 
@@ -60,7 +66,7 @@ export interface SpeechGrammar {
   readonly templates: readonly { readonly template: string; readonly changes: boolean }[];
   /** The spoken entries of each list, such as `node: ['pi attic']`. The parser accepts them in this form. */
   readonly lists: Readonly<Record<string, readonly string[]>>;
-  /** Further words that the parser knows, for a recogniser that does not need whole templates. */
+  /** Further words that the parser accepts, for a recogniser that does not need whole templates. */
   readonly words?: readonly string[];
   /** Broader templates, for a language model. Not each of their sentences has a plan, and a list may be missing. */
   readonly phrasings?: readonly string[];

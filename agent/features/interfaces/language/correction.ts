@@ -12,14 +12,20 @@ const LEADING = new RegExp(
   `^(?:(?:${MARKER}\\b[ ,.…]*)+(.+)|(?:(?:and )?(?:what|how) about|and|same for|now for) (.+)|(.+) instead\\W*)$`,
   'i',
 );
-/** Without punctuation, "no" may negate what follows it: "no need to update", "no reboot". */
+/**
+ * Matches a "no" without punctuation, which may negate the next word instead of starting a correction: "no need to
+ * update", "no reboot".
+ */
 const BARE_NO = new RegExp(`\\bno +(?!(?:${MARKER}|the)\\b)\\w`, 'i');
 const NEGATION = /\b(not|no|never|nothing|cancel|stop|wait|forget|leave)\b|n't/i;
 
 export interface Correction {
   readonly earlier: string;
   readonly fix: string;
-  /** "What about nas?" continues a question, and "no nas" may negate. Neither makes an order. */
+  /**
+   * Whether the correction may only produce a question, never a change. "What about nas?" continues a question, and "no
+   * nas" may be a negation.
+   */
   readonly isReadOnly: boolean;
 }
 
@@ -41,7 +47,10 @@ export function correctionIn(sentence: string, previous: string | undefined): Co
   return { earlier, fix, isReadOnly: isFollowUp || BARE_NO.test(sentence) };
 }
 
-/** Replaces the fewest words that give a plan, preferring one of the same kind as before. Several such plans become choices. */
+/**
+ * Applies a correction by replacing the fewest words of the earlier sentence that give a plan, preferring a plan of the
+ * same kind as before. If several plans fit, returns them as choices.
+ */
 export function applyCorrection(
   { earlier, fix, isReadOnly }: Correction,
   parse: (sentence: string) => Reading,
@@ -111,7 +120,10 @@ export function applyCorrection(
   };
 }
 
-/** "Alerts on nas" and "alerts on attic" make the same call, and differ in their answers. */
+/**
+ * Returns a key that is equal for plans with the same meaning. It includes a question's wording, because "alerts on
+ * nas" and "alerts on attic" make the same call but have different answers.
+ */
 function meaningOf(plan: PlanReading): string {
   return `${planId(plan)} ${plan.intent?.isReadOnly === true ? plan.intent.phrase : ''}`;
 }

@@ -46,12 +46,12 @@ export const POLITE_WORDS: readonly string[] = [...ANYWHERE, ...GREETINGS, REQUE
 
 export interface Utterance {
   readonly words: readonly Word[];
-  /** It has a question mark, and is not a request such as "could you …?". */
+  /** Whether the sentence has a question mark and is not a polite request such as "could you …?". */
   readonly isQuestion: boolean;
   readonly endsAsQuestion: boolean;
-  /** "Would you mind rebooting": a verb in -ing may give an order. */
+  /** Whether a verb in -ing may give an order, as in "would you mind rebooting". */
   readonly allowsGerund: boolean;
-  /** "I need attic rebooted". */
+  /** Whether the sentence began with "I need", "I want" or similar, as in "I need attic rebooted". */
   readonly isWish: boolean;
 }
 
@@ -90,12 +90,12 @@ export function removeCourtesy(all: readonly Word[], isName: (text: string) => b
   };
 }
 
-/** In "okay attic?", "okay" is the question. */
+/** Whether the sentence is only "okay" and names, as in "okay attic?". There "okay" is the question, not a greeting. */
 function isAboutName([first, ...rest]: readonly Word[], isName: (text: string) => boolean): boolean {
   return /^ok(ay)?$/.test(first?.text ?? '') && rest.every(({ text }) => isName(text) || text === '?');
 }
 
-/** Without commas at the ends or twice in a row. */
+/** Removes leading, trailing and repeated commas. */
 export function trim(words: readonly Word[]): readonly Word[] {
   const inner = words.slice(
     Math.max(

@@ -20,7 +20,10 @@ const column = (rows: readonly Row[], name: string): readonly string[] => [
   ...new Set(rows.map((row) => String(row[name]))),
 ];
 
-/** Each completes a sentence that begins with the node's name. */
+/**
+ * For each query, a function that describes a node's rows. Its text completes a sentence that begins with the node's
+ * name.
+ */
 const DESCRIBERS: Readonly<Record<string, Describer>> = {
   inventory: ([row], value) =>
     `is a ${value(row, 'model')} with ${value(row, 'cores')} cores and ${value(row, 'memory')} of memory, running ${value(row, 'os')} with kernel ${value(row, 'kernel')} and agent ${value(row, 'agent')}`,
@@ -71,7 +74,10 @@ const DESCRIBERS: Readonly<Record<string, Describer>> = {
   addresses: (rows) => (rows.length === 0 ? 'has no address' : `has the address ${String(rows[0]?.['address'])}`),
 };
 
-/** `isAll`: these are all the nodes that were asked. */
+/**
+ * Returns clauses that describe the nodes' results for one query. `isAll` is true if `nodes` holds every node that was
+ * queried.
+ */
 export function describeNodes(question: Question, nodes: readonly NodeRows[], isAll: boolean): readonly string[] {
   if (question.name === 'health') return describeHealth(nodes, isAll);
   const numeric = question.columns.filter(({ unit }) => unit !== 'text');

@@ -44,7 +44,7 @@ export function retag({ text, raw, start, end, before }: Token, tag: Tag): Token
   return { ...tag, text, raw, start, end, before };
 }
 
-/** Replaces some tokens with one, at the place of the first. */
+/** Replaces the tokens in `parts` with a single token that has `tag`, at the position of the first part. */
 export function merge(tokens: readonly Token[], parts: readonly Token[], tag: Tag): readonly Token[] {
   const ordered = tokens.filter((token) => parts.includes(token));
   const text = ordered.map((token) => token.text).join(' ');
@@ -81,7 +81,7 @@ export function isAbout(tokens: readonly Token[], ...questions: readonly string[
   return tokens.some((token) => questions.includes(questionOf(token) ?? ''));
 }
 
-/** The tokens around this one, up to the next conjunction, comma or word for nodes. */
+/** Returns the tokens around `token`, up to the nearest conjunction, comma or word for nodes on each side. */
 function phraseAround(tokens: readonly Token[], token: Token): readonly Token[] {
   const isBoundary = (other: Token): boolean => has([other], 'and', 'or', 'comma', 'but', 'if', 'nodes', 'node');
   const at = tokens.indexOf(token);
@@ -94,7 +94,9 @@ function phraseAround(tokens: readonly Token[], token: Token): readonly Token[] 
 
 const UPTIME = { kind: 'topic', question: 'load', column: 'uptime' } as const;
 
-/** "When was attic rebooted?" and "rebooted in the last 2 days" are about uptime. */
+/**
+ * Reads words about rebooting as a question about uptime: "when was attic rebooted?", "rebooted in the last 2 days".
+ */
 const bootTime: Rule = (tokens) => {
   const boot = tokens.find(
     ({ text }) =>
@@ -135,7 +137,10 @@ const bootTime: Rule = (tokens) => {
   return isTime && !has(tokens, 'not') ? merge(tokens, last === undefined ? [boot] : [boot, last], UPTIME) : tokens;
 };
 
-/** "The hottest pi" is about all Pis, and "all 4 nodes" or "the 2 pis" only repeats how many there are. */
+/**
+ * Resolves words for groups of nodes: "the hottest pi" ranks all Pis, and the number in "all 4 nodes" or "the 2 pis" is
+ * dropped if it only repeats the group's size.
+ */
 const groupsOfNodes: Rule = (tokens, lexicon) =>
   tokens.flatMap((token, at) => {
     const previous = tokens[at - 1];
@@ -154,7 +159,7 @@ const groupsOfNodes: Rule = (tokens, lexicon) =>
     return token.value === size && size > 1 && previous?.kind !== 'compare' ? [] : [token];
   });
 
-/** "Which is hotter, attic or shed?" ranks the two. */
+/** Turns a comparison of named nodes into a ranking: "which is hotter, attic or shed?". */
 const comparedNodes: Rule = (tokens) => {
   const names = tokens.filter((token) => token.kind === 'name');
   const isGroup =
@@ -185,7 +190,7 @@ const comparedNodes: Rule = (tokens) => {
   });
 };
 
-/** "Which nodes are up?" asks who is online, unless something else in the sentence is about time. */
+/** Reads "up" as "online", as in "which nodes are up?", unless something else in the sentence is about time. */
 const upAsOnline: Rule = (tokens) => {
   const [up, ...others] = tokens.filter((token) =>
     has(
@@ -231,7 +236,10 @@ const systemAsNode: Rule = (tokens) => {
   );
 };
 
-/** "Is nginx running?", "status of the backup service", "nginx logs". */
+/**
+ * Turns a service's name and the words about it into a condition: "is nginx running?", "status of the backup service",
+ * "nginx logs".
+ */
 const serviceState: Rule = (tokens, lexicon, context) => {
   const isServiceNoun = (token: Token | undefined): boolean => token?.kind === 'topic' && token.question === 'services';
   const isState = (token: Token): boolean =>
@@ -303,7 +311,7 @@ function exists(question: string, column: string, match: Readonly<Record<string,
 
 const SYSTEMS = /^(debian|ubuntu|raspbian|fedora|alpine|armbian|bookworm|bullseye|trixie)$/;
 
-/** "Port 22", "kernel 6.1", "running Debian". */
+/** Turns phrases such as "port 22", "kernel 6.1" and "running Debian" into conditions that match text. */
 const textValues: Rule = (tokens) =>
   tokens.reduce((result, token, at) => {
     const before = tokens[at - 1];
@@ -331,7 +339,10 @@ const textValues: Rule = (tokens) =>
       : result;
   }, tokens);
 
-/** "What is running on attic?" lists processes, "running for 3 days" is uptime, and "running hot" is just hot. */
+/**
+ * Resolves the word "running": "what is running on attic?" lists processes, "running for 3 days" is uptime, and
+ * "running hot" only means hot.
+ */
 const running: Rule = (tokens) =>
   tokens.flatMap((token, at) => {
     const next = tokens[at + 1];
@@ -371,7 +382,9 @@ const running: Rule = (tokens) =>
     ];
   });
 
-/** Memory can be full too, and "a full scan" is just a scan. */
+/**
+ * Resolves the word "full": beside "memory" it refers to memory instead of disks, and in "a full scan" it is dropped.
+ */
 const full: Rule = (tokens) =>
   tokens.flatMap((token, at) => {
     if (!/\b(full|fullest|filling up)$/.test(token.text)) return [token];
@@ -394,7 +407,10 @@ const full: Rule = (tokens) =>
 
 const PROCESS_MEMORY = { kind: 'topic', question: 'processes', column: 'memory' } as const;
 
-/** "Which programs use the most memory?" and "what is eating the memory?" are about processes. */
+/**
+ * Reads "memory" as the memory of processes in questions such as "which programs use the most memory?" and "what is
+ * eating the memory?".
+ */
 const processMemory: Rule = (tokens) => {
   const [first] = tokens;
   const isCulprit =
@@ -423,7 +439,7 @@ const resources: Rule = (tokens) =>
     return ['load', 'memory', 'disk'].map((question) => retag(token, { kind: 'topic', question }));
   });
 
-/** A generic noun gives way to a specific one beside it: "disk status", "cpu temperature", "is the memory ok?". */
+/** Drops a generic noun that stands beside a specific noun: "disk status", "cpu temperature", "is the memory ok?". */
 const genericNouns: Rule = (tokens) =>
   tokens.flatMap((token, at) => {
     const others = phraseAround(tokens, token).filter((other) => other !== token && questionOf(other) !== undefined);
@@ -469,7 +485,10 @@ const genericNouns: Rule = (tokens) =>
       : [token];
   });
 
-/** Queries report the present. Only logs, failures, findings and boot time say anything about the past. */
+/**
+ * Drops words about time that the query covers, and marks the rest as unsupported. Queries report the present; only
+ * logs, failures, findings and boot time cover the past.
+ */
 const tense: Rule = (tokens) =>
   tokens.flatMap((token) => {
     const isUptime = tokens.some(

@@ -19,7 +19,7 @@ interface Consent {
   confirm(action: string): Promise<void>;
 }
 
-/** Says which nodes are left out, or that none matches. */
+/** Prints which nodes the action skips, or that no node matches, and returns the exit code. */
 export function reportTargets(run: StageRun, context: VerbContext): ExitCode {
   const { plan, stage, mesh, conclusion } = run;
   const { output } = context;

@@ -63,7 +63,10 @@ export async function printAnswer(
   return reportMissing(output, count, failed, silent);
 }
 
-/** `part`: the call is one part of a plan that is confirmed as a whole. */
+/**
+ * Runs a plan that is one call of a feature, and returns the exit code. `part` is given if the call belongs to a larger
+ * plan that was confirmed as a whole.
+ */
 export async function callIntent(
   client: AgentClient,
   plan: Plan,

@@ -9,7 +9,7 @@ import { buildCommand, type Chosen, ParseStop } from '#core/node/command-line/bu
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 
-/** Throws a usage error if the command does not accept these words. */
+/** Parses the words of a `robonet` command line. Throws a usage error if the command does not accept them. */
 export async function parseCommandLine(features: readonly Feature[], words: readonly string[]): Promise<Chosen> {
   const groups = features
     .flatMap((feature) => feature.commands?.(features) ?? [])
@@ -33,7 +33,10 @@ export async function parseCommandLine(features: readonly Feature[], words: read
   return choice;
 }
 
-/** The command goes to the same mesh as `robonet do`. It still asks its own questions, unless a script has confirmed the plan. */
+/**
+ * Runs a `robonet` command line against the same mesh as `robonet do`. The command still asks for its own
+ * confirmations, unless a script has confirmed the plan.
+ */
 export async function runCommandLine(
   features: readonly Feature[],
   words: readonly string[],

@@ -84,7 +84,10 @@ export async function doSentence(
   return runStages(client, plan, caveatsOf(reading), mesh, invocation, context);
 }
 
-/** At a terminal, the user picks one of the choices. Otherwise they are part of the error. */
+/**
+ * Lets the user pick one of the offered sentences at a terminal, and returns it. Without a terminal, throws an error
+ * that lists the choices.
+ */
 async function choose(rejection: Rejection, { output, signal }: VerbContext): Promise<string> {
   const { message, choices } = rejection;
   if (choices.length === 0 || output.json || !process.stdin.isTTY || !output.noteInteractive) throw faultOf(rejection);

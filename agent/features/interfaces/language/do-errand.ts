@@ -1,4 +1,7 @@
-/** Errands that a sentence orders: by the same code as `robonet run` and `robonet file`, once they are shown and confirmed. */
+/**
+ * Runs the client-side actions of a sentence (scripts, skills and file transfers) once they are shown and confirmed,
+ * with the same code as `robonet run` and `robonet file`.
+ */
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { ErrandName } from '#agent/features/work/actions/public/errands.ts';
@@ -18,18 +21,21 @@ import { printable } from '#core/terminal/table.ts';
 
 interface Ordered {
   readonly client: AgentClient;
-  /** As it was said: only a node that a person has named gets work before it is trusted (K-3). */
+  /**
+   * The node selection as the sentence gave it. A node that is not yet trusted gets work only if the user named it
+   * (K-3).
+   */
   readonly query: { readonly needs: readonly string[]; readonly on: readonly string[] };
-  /** Who is left of these. */
+  /** The selected nodes that remain after the sentence's conditions. */
   readonly nodes: readonly Party[];
   readonly words: readonly string[];
   readonly reason: string;
   readonly dryRun: boolean;
-  /** Rejects where it is to be left. */
+  /** Asks the user to confirm. Rejects if the user declines. */
   readonly confirm: () => Promise<void>;
 }
 
-/** What carries out each. */
+/** The function that runs each client-side action. */
 export const CARRIERS: Readonly<Record<ErrandName, (ordered: Ordered, context: VerbContext) => Promise<ExitCode>>> = {
   'run-script': async (ordered, context) => {
     const files = await filesAt(ordered.words);
@@ -79,7 +85,7 @@ async function fetchAll(ordered: Ordered, context: VerbContext): Promise<ExitCod
     path,
     to: `${encodeURIComponent(name)}-${basename(path)}`,
   }));
-  // Nobody has typed these names.
+  // The user did not choose these local file names, so an existing file is never overwritten.
   const taken = files.find(({ to }) => existsSync(to));
   if (taken !== undefined)
     throw new Fault('RN-FILE-004', `${taken.to} already exists, and a sentence never overwrites a local file`);
@@ -97,7 +103,7 @@ async function fetchAll(ordered: Ordered, context: VerbContext): Promise<ExitCod
   return reportMissing(context.output, files.length - failed.length, failed, []);
 }
 
-/** Shows what would be done; false for a dry run, a fault where it is not confirmed. */
+/** Prints the steps and asks for confirmation. Returns false for a dry run, and throws if the user does not confirm. */
 async function isWanted(
   { dryRun, confirm }: Ordered,
   steps: readonly string[],

@@ -1,4 +1,4 @@
-/** A sentence with a schedule: the draft is shown, a person confirms it, and this node keeps it. */
+/** Handles a sentence with a schedule: shows the draft, asks for confirmation, and saves the schedule. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { confirmed } from '#agent/cli/confirm.ts';
 import { someNames } from '#agent/cli/gathered.ts';
@@ -17,7 +17,7 @@ import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
 import { costWords, outlookOf } from './outlook.ts';
 import { isStorable } from './wait.ts';
 
-/** A sentence that was read. */
+/** A parsed sentence with its plan, and the client that saves the schedule. */
 export interface ScheduledPlan {
   readonly client: AgentClient;
   readonly sentence: string;
@@ -87,7 +87,7 @@ async function keepWorkflow(
   return runLocalChange({ plan: { steps: [step] }, run }, invocation, context);
 }
 
-/** More often than voters approve anything by themselves. */
+/** Whether the schedule runs more times an hour than voters approve commands automatically. */
 function isOften(steps: Graph): boolean {
   const timing = stepOf(steps, 'schedule')?.timing;
   return timing?.kind === 'interval' && HOUR / (timing.minutes * MINUTE) > APPROVAL_LIMITS.approvedPerHourMax;

@@ -16,7 +16,10 @@ import type { Mesh } from './planner.ts';
 import { bound, conclude } from './stage.ts';
 import { summaryOf } from './wording.ts';
 
-/** `isPart`: they are part of a plan that is confirmed as a whole. */
+/**
+ * Runs the stages of a plan on its nodes, and returns the exit code. `isPart` is true if they belong to a larger plan
+ * that was confirmed as a whole.
+ */
 export async function runStages(
   client: AgentClient,
   plan: Plan,
@@ -103,7 +106,9 @@ export async function runStages(
   return exit;
 }
 
-/** The fault of one step, reworded for the whole sentence, which has no --on. */
+/**
+ * Rewords the error of one step for `robonet do`, which has no `--on` option. Mentions the earlier steps if any ran.
+ */
 function inSentence(fault: Fault, hasActed: boolean): Fault {
   const next = fault.next.includes('--on') ? 'Check the names in the sentence, or name other nodes.' : fault.next;
   const reworded = new Fault(fault, fault.message, { next, cause: fault });

@@ -76,7 +76,10 @@ export const LEVELS = {
   low: 'low, short, out of, running out, run out, runs out, ran out, tight, little, not much, not enough, almost out of, nearly out of, about to run out, starved, starved of, starved for, nearly out, almost out, scarce',
 } as const;
 
-/** `size` words rank by total size where a query has one; `length` words rank by time. */
+/**
+ * Superlatives, as [sort order, sense, words]. `size` words rank by total size if the query reports one; `length` words
+ * rank by time.
+ */
 export const SUPERLATIVES = [
   ['top', 'amount', 'most, under the most, under most'],
   ['bottom', 'amount', 'least, fewest, under the least'],
@@ -116,7 +119,7 @@ export const BOUNDS = {
 
 export interface Scale {
   readonly unit: Unit;
-  /** Converts to the column's unit. */
+  /** Converts a value from the spoken unit to the unit of the query's column. */
   readonly convert: (value: number) => number;
 }
 
@@ -172,7 +175,10 @@ export const CHANGES: readonly (readonly [nearest: OperationName, words: string]
   ],
 ];
 
-/** Things that people ask about and no query reports. Listing them also keeps them from being corrected into a similar word. */
+/**
+ * Things that people ask about and no query reports. Listing them also keeps the spelling corrector from changing them
+ * into a similar word.
+ */
 export const UNSUPPORTED =
   phrases(`fan, swap, battery, wifi, wi-fi, internet, traffic, bandwidth, speed, weather, user, password, file, folder, directory, driver, firmware, bios,
   voltage, light, lamp, heater, printer, router, container, backup, smart, inode, cache, time, date, clock, cost, yesterday, ago, history, trend, average, peak, forecast, will,

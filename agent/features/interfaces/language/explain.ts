@@ -10,7 +10,10 @@ const POWER_ON =
   /^(?:(?:wake|boot|start|power|turn|switch)(?: up| on)? (.+?)(?: back)?(?: up| on)?|bring (.+?) back(?: up| online)?)(?: again)?$/;
 const ENDS = /^(cancel|stop|remove|delete|end|disable|quit|pause|unschedule|turn off|get rid of)\b/;
 
-/** All patterns of a reason must match. */
+/**
+ * Explanations for unsupported requests, as [patterns, message]. A message applies if all its patterns match the
+ * sentence.
+ */
 const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
   [
     [/^(add|connect|join|change|set|switch|move|put|update)\b.*\bwi-?fi\b/],
@@ -84,7 +87,7 @@ function limitOf(text: string): string | undefined {
   return REASONS.find(([patterns]) => patterns.every((pattern) => pattern.test(text)))?.[1];
 }
 
-/** Whether the sentence asks for something that sentences are known not to do. */
+/** Whether the sentence asks for something that `robonet do` is known not to support. */
 export function hasKnownLimit(sentence: string, lexicon: Lexicon): boolean {
   return limitOf(textOf(utteranceOf(sentence, lexicon)?.words ?? [])) !== undefined;
 }

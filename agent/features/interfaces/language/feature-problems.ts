@@ -9,7 +9,7 @@ import type { Answer } from '#agent/platform/contract/vocabulary.ts';
 const NAMED_MAX = 3;
 const DATA = /^(?:OBJECT|BACKUP|VOLUME|DATA_DISK)_/;
 const WORKFLOWS = /^(?:WORKFLOW|SCHEDULE)S?_/;
-/** The codes of the problems, by the first part of the method's name. */
+/** The problem codes that concern each feature, keyed by the first part of the called method's name. */
 const CODES: Readonly<Record<string, RegExp>> = {
   // A problem may have raised no alert yet.
   alerts: /./,

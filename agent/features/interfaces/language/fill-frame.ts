@@ -1,4 +1,7 @@
-/** Assigns every word of a sentence to a verb, noun or slot of one frame, in any order. Pure. */
+/**
+ * Assigns every word of a sentence to a verb, noun or slot of one frame (a sentence pattern that a feature declares),
+ * in any order. Pure.
+ */
 import type { NameType, TimeRange } from '#agent/platform/contract/vocabulary.ts';
 import type { Utterance } from './courtesy.ts';
 import {
@@ -19,17 +22,23 @@ import type { Span } from './reading.ts';
 import { durationOf, momentOf, rangeOf } from './time-range.ts';
 import { textOf } from './tokenize.ts';
 
-/** Consecutive words. `next` is the position after them. */
+/** An n-gram: consecutive words of the sentence. `next` is the position of the word after them. */
 interface Gram {
   readonly text: string;
-  /** The stems, and the form that a noun with `=` must have. */
+  /**
+   * The stems of the words, joined by spaces. `exact` is the unstemmed text after `=`, which matches nouns that are
+   * declared with `=`.
+   */
   readonly key: string;
   readonly exact: string;
   readonly typed: string;
   readonly start: number;
   readonly next: number;
   readonly followsComma: boolean;
-  /** What it names, worked out when a frame first asks. */
+  /**
+   * The time range that the words name. This field and the three below are caches, filled when a frame first needs
+   * them.
+   */
   range?: readonly [TimeRange | undefined];
   moment?: readonly [number | undefined];
   nodes?: readonly string[];
@@ -43,14 +52,17 @@ export interface Said {
   readonly utterance: Utterance;
   readonly lexicon: Lexicon;
   readonly now: number;
-  /** At each position, the phrases that begin there, shortest first. Articles are left out. */
+  /** For each word position, the phrases that begin there, shortest first. Articles are left out. */
   readonly grams: readonly (readonly Gram[])[];
   readonly keys: ReadonlySet<string>;
 }
 
 export interface Fill {
   readonly slot: CompiledSlot;
-  /** Several if the words are ambiguous, or the slot takes several. None if the names are not loaded yet. */
+  /**
+   * The slot's values: several if the words are ambiguous or the slot takes several, and none if the names are not
+   * loaded yet.
+   */
   readonly values: readonly unknown[];
   readonly typed: string;
   readonly start?: number;
@@ -58,7 +70,7 @@ export interface Fill {
 }
 
 export interface Filling {
-  /** Higher if more of the sentence is the frame's own. */
+  /** How well the frame fits: higher if more of the sentence matches the frame's own verbs, nouns and slots. */
   readonly score: number;
   readonly fills: readonly Fill[];
   /** The positions of the words that the frame has no use for. */
@@ -68,7 +80,7 @@ export interface Filling {
 interface Move {
   readonly next: number;
   readonly score: number;
-  /** The verb, nouns and slots that it supplies. */
+  /** A bit mask of the frame's verb, nouns and slots that this move supplies. */
   readonly bits: number;
   readonly fill?: Fill;
   readonly isOmission?: true;
@@ -76,12 +88,15 @@ interface Move {
 
 export interface FillOptions {
   readonly names: Names;
-  /** Any few words may be a name of a type that is not loaded. */
+  /** Whether any few words may count as a name of a type whose names are not loaded. */
   readonly guessesNames?: boolean;
   readonly allowsMissingSlots?: boolean;
-  /** At each position, what it costs to leave the word out. A word without a cost must be assigned. */
+  /** For each word position, the cost of leaving the word out. A word without a cost must be assigned. */
   readonly omissionCosts?: readonly (number | undefined)[] | undefined;
-  /** Verbs of change. A question may contain one only as a name, or inside a longer phrase of its own. */
+  /**
+   * The positions of the sentence's verbs of change. A question may contain such a verb only as a name, or inside a
+   * longer phrase of its frame.
+   */
   readonly changes?: readonly { readonly at: number; readonly next: number }[];
 }
 
@@ -90,12 +105,15 @@ interface Search extends FillOptions, Candidate {
 }
 
 const SCORES = { phrase: 10, verb: 6, noun: 4, name: 5, slot: 3, generalNoun: 2, unlisted: 1 } as const;
-/** No gain in score makes up for an omission. */
+/** The score for each unit of omission cost. It is so low that no other gain makes up for an omitted word. */
 const OMISSION_SCORE = -100;
 const PARTICLE = /^(back|down|off|on|up|out|again|offline|over)$/;
 const UNLISTED = /^(published|exposed|installed|scheduled|defined|saved|pulled|downloaded)$/;
 const LIGHT_VERB = /^(give|do|perform|run|force)$/;
-/** "Pi-hole" and "Uptime Kuma" may be names that the mesh spells as one word, but "back up" is not. */
+/**
+ * Matches two words that may be a name that the mesh spells as one word, such as "Pi-hole" and "Uptime Kuma", but not
+ * "back up".
+ */
 const COMPOUND = /^(?:[a-z]{2,}-|[a-z]{4,} )[a-z]{3,}$/i;
 const ASKS_WHETHER =
   /^(me|us|see|show|check|know|out|sure|look|tell|wonder|wondering|curious|idea|remember|ask|confirm|verify)$/;
@@ -144,7 +162,7 @@ export interface Candidate {
   readonly secondPart: number | undefined;
 }
 
-/** The noun lists that have a word of the sentence. */
+/** Returns the frames' noun lists that contain a word of the sentence. */
 function listsSaid(frames: readonly CompiledFrame[], { keys }: Said): ReadonlySet<ReadonlySet<string>> {
   const pairs = (): readonly (readonly [string, ReadonlySet<string>])[] =>
     frames.flatMap(({ nouns }) => nouns.flatMap((list) => [...list].map((key) => [key, list] as const)));
@@ -185,7 +203,10 @@ function secondPartsOf(verbs: ReadonlySet<string>, { grams, utterance }: Said): 
   });
 }
 
-/** The best assignment that leaves no word over. */
+/**
+ * Returns the best assignment of the sentence's words to the frame that leaves no word over, or undefined if there is
+ * none.
+ */
 export function fillFrame(search: Search): Filling | undefined {
   const { compiled, said, allowsMissingSlots } = search;
   const { nouns, slots, verbs } = compiled;
@@ -291,7 +312,10 @@ function isMeant({ text, next }: Gram, at: number, { compiled, said }: Search): 
   return text === 'will';
 }
 
-/** A yes-or-no answer covers "is web not running?", but no answer covers "apps not on nas", and no list what is "not installed". */
+/**
+ * Whether a negation applies to a name, place, time or word such as "installed", which no answer covers: "apps not on
+ * nas". A yes-or-no answer does cover "is web not running?".
+ */
 function negatesValue({ text, next }: Gram, { grams, lexicon }: Said): boolean {
   const after = grams[next]?.[0]?.text ?? '';
   return (
@@ -303,7 +327,10 @@ function negatesValue({ text, next }: Gram, { grams, lexicon }: Said): boolean {
   );
 }
 
-/** "Roll back the new version" names what is undone, but no rollback leads "to the new version". */
+/**
+ * Whether the words give a rollback an impossible target, as in "roll back to the new version". "Roll back the new
+ * version" is fine: it names what is undone.
+ */
 function contradictsRollback(
   { text, next }: Gram,
   at: number,
@@ -314,14 +341,20 @@ function contradictsRollback(
   return /^(new|latest|recent|most recent|bad|broken|failed|faulty)\b/.test(text) && !isEarlier;
 }
 
-/** A phrase counts for more than a name and a noun, so "the last backup" is not the workflow "backup". */
+/**
+ * Returns the score of a noun. A phrase scores more than a name plus a noun, so that "the last backup" is not read as
+ * the workflow "backup".
+ */
 function scoreOfNoun(key: string): number {
   const words = key.split(' ');
   const isGeneral = GENERAL_KEYS.has(key) || words.every((word) => GENERAL_KEYS.has(word));
   return isGeneral ? SCORES.generalNoun : words.length > 1 ? SCORES.phrase : SCORES.noun;
 }
 
-/** The verb of an order comes first, or last after a bare name ("web restart"). A wish may have it in any form: "I need web restarted". */
+/**
+ * Whether these words are the frame's verb. The verb of an order comes first, or last after a bare name ("web
+ * restart"). After "I need" or "I want" it may be inflected: "I need web restarted".
+ */
 function isVerb({ text, key, next }: Gram, at: number, { verbs }: CompiledFrame, { utterance, grams }: Said): boolean {
   if (verbs.size === 0) return false;
   const isLast = next === grams.length;
@@ -430,7 +463,10 @@ function valueAt(
   return isUnlisted && !isOtherThing() ? wordAt(gram, at, said) : undefined;
 }
 
-/** As it was typed: "30s" is two words to the tokenizer. */
+/**
+ * Returns one word as a slot's value, spelt as it was typed: the tokenizer splits "30s" into two words. Returns
+ * undefined for a word that cannot be a value.
+ */
 function wordAt({ text, typed, start }: Gram, at: number, { grams }: Said): Found | undefined {
   if (/^-\D/.test(text)) return undefined;
   if (NOT_A_VALUE.test(text) && !(text === 'on' && at === grams.length - 1)) return undefined;
@@ -438,7 +474,7 @@ function wordAt({ text, typed, start }: Gram, at: number, { grams }: Said): Foun
   return { values: [value], next: grams.findLastIndex(([one]) => one?.start === start) + 1, score: SCORES.unlisted };
 }
 
-/** "Web 2" may be "web2" or "web-2". */
+/** Normalises a name for comparison, so that "web 2" matches "web2" and "web-2". */
 function formOfName(name: string): string {
   return spokenForm(name).replaceAll(/(?<=[a-z])(?=\d)/g, ' ');
 }

@@ -1,4 +1,4 @@
-/** Runs a frame's answer, and says so if it does not cover the tense or a value of the sentence. */
+/** Builds the answer of a frame, with a caveat if the answer does not cover the tense or a value of the sentence. */
 import { listOf, withLead } from '#agent/platform/contract/answers.ts';
 import type { Answer, AnswerContext } from '#agent/platform/contract/vocabulary.ts';
 import { isFault } from '#core/errors/fault.ts';

@@ -8,17 +8,17 @@ import {
   STATE_WORDS,
 } from '#agent/platform/contract/vocabulary.ts';
 
-/** The names of the types that have been loaded. */
+/** The mesh's names (of apps, workflows and so on) for each name type that has been loaded. */
 export type Names = ReadonlyMap<NameType, readonly string[]>;
 
 export interface CompiledSlot extends FrameSlot {
   readonly name: string;
   readonly markers: ReadonlySet<string>;
-  /** The nouns of its name type, or the words of its choices, each with its value. */
+  /** Maps the slot's stemmed words to values: the nouns of its name type, or the words of its choices. */
   readonly words: ReadonlyMap<string, string>;
 }
 
-/** All but `verbs` hold stems. */
+/** A frame with its word lists as look-up sets. `verbs` holds whole words; the other sets hold stems. */
 export interface CompiledFrame {
   readonly frame: AnyFrame;
   readonly topic: string;
@@ -51,7 +51,7 @@ const ORDER_FILLERS =
 
 export const FUNCTION_WORDS: readonly string[] = QUESTION_FILLERS.match(/[a-z]+/g) ?? [];
 
-/** The same for "fails", "failed" and "failing". */
+/** Returns the stem of a word, which is the same for "fails", "failed" and "failing". */
 export function stemOf(word: string): string {
   if (word.length <= 3 || /^(news|goes|does|used|using|backed)$/.test(word)) return word;
   // "Fill" would have the stem of "file", and "notes" that of "not".
@@ -79,10 +79,10 @@ const keysOf = (list = ''): ReadonlySet<string> =>
       .filter(Boolean),
   );
 
-/** Not stemmed in orders, where "ons" is no "on". */
+/** The stems of the filler words that any question, or any order, may contain. */
 export const FILLER_KEYS = { question: keysOf(QUESTION_FILLERS), order: keysOf(ORDER_FILLERS) } as const;
 
-/** Nouns that fit most things, and so say little about which frame is meant. */
+/** The stems of nouns that fit most topics, and so hardly help to choose a frame. */
 export const GENERAL_KEYS: ReadonlySet<string> = new Set([
   ...FILLER_KEYS.question,
   ...keysOf(`${STATE_WORDS}, when, last, latest`),
@@ -113,7 +113,7 @@ export function compileFrame(frame: AnyFrame, topic: string, progress?: AnyProgr
   };
 }
 
-/** Every word of a frame as it was declared, for the spelling corrector. */
+/** Returns every word of a frame as it was declared, for the spelling corrector. */
 export function wordsOfFrame({ verbs = '', nouns = [], also = '', slots = {} }: AnyFrame): readonly string[] {
   const ofSlots = Object.values(slots).flatMap(({ type }) =>
     typeof type === 'string' ? [] : isNameType(type) ? [type.nouns] : Object.values(type.choices),

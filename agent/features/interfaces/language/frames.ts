@@ -42,9 +42,12 @@ const MISSING: Readonly<Record<string, string>> = {
 };
 const PROHIBITION =
   /^(do not|never|no need|not |no more|(i|we) (do|did) not (?!know|see|understand)|what (if|would|happens if|will happen if) (?!.* (dies|died|fails|failed|breaks|broke|crashes|(goes|went) (down|offline))$))/;
-/** Verbs of orders that can also ask for something. */
+/** Matches verbs of orders that can also begin a request for information. */
 const ALSO_ASKS = /^(print|open|search|scan|inspect|verify|confirm|validate|go|use|hold)$/;
-/** A sentence is matched several times, with more names each time, and always against the same frames. */
+/**
+ * Caches a sentence's candidate frames and verbs of change. A sentence is matched several times, with more names each
+ * time, and always against the same frames.
+ */
 const prepared = new WeakMap<
   Said,
   { readonly candidates: readonly Candidate[]; readonly changes: ReturnType<typeof changesIn> }
@@ -52,18 +55,18 @@ const prepared = new WeakMap<
 /** Nouns of questions that are also verbs of change. */
 const OTHER_VERBS =
   /^(quarantine|isolate|restrict|flag|trust|snapshot|schedule|backup|replicate|protect|pin|serve|host|load|alert|page|route|point|fail|crash|break|lose|corrupt|damage|rebuild|mirror|version|attack|hack|elect|lead|vote|power|cool|heat|warm|fill|free|finish|complete|process|link|silence|secure)$/;
-/** Orders whose verb usually asks: "get the blog running again". */
+/** Matches orders that begin with a verb that usually asks for information: "get the blog running again". */
 const RESULT_WANTED =
   /^get (?!me |us |an? |(the )?(list|status|state) ).*\b(running|going|working|started|online|up|up to date|updated|upgraded|installed|set up|back)( again)?$|^(time for )?an? (\w+ )?backup$|^get .+ ready\b|^let (?!me |us )|^do an? (\w+ )?backup\b(?! check| status)/;
-/** "Give it a restart" does not ask about restarts. */
+/** Matches the words before an order that is phrased as a noun: "give it a restart" does not ask about restarts. */
 const BEFORE_ORDER_AS_NOUN = /(\bgive (it|them)|(,|\bso) do) an?( quick)?$/;
 const YES_OR_NO = /^(?!.*\b(any|anything|anywhere)\b)(is|are|was|were|does|do|did|has|have|can)\b|\b(why|how come)\b/;
 const ASKS_FOR_NODES = /\bwhere\b|\b(nodes|machines|hosts|pis|boxes)\b|\b(which|what|any) (node|machine|host|pi|box)\b/;
-/** An order that fits almost as well as the best reading is asked about. */
+/** If another order scores within this distance of the best match, the user is asked which is meant. */
 const CLOSE_SCORES = 1;
 const verbSets = new WeakMap<readonly CompiledFrame[], ReadonlySet<string>>();
 
-/** The frames that account for every word, best first. */
+/** Returns the frames that account for every word of the sentence, best first. */
 export function matchesOf(said: Said, frames: readonly CompiledFrame[], options: FillOptions): readonly Match[] {
   const known = prepared.get(said) ?? {
     candidates: PROHIBITION.test(textOf(said.utterance.words)) ? [] : candidatesOf(frames, said),
@@ -90,7 +93,10 @@ export function matchesOf(said: Said, frames: readonly CompiledFrame[], options:
     .sort((a, b) => b.score - a.score);
 }
 
-/** The state of each thing answers "which apps are not running?", but not "which apps are not running on nas?" or "where is web not running?" */
+/**
+ * Whether a negated question asks for something that the frame's answer cannot show. A list of states answers "which
+ * apps are not running?", but not "which apps are not running on nas?" or "where is web not running?".
+ */
 function asksForComplement({ utterance: { words } }: Said, { frame }: CompiledFrame, fills: readonly Fill[]): boolean {
   const negation = words.find(({ text }) => /^(not|no|without)$/.test(text));
   const text = textOf(words);
@@ -101,7 +107,7 @@ function asksForComplement({ utterance: { words } }: Said, { frame }: CompiledFr
   );
 }
 
-/** The verbs of the frames that never ask for something. */
+/** Returns the frames' verbs that always order a change and never ask for information. */
 export function changeVerbsOf(frames: readonly CompiledFrame[]): ReadonlySet<string> {
   const verbs =
     verbSets.get(frames) ??
@@ -114,7 +120,10 @@ export function changeVerbsOf(frames: readonly CompiledFrame[]): ReadonlySet<str
   return verbs;
 }
 
-/** "Stop web", "can I stop web?" and "I have stopped web" do not ask whether web has stopped. */
+/**
+ * Returns the positions of words that are used as verbs of change, so that "stop web", "can I stop web?" and "I have
+ * stopped web" are not read as asking whether web has stopped.
+ */
 function changesIn(
   { grams, lexicon, utterance }: Said,
   frames: readonly CompiledFrame[],
@@ -178,7 +187,10 @@ function changesIn(
   });
 }
 
-/** "Service restart web" has no word that could make it a question. */
+/**
+ * Whether a word such as "restart" is a verb because no word around it suggests a question, as in "service restart
+ * web".
+ */
 function isBareVerb(word: string, before: string, after = ''): boolean {
   return (
     /^(restart|reboot|stop|kill|rollback|retry|cancel|delete|remove)$/.test(word) &&
@@ -189,7 +201,7 @@ function isBareVerb(word: string, before: string, after = ''): boolean {
   );
 }
 
-/** The name types that could decide the sentence, and are not loaded. */
+/** Returns the name types whose names must be loaded to decide what the sentence means. */
 export function typesNeeded(said: Said, frames: readonly CompiledFrame[], guessesNames: boolean): readonly NameType[] {
   const names: Names = new Map();
   const plain = matchesOf(said, frames, { names });
@@ -224,7 +236,10 @@ export function typesNeeded(said: Said, frames: readonly CompiledFrame[], guesse
   ];
 }
 
-/** Whether the frame knows better than a query of the machines: it has a name of this mesh, a time range, a phrase of its own or a noun that the query skips, or says so. */
+/**
+ * Whether the frame should win over a query of the nodes. It wins if it matched a name of this mesh, a time range, a
+ * phrase of its own or a noun that the query skips, or if it declares `precedes`.
+ */
 export function isSpecific(
   { compiled, fills }: Match,
   { grams, keys, lexicon }: Said,
@@ -232,7 +247,7 @@ export function isSpecific(
   queryHasTime: boolean,
 ): boolean {
   const { precedes } = compiled.frame;
-  // "Is nas okay today?"
+  // In the present tense, as in "is nas okay today?", "today" is no time range.
   const isPresent = keys.has('is') || keys.has('are');
   const isSkipped = ({ key, text }: { key: string; text: string }): boolean =>
     !GENERAL_KEYS.has(key) && compiled.nouns[0]?.has(key) === true && lexicon.get(text)?.kind === 'filler';
@@ -255,7 +270,10 @@ export function isSpecific(
   );
 }
 
-/** The plan of the best match. Throws a `ParseError` if another is as good, or if an order is put as a question. */
+/**
+ * Returns the plan of the best match. Throws a `ParseError` if another match is as good, or if an order is phrased as a
+ * question.
+ */
 export function planOfMatches(matches: readonly Match[], said: Said): PlanReading | undefined {
   const { isQuestion } = said.utterance;
   const isOrder = ({ compiled }: Match): boolean => compiled.verbs.size > 0;
@@ -263,7 +281,7 @@ export function planOfMatches(matches: readonly Match[], said: Said): PlanReadin
     isQuestion && isOrder(match) && !match.fills.some(({ slot }) => slot.type === 'text');
   const [best, ...others] = matches.filter((match) => !isAsked(match));
   if (best === undefined) return matches.length === 0 ? undefined : rejectQuestion(said.grams[0]?.[0]?.text ?? '');
-  // Of one feature's questions, the first declared is the most general.
+  // Among one feature's questions, the first declared is the most general.
   const meaningOf = ({ compiled, fills }: Match): string =>
     JSON.stringify([compiled.frame.method, compiled.frame.commands, fills.map(({ values }) => values)]);
   // "Run the backup" means a workflow of that name rather than an unnamed destination.
@@ -325,7 +343,7 @@ export function planOfMatches(matches: readonly Match[], said: Said): PlanReadin
   };
 }
 
-/** Asks for the slot that an otherwise complete sentence lacks. */
+/** Throws a `ParseError` that asks for the missing slot, if the sentence matches a frame except for that slot. */
 export function askForSlot(said: Said, frames: readonly CompiledFrame[], names: Names): void {
   if (said.grams.length < 2) return;
   const [match] = matchesOf(said, frames, { names, allowsMissingSlots: true });
@@ -352,7 +370,10 @@ export function askForSlot(said: Said, frames: readonly CompiledFrame[], names: 
   );
 }
 
-/** "Restart the blog app", if no app has that name. */
+/**
+ * Throws a `ParseError` with the known names if the sentence names something that does not exist: "restart the blog
+ * app" when no app is called blog.
+ */
 function askAboutName(said: Said, frames: readonly CompiledFrame[], names: Names): void {
   const text = ` ${textOf(said.utterance.words)} `;
   const isBeside = (noun: string, name: string): boolean =>
@@ -391,7 +412,9 @@ function valueOf(slot: CompiledSlot, fills: readonly Fill[], now: number): unkno
       : durationOf(slot.fallback);
 }
 
-/** The frame's first example with these values. An optional part stays only if it has a value. */
+/**
+ * Returns the frame's first example sentence with the values of `fills`. An optional part stays only if it has a value.
+ */
 export function wordingOf({ frame, slots }: CompiledFrame, fills: readonly Fill[]): string {
   const wordsFor = (name: string): string | undefined => {
     const own = fills.filter(({ slot }) => slot.name === name);

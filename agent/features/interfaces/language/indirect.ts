@@ -1,4 +1,7 @@
-/** The direct request behind a wish, a complaint or an order with words of manner. Pure. */
+/**
+ * Rewrites an indirect request (a desire, a complaint, or an order with words such as "gently") as a direct request.
+ * Pure.
+ */
 import type { Utterance } from './courtesy.ts';
 import type { Known } from './reason.ts';
 import { KIND_OF_APP } from './rewrite-rules.ts';
@@ -31,7 +34,10 @@ const TROUBLE = new RegExp(
     refus\\w+, nothing loads, slow, sluggish, not (?:get|log) (?:in|into|on|onto|to), not (?:load|open|respond|answer|work|sync|connect|reach|access)\\w*`)}\\b`,
 );
 
-/** Each sees the sentence without courtesy and contractions. A wish begins with "i want". */
+/**
+ * Rewrite rules, as [pattern, direct request]. A pattern is matched against the sentence without polite phrases and
+ * contractions, in which a desire begins with "i want".
+ */
 const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = [
   // The state that is wanted.
   [
@@ -309,7 +315,10 @@ const WANTED_STATE =
 const ORDER_WITH_ASKING_VERB =
   /^(?:get \w+ backup \w+|grab the new.+|(?:check|make sure) .*backups? (?:\w+ restorable|can be restored)|go (?:run|do) .+|do a (?:test restore|restore test) .+|do the \S+ up(?:grade|date)|have \S+ (?:host|run) .+|give \S+ its .+|auto\S* ?updates? off for .+)$/;
 
-/** "I want the wiki off" has the words of a question about its state. */
+/**
+ * Whether the sentence asks for a state, although it has the words of a question about that state: "I want the wiki
+ * off".
+ */
 export function statesWish(utterance: Utterance | undefined): boolean {
   const text = textOf(utterance?.words ?? []);
   const isWish =
@@ -318,7 +327,10 @@ export function statesWish(utterance: Utterance | undefined): boolean {
   return isWish || POLITE_WISH.test(text) || WANTED_STATE.test(text) || ORDER_WITH_ASKING_VERB.test(text);
 }
 
-/** The likeliest is first. A question keeps its question mark, and so never becomes an order. */
+/**
+ * Returns the direct requests that the sentence may mean, likeliest first. A question keeps its question mark, so it
+ * never becomes an order.
+ */
 export function directRequests(
   { words, isQuestion, isWish, allowsGerund }: Utterance,
   known: Known,
@@ -352,7 +364,10 @@ export function directRequests(
     .map((request) => (isQuestion && !POLITE_WISH.test(whole) ? `${request}?` : request));
 }
 
-/** "Get the wiki updated" and "the wiki needs updating" are "update the wiki". */
+/**
+ * Rewrites a passive request in the active voice: "get the wiki updated" and "the wiki needs updating" become "update
+ * the wiki".
+ */
 function activeOf(text: string, known: Known): string {
   const { object, verb = '', rest = '' } = PASSIVES.map((pattern) => pattern.exec(text)?.groups).find(Boolean) ?? {};
   const base = baseFormOf(verb, known);

@@ -13,12 +13,15 @@ export interface LoadedIntent {
   readonly intent: AnyIntent;
   readonly isReadOnly: boolean;
   readonly templates: readonly Template[];
-  /** The values of the slots that load theirs. A slot that is not loaded yet matches nothing. */
+  /**
+   * The allowed values of each slot whose values are loaded from the mesh. A slot that is not loaded yet matches
+   * nothing.
+   */
   readonly lists: Readonly<Record<string, readonly string[]>>;
 }
 
 const SKIPPED: ReadonlySet<string> = new Set(['the', 'a', 'an', 'my', 'our', ',']);
-/** Ways to ask for something that only reads. */
+/** Matches the opening words of a read-only request, such as "show me" or "can I see". */
 const LEAD_IN =
   /^(?:(?:can|could|may) (?:i|we) (?:see|have|get)|(?:show|tell|give|get)(?: me| us)?(?: about)?|let me (?:see|know)|list|display|check|see|know|read|(?:what|which|how many)(?: is| are)?|(?:is|are) there|do (?:i|we) have|any|all(?: of)?|the|my|our|current)(?= )/;
 const LEAD_OUT = /(?<= )(?:right now|now|at the moment|currently|are there|is there|do (?:i|we) have|exist)$/;
@@ -117,7 +120,7 @@ function variantsOf(words: readonly Word[]): readonly (readonly Word[])[] {
   ];
 }
 
-/** A list's value as people say it: "camera-clips" is "camera clips". */
+/** Returns a value as people say it: "camera-clips" becomes "camera clips". */
 export function spokenForm(value: string): string {
   return value
     .toLowerCase()

@@ -36,7 +36,7 @@ export type Tag =
       readonly column?: string | undefined;
       readonly isGeneric?: boolean;
     }
-  /** Names a query only if nothing else does: "scan". */
+  /** A word such as "scan", which selects a query only if no other word selects one. */
   | { readonly kind: 'implied'; readonly question: string }
   /** An adjective, or a whole comparison once it is parsed. */
   | { readonly kind: 'condition'; readonly condition: Condition }
@@ -53,9 +53,9 @@ export type Tag =
   | { readonly kind: 'number'; readonly value: number }
   | { readonly kind: 'unit'; readonly scale: Scale }
   | { readonly kind: 'name'; readonly names: readonly string[] }
-  /** A part that several names share. */
+  /** A word that is part of several nodes' names. */
   | { readonly kind: 'ambiguous'; readonly names: readonly string[] }
-  /** `condition` says the same as a test on a query. */
+  /** A capability or label that nodes must have. `condition` is the same requirement as a test on a query's result. */
   | { readonly kind: 'need'; readonly term: string; readonly isNegated?: boolean; readonly condition?: Condition }
   | { readonly kind: 'folder'; readonly folder: string }
   | { readonly kind: 'change'; readonly word: string; readonly risk: string };
@@ -67,11 +67,11 @@ export interface Surroundings {
   readonly names: readonly string[];
   /** Skills, labels such as `room=attic`, and named folders such as `folder=camera-clips`. */
   readonly skills: readonly string[];
-  /** Members whose model is a Raspberry Pi. */
+  /** The names of the nodes that are Raspberry Pis. */
   readonly pis?: readonly string[];
 }
 
-/** Synonyms that give way to a node of the same name. */
+/** Built-in words that are read as a node's name if a node has that name. */
 const HOST_NAMES = new Set(
   phrases(`server, box, computer, cluster, homelab, storage, drive, network, monitor, test, app, ssd, arm, ai, gpu, camera, speaker, linux, display, watch, backup, volume,
     stats, temp, spare, max, sync, switch, power, flash, bar, hdd, inference, agent, link, view, room`),
@@ -113,7 +113,7 @@ export class Lexicon {
     for (const name of this.names) this.#add({ kind: 'name', names: [name] }, [name.toLowerCase()], true);
   }
 
-  /** Also finds a plural by its singular. */
+  /** Returns the tag of a phrase, or undefined if it is unknown. A plural is also found by its singular. */
   get(phrase: string): Tag | undefined {
     const exact = this.#mesh.get(phrase) ?? this.#base.get(phrase) ?? this.#nameBesidePi(phrase);
     if (exact !== undefined) return exact;
@@ -132,7 +132,10 @@ export class Lexicon {
     return named(this.verbs.questions, name);
   }
 
-  /** Every word of the built-in phrases, of those that make a question, or of this mesh's own. */
+  /**
+   * Returns the words of the built-in phrases (`built-in`), of the built-in phrases that can form a question
+   * (`questions`), or of this mesh's names and skills (`mesh`).
+   */
   words(source: 'built-in' | 'questions' | 'mesh'): readonly string[] {
     const entries = [...(source === 'mesh' ? this.#mesh : this.#base)];
     return entries.flatMap(([phrase, { kind }]) =>
@@ -176,14 +179,14 @@ export class Lexicon {
     return { tokens, trailing: before };
   }
 
-  /** "The attic pi" is attic, whatever its hardware. */
+  /** Resolves a node's name with "pi" beside it: "the attic pi" is the node attic, whatever its hardware. */
   #nameBesidePi(phrase: string): Tag | undefined {
     const match = phrase.includes('pi') || phrase.includes('rasp') ? NAME_WITH_PI.exec(phrase) : null;
     const tag = match === null ? undefined : this.#mesh.get(match[1] ?? match[2] ?? '');
     return tag?.kind === 'name' && tag.names.length === 1 ? tag : undefined;
   }
 
-  /** "Rebooted", "stopping", "wiped". */
+  /** Returns the tag of an inflected verb of change, such as "rebooted", "stopping" or "wiped". */
   #changeOf(word: string): Tag | undefined {
     const stem = word.includes(' ') ? undefined : /^([a-z-]{3,}?)(?:ed|ing)$/.exec(word)?.[1];
     if (stem === undefined) return undefined;
@@ -192,7 +195,10 @@ export class Lexicon {
       .find((tag) => tag?.kind === 'change');
   }
 
-  /** A member cannot take over the grammar's words: a node named "all" would stand for every node. */
+  /**
+   * Adds phrases of this mesh, unless the grammar already uses their words: a node named "all" must not take over the
+   * word for every node.
+   */
   #add(tag: Tag, spoken: readonly string[], isExactName = false): void {
     const isTaken = (word: string): boolean => {
       const kind = this.#base.get(word)?.kind ?? this.#base.get(word.replace(/s$/, ''))?.kind;
@@ -210,7 +216,10 @@ export class Lexicon {
     }
   }
 
-  /** "Attic" stands for pi-attic if no other name has that part, and "the pis" for every Raspberry Pi. */
+  /**
+   * Adds short forms of node names: "attic" stands for pi-attic if no other name has that part, and "the pis" for every
+   * Raspberry Pi.
+   */
   #addNameParts(pis: readonly string[]): void {
     for (const part of new Set(this.names.flatMap(partsOf))) {
       const names = this.names.filter((name) => partsOf(name).includes(part));
@@ -299,7 +308,7 @@ function entriesOf({ questions }: Verbs): ReadonlyMap<string, Tag> {
   return entries;
 }
 
-/** `withColumns`: the names of its columns are nouns too. */
+/** Adds the words of one query to the lexicon. With `withColumns`, the names of its columns become nouns too. */
 function addQuestion(
   { name: question, speech = {}, columns }: Question,
   add: (tag: Tag, list?: readonly string[]) => void,

@@ -2,56 +2,62 @@
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const SENTENCE_LIMITS = {
-  /** Words of one sentence; a longer one is refused unread. */
+  /** The most words in one sentence. A longer sentence is refused without being parsed. */
   wordsMax: 80,
-  /** Characters of a sentence that the API accepts. */
+  /** The most characters in a sentence that the API accepts. */
   charactersMax: 2_000,
-  /** Words of one phrase of the lexicon. */
+  /** The most words in one phrase of the parser's vocabulary. */
   phraseWordsMax: 6,
-  /** Characters of a sentence that go into the audit as the reason for a change. */
+  /** The most characters of a sentence that the audit log records as the reason for a change. */
   reasonCharactersMax: 160,
-  /** Steps of one sentence. */
+  /** The most steps in one sentence. */
   clausesMax: 5,
-  /** Calls of one sentence, which may make one for each of several names or nodes. */
+  /** The most API calls that one sentence makes. A sentence may make one call for each of several names or nodes. */
   callsMax: 16,
-  /** How long a step may continue in the background while the next one waits. */
+  /** The longest time that a step of a sentence may continue in the background while the next step waits. */
   stepMsMax: 12 * HOUR,
-  /** How often such a step is checked. */
+  /** The interval between checks of a sentence's step that continues in the background. */
   stepPollMs: SECOND,
-  /** Choices offered for an ambiguous sentence. */
+  /** The most choices offered for an ambiguous sentence. */
   choicesMax: 3,
-  /** Unknown words that are checked for typos; a sentence with more is not corrected. */
+  /** The most unknown words that are checked for typos. A sentence with more is not corrected. */
   typosMax: 4,
-  /** Corrected sentences that are tried. */
+  /** The most spelling corrections of one sentence that are tried. */
   correctionsMax: 4,
-  /** Sets of synonyms that are tried for a question without a plan. */
+  /** The most sets of synonyms that are tried for a question that has no plan. */
   synonymSetsMax: 12,
-  /** Cost of the words that a rewording may omit. */
+  /**
+   * The highest total cost of the words that a rewording of a question may omit. A word costs 1, 2 or 4, by how much
+   * meaning it carries.
+   */
   rewordingCostMax: 9,
-  /** Rewordings that are tried for a question without a plan. */
+  /** The most rewordings that are tried for a question that has no plan. */
   rewordingsMax: 64,
-  /** Characters of a sentence that a correction is applied to. */
+  /** The most characters in a sentence to which a correction such as "no, I meant nas" is applied. */
   correctedCharactersMax: 200,
-  /** How long a sentence in a terminal can be corrected. */
+  /** The time during which a sentence typed in a terminal can be corrected by the next sentence. */
   correctableMs: 10 * MINUTE,
-  /** Items that are read from a streaming method; the answer says if there were more. */
+  /** The most items that a sentence reads from a streaming method. The answer notes if there were more. */
   streamItemsMax: 1_000,
-  /** How long a feature may take to list its names. */
+  /** The longest time that a feature may take to list its names (of apps, workflows and so on) for the parser. */
   namesMsMax: 5 * SECOND,
-  /** Names of one type in the speech grammar and the switch menu. */
+  /** The most names of one type in the speech grammar and the switch menu. */
   spokenNamesMax: 60,
-  /** A number without a unit is taken as a percentage only above this: "load over 2" is asked about. */
+  /**
+   * The threshold above which a number without a unit is read as a percentage. For a lower number, as in "load over 2",
+   * the user is asked.
+   */
   barePercentMin: 16,
-  /** How many "the hottest nodes" are. */
+  /** The number of nodes that a plural without a count selects, as in "the hottest nodes". */
   severalMax: 3,
-  /** Nodes that are shown where they are only to be sorted. */
+  /** The most nodes shown when a sentence only asks to sort them. */
   sortedMax: 1_000,
-  /** Time for a language model's answer; a later one is ignored. */
+  /** The longest wait for a language model's answer. A later answer is ignored. */
   modelMsMax: 30 * SECOND,
-  /** Size of a language model's answer; a larger one is ignored. */
+  /** The largest answer of a language model. A larger answer is ignored. */
   modelBytesMax: 64 * 1024,
-  /** Tokens that it is given for a graph. */
+  /** The most tokens that a language model may generate for a plan. */
   modelTokensMax: 1_000,
-  /** Models that are tried for one sentence. */
+  /** The most language models that are tried for one sentence. */
   modelsAskedMax: 3,
 } as const;

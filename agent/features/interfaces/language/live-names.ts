@@ -19,7 +19,10 @@ interface Known extends Pick<Lexicon, 'skills'> {
 
 export type Unavailable = Set<NameType>;
 
-/** A type that the caller may not read is left out. So is one that cannot be read now, which is added to `unavailable`. */
+/**
+ * Loads the names of each type. Leaves out a type that the caller may not read, and a type that cannot be read now; the
+ * latter is added to `unavailable`.
+ */
 export async function loadNames(
   types: readonly NameType[],
   api: ApiCaller,
@@ -47,7 +50,10 @@ export async function loadNames(
   return new Map((await Promise.all(entries)).flat());
 }
 
-/** Makes each call once, and none to an unused feature. */
+/**
+ * Returns an API caller that makes each distinct call only once, and throws `UNUSED` instead of calling a feature that
+ * the mesh does not use.
+ */
 function listerOf(api: ApiCaller, { skills, status }: Known, signal: AbortSignal): ApiCaller {
   const calls = new Map<string, Promise<unknown>>();
   let inUse: Promise<readonly string[] | undefined> | undefined;
@@ -71,7 +77,9 @@ function listerOf(api: ApiCaller, { skills, status }: Known, signal: AbortSignal
   return { call: call as ApiCaller['call'], stream: (method, input) => api.stream(method, input, { signal }) };
 }
 
-/** Undefined from an older agent. */
+/**
+ * Returns the names of the features that the mesh uses, or undefined if the call fails, as it does on an older agent.
+ */
 async function featuresInUse(api: ApiCaller, signal: AbortSignal): Promise<readonly string[] | undefined> {
   try {
     return await api.call('status.features', {}, { signal });

@@ -39,7 +39,10 @@ const NEUTRAL_VERBS = new Set([
   'take',
 ]);
 
-/** `isRecurring`: a schedule checks again and again, so "when" means "if". */
+/**
+ * Returns the plan of consecutive clauses about nodes. `isRecurring` is true for a schedule, which checks repeatedly,
+ * so that "when" means "if".
+ */
 export function machineStages(
   clauses: readonly (readonly Word[])[],
   { words, isQuestion, endsAsQuestion }: Utterance,
@@ -153,7 +156,10 @@ export function machineStages(
   return stages.flatMap((stage) => stepsOfStage(stage, lexicon));
 }
 
-/** "Shed is hot, reboot it" gives a reason, and "shed is hot? reboot it" a condition. */
+/**
+ * Whether a clause states a fact about a node. "Shed is hot, reboot it" gives a reason, whereas "shed is hot? reboot
+ * it" gives a condition.
+ */
 function isStatement(clause: readonly Word[], sentence: readonly Word[], lexicon: Lexicon): boolean {
   const isAsked = sentence.find(({ start }) => start >= spanOf(clause).end)?.raw === '?';
   return beginsWithName(clause, lexicon) && /\b(?:is|has|seems|looks|feels|gets)\b/.test(textOf(clause)) && !isAsked;

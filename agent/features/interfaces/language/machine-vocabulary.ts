@@ -8,8 +8,10 @@ const FETCH = '(fetch|get|download|grab|pull|retrieve|collect|copy|bring) [me] [
 const COPY = '(copy|sync|back up|backup|mirror|replicate|send|transfer) [all] [new]';
 
 /**
- * Slots: `nodes` is a set of nodes, `place` the same after a preposition, `names` and `source` are node names. `service` and `package` are a
- * word that may be one, `known` a common service, `word` any word. `here` and `there` are paths. The first match that parses wins.
+ * The sentence templates of each action on nodes. The first match that parses wins.
+ * Slots: `nodes` is a set of nodes, `place` is such a set after a preposition, and `names` and `source` are node names.
+ * `service` and `package` are a word that may name a service or package, `known` is a common service, and `word` is any
+ * word. `here` is a local path and `there` a path on a node.
  */
 export const ORDER_TEMPLATES: Readonly<Record<string, readonly string[]>> = {
   'restart-service': [

@@ -16,13 +16,16 @@ interface Asked {
   readonly sentence: string;
   readonly around: Surroundings;
   readonly api: ApiCaller;
-  /** `http://localhost:11434/v1#NAME`, a server to ask instead of the strikers. */
+  /** A server to use instead of the mesh's model servers, such as `http://localhost:11434/v1#NAME`. */
   readonly url: string | undefined;
 }
 
 type Request = ReturnType<typeof requestOf>;
 
-/** Tries the smallest model first, and larger ones while the plan fails its type check. */
+/**
+ * Asks language models for a plan, smallest model first, until a plan passes the type check. Returns undefined if none
+ * does.
+ */
 export async function propose(
   asked: Asked,
   { output, signal }: VerbContext,
@@ -52,7 +55,10 @@ export async function propose(
   return undefined;
 }
 
-/** The smallest few and the largest. A model whose size is unknown counts as large. */
+/**
+ * Returns the IDs of the chat models to try, by size: the few smallest, then the largest. A model of unknown size
+ * counts as large.
+ */
 function modelsBySize(strikers: readonly StrikerView[]): readonly string[] {
   const models = strikers
     .flatMap((striker) => (striker.state === 'ready' ? striker.models : []))

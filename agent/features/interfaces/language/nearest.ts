@@ -8,7 +8,7 @@ import { textOf } from './tokenize.ts';
 
 const HOW_TO = /^(?:how to|(?:how )?(?:do|can|could|should) (?:i|we))(?= )/;
 
-/** Other words for the last word of a command. */
+/** Synonyms of the words in command names, separated by spaces. */
 const SYNONYMS: Readonly<Record<string, string>> = {
   rm: 'delete remove erase wipe',
   remove: 'delete uninstall',
@@ -53,7 +53,10 @@ export function commandsOf(features: readonly Feature[]): readonly string[] {
   return commands;
 }
 
-/** Undefined unless a command accounts for most of the sentence's content words. */
+/**
+ * Returns the command that is nearest to the sentence, or undefined if no command accounts for most of its content
+ * words.
+ */
 export function nearestCommand(
   said: Said,
   frames: readonly CompiledFrame[],
@@ -126,7 +129,10 @@ export function nearestCommand(
     .sort((a, b) => b.covered - a.covered)[0]?.command;
 }
 
-/** For each word of a command, the keys that stand for it. Commands that are everyday words are left out. */
+/**
+ * Returns, for each word of each command, the synonyms and stems that stand for it. Commands whose names are everyday
+ * words are left out.
+ */
 function formsOf(commands: readonly string[]): readonly CommandForms[] {
   const forms =
     commandForms.get(commands) ??

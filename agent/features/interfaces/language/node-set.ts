@@ -11,7 +11,10 @@ import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { applyEdits, type NodeSet, type Rejection } from './reading.ts';
 import { conclude, queryOf } from './stage.ts';
 
-/** The sentence with the names in place of the set. If it is unknown whether a node belongs to it, that sentence is only offered. */
+/**
+ * Returns the sentence with the node set replaced by the nodes' names. If it is unknown whether some node belongs to
+ * the set, returns a rejection that offers that sentence as a choice.
+ */
 export async function withNodeNames(
   sentence: string,
   set: NodeSet,

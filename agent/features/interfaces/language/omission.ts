@@ -7,9 +7,10 @@ import { rangeOf } from './time-range.ts';
 import { LIGHT_WORDS, MODIFIERS } from './word-classes.ts';
 
 /**
+ * The class of a word that may be left out of a question:
  * - `modifier`: never decides what is asked.
- * - `light`: does not, if another word names the topic.
- * - `content`: may do so, and the answer therefore says that it was ignored.
+ * - `light`: does not decide it if another word names the topic.
+ * - `content`: may decide it, so the answer notes that the word was ignored.
  */
 export type Omission = keyof typeof OMISSION_COSTS;
 
@@ -30,7 +31,10 @@ const keysOf = (list: string): ReadonlySet<string> => new Set(phrases(list).map(
 const MODIFIER_KEYS = keysOf(MODIFIERS);
 const LIGHT_KEYS = keysOf(LIGHT_WORDS);
 
-/** For each position of `said.grams`. Undefined for a name, number, time, negation, topic or unknown thing. */
+/**
+ * Returns the omission class of the word at each position of `said.grams`. Undefined marks a word that must stay: a
+ * name, number, time, negation, topic or unknown noun.
+ */
 export function omissionsOf(
   said: Said,
   frames: readonly CompiledFrame[],
@@ -68,7 +72,10 @@ export function omissionsOf(
   });
 }
 
-/** "Is my phone backed up?" and "is the shed door locked?" are about things that the mesh does not know. */
+/**
+ * Whether the word at `start` may be a noun. Such a word must not be omitted: "is my phone backed up?" and "is the shed
+ * door locked?" are about things outside the mesh.
+ */
 function mayBeNoun(start: number, { utterance: { words }, lexicon }: Said, known: Known): boolean {
   const at = words.findIndex((word) => word.start === start);
   const text = words[at]?.text ?? '';

@@ -10,11 +10,14 @@ import { BUILT_IN, named, type Verbs } from '#agent/features/work/workflows/publ
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 
 export interface Outlook {
-  /** Before any condition is checked. If the plan changes nodes, only the nodes of those stages. */
+  /**
+   * The names of the selected nodes, before any condition is checked. If the plan changes nodes, only the nodes of the
+   * stages that make a change.
+   */
   readonly targets: readonly string[];
   readonly questionCount: number;
   readonly tookMsMax: Millis;
-  /** Machines that may have to do something. */
+  /** The most nodes that the plan may change, summed over its stages. */
   readonly turnCountMax: number;
   readonly risk: string;
 }
@@ -22,17 +25,17 @@ export interface Outlook {
 /** The risk classes of actions, lowest first. Any other class outranks them. */
 const RISKS = ['none', 'service', 'policy'];
 
-/** Throws RN-TASK-001 if no node matches. */
+/** Returns the nodes that a stage selects. Throws RN-TASK-001 if no node matches. */
 export function targetsOf(stage: Graph, status: StatusAnswer): readonly NodeView[] {
   const query = stepOf(stage, 'query');
   if (query === undefined) return [];
-  // A node that an order names is not silently left out for lacking a need.
+  // A node that an order names is not silently left out when it lacks a required capability.
   if (stepOf(stage, 'act') !== undefined)
     for (const name of query.on) select(status, { needs: query.needs.join(','), on: [name] });
   return selectNodes(status, query);
 }
 
-/** `targets`: the names that each stage selects. */
+/** Returns a plan's targets, cost and risk. `targets` holds the node names that each stage selects. */
 export function outlookOf(graph: Graph, targets: readonly (readonly string[])[], verbs: Verbs = BUILT_IN): Outlook {
   const stages = stagesOf(graph).map((stage, at) => ({
     stage,
@@ -59,7 +62,7 @@ export function outlookOf(graph: Graph, targets: readonly (readonly string[])[],
   };
 }
 
-/** "6 questions, which take up to 2 s; work for up to 3 machines". */
+/** Returns a plan's cost in words, such as "6 queries, which take up to 2 s; work for up to 3 machines". */
 export function costWords({ questionCount, tookMsMax, turnCountMax }: Outlook): string {
   const asked = `${String(questionCount)} ${questionCount === 1 ? 'query, which takes' : 'queries, which take'} up to ${formatDuration(tookMsMax)}`;
   const done = `work for up to ${String(turnCountMax)} machine${turnCountMax === 1 ? '' : 's'}`;

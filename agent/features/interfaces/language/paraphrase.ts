@@ -165,7 +165,7 @@ const PARAPHRASES: readonly (readonly [RegExp, string])[] = [
   [/^journalctl(?: -u)?\b/i, 'logs'],
 ];
 
-/** Questions whose words, read one by one, ask for something else. */
+/** Idiomatic questions with their plain forms. Read word by word, they would ask for something else. */
 const IDIOMS: readonly (readonly [RegExp, string])[] = [
   [/^how\b.*\b(?:cluster|mesh|everything|setup) holding up\b/i, 'how is everything'],
   [/^is (?:everything|the whole thing|it all) running (?:smoothly|fine|well)\b/i, 'is everything ok'],
@@ -191,13 +191,16 @@ const IDIOMS: readonly (readonly [RegExp, string])[] = [
   [/^(how (?:full|big) is (?:the|my|our)) storage\??$/i, '$1 store'],
 ];
 
-/** The plain form of such a question, which is tried before the sentence itself. */
+/**
+ * Returns the plain form of an idiomatic question, or undefined if no idiom matches. The parser tries this form before
+ * the sentence itself.
+ */
 export function withoutIdiom(sentence: string): string | undefined {
   const idiom = IDIOMS.find(([pattern]) => pattern.test(sentence));
   return idiom && sentence.replace(idiom[0], idiom[1]);
 }
 
-/** Undefined if the sentence has none of these wordings. */
+/** Returns the sentence in plain wording, or undefined if no rule of `PARAPHRASES` changes it. */
 export function paraphrase(sentence: string): string | undefined {
   const text = sentence.trim().replaceAll('’', "'");
   const plain = PARAPHRASES.reduce((result, [pattern, replacement]) => result.replace(pattern, replacement), text);

@@ -29,10 +29,13 @@ const NOT_IN_SET: readonly Token['kind'][] = [
   'if',
   'pronoun',
 ];
-/** Longer sets are not looked for. */
+/** The most tokens in a phrase that is recognised as a set of nodes. */
 const SET_TOKENS_MAX = 12;
 
-/** Undefined if no feature reads the clause, or the machines' vocabulary reads it better. `isFirst`: no step runs before it. */
+/**
+ * Returns the feature calls that a clause asks for. Returns undefined if no feature matches the clause, or the
+ * vocabulary for nodes matches it better. `isFirst` is true if no step runs before the clause.
+ */
 export function parseCalls(
   clause: Clause,
   vocabularies: Vocabularies,
@@ -58,7 +61,9 @@ function callOf(
   return vocabularies.call(clause, rival instanceof ParseError ? undefined : rival);
 }
 
-/** Whether the word at `start` begins a name or a node that several calls may each have their own of. */
+/**
+ * Whether the word at `start` fills a slot for a name or node that may be given as a list, with one call for each item.
+ */
 function takesSeveralAt({ intent }: PlanReading, start: number | undefined): boolean {
   const slot = intent?.frame?.slots?.[intent.filled?.find((fill) => fill.start === start)?.slot ?? ''];
   // A node after "to" is a destination.
@@ -69,7 +74,7 @@ function takesSeveralAt({ intent }: PlanReading, start: number | undefined): boo
   );
 }
 
-/** Each word, but the words of a node's name together. */
+/** Groups the words into units: the words of one node's name form one unit, and every other word is its own. */
 function unitsOf(words: readonly Word[], lexicon: Lexicon): readonly (readonly Word[])[] {
   const names = lexicon.tag(words).tokens.filter(({ kind }) => kind === 'name');
   return [
@@ -80,7 +85,10 @@ function unitsOf(words: readonly Word[], lexicon: Lexicon): readonly (readonly W
   ];
 }
 
-/** "A, B and C": the clause with each item in place of the list. */
+/**
+ * Returns one call for each item of a list such as "A, B and C", by parsing the clause with that item in place of the
+ * list. Returns undefined if that fails.
+ */
 function callsOfList(clause: Clause, vocabularies: Vocabularies): readonly PlanReading[] | undefined {
   if (!clause.words.some(({ text }) => text === 'and')) return undefined;
   const units = unitsOf(clause.words, vocabularies.lexicon);
@@ -112,7 +120,10 @@ function callsOfList(clause: Clause, vocabularies: Vocabularies): readonly PlanR
   return new Set(calls.map(changesSomething)).size === 1 ? calls : undefined;
 }
 
-/** Throws the longest node set that stands where a frame takes a node. */
+/**
+ * Finds the longest node set, such as "the hottest node", that stands where a frame takes a node. Throws a `ParseError`
+ * that carries the set, so that the caller can resolve it to names.
+ */
 function findNodeSet(clause: Clause, vocabularies: Vocabularies, isFirst: boolean): void {
   const { lexicon } = vocabularies;
   const { tokens } = lexicon.tag(clause.words);

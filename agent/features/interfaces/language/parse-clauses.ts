@@ -18,7 +18,7 @@ interface Subject {
   readonly isNode: boolean;
 }
 
-/** A clause that a feature reads has `calls`. */
+/** A parsed clause. `calls` is set if a feature's vocabulary matched it, and unset for a clause about nodes. */
 interface Read {
   readonly words: readonly Word[];
   readonly calls?: readonly PlanReading[];
@@ -112,7 +112,7 @@ function readClause(clause: Clause, previous: Read | undefined, vocabularies: Vo
     : ask(`what is "${textOf(words)}" about? Name it, or say "nodes".`);
 }
 
-/** The names that the calls are about, or else their nodes. */
+/** Returns what a later "it" refers to: the names that the calls are about, or else their nodes. */
 function subjectOfCalls(calls: readonly PlanReading[], words: readonly Word[]): Subject | undefined {
   for (const isNode of [false, true]) {
     const named = calls.map(({ intent }) =>
@@ -142,7 +142,10 @@ function subjectOfMachines(words: readonly Word[], previous: Read | undefined, l
   return { words: words.filter(({ start, end }) => start >= name.start && end <= name.end), isNode: true };
 }
 
-/** A call does not depend on an earlier answer, so a sentence must not suggest that it does. */
+/**
+ * Joins the parts into one plan. Throws if there are too many, or if the sentence suggests that a change depends on an
+ * earlier answer, which a call never does.
+ */
 function checked(parts: readonly PlanReading[]): PlanReading {
   if (parts.length > LIMITS.callsMax) ask(`a sentence makes at most ${String(LIMITS.callsMax)} calls.`);
   for (const [at, part] of parts.slice(0, -1).entries()) {
