@@ -11,30 +11,36 @@ import { ask, spanOf } from './reading.ts';
 
 export interface Scope extends Context {
   readonly lexicon: Lexicon;
-  /** The words select nodes for an order, so a likely reading is not good enough. */
+  /**
+   * Whether the words select nodes for an order. If so, an ambiguous phrase is asked about instead of taking its
+   * likeliest reading.
+   */
   readonly isStrict: boolean;
 }
 
-/** The nouns beside a number or superlative. */
+/** What a number or superlative measures, as the nouns beside it name it. */
 interface Measure {
   readonly question: Question;
   readonly column: string | undefined;
   readonly aspect: Aspect | undefined;
-  /** "Idle", "cool": more of it is less of the measured value. */
+  /** Whether the adjective runs against the measured value: more "idle" or "cool" means a lower value. */
   readonly isInverse: boolean;
   readonly tokens: readonly Token[];
 }
 
 const MIRRORED = { '>': '<', '>=': '<=', '<': '>', '<=': '>=', '=': '=', exists: 'exists' } as const;
 const OPPOSITE = { top: 'bottom', bottom: 'top' } as const;
-/** A unit alone names these queries. */
+/** The query that a unit implies when the sentence names no query. */
 const BY_UNIT: Readonly<Partial<Record<Unit, string>>> = { celsius: 'temperature', ms: 'ping', seconds: 'load' };
 
 export function parseMeasures(tokens: readonly Token[], scope: Scope): readonly Token[] {
   return ranking(levels(comparisons(tokens.map(asLimit), scope), scope), scope);
 }
 
-/** "Max" and "at most" may precede or follow an amount. */
+/**
+ * Retags a word such as "max" or "at most" as a comparison if it precedes or follows an amount. Returns any other token
+ * unchanged.
+ */
 function asLimit(token: Token, at: number, tokens: readonly Token[]): Token {
   if (!/^(at .*(most|least)|(at )?(max|min)(imum)?)$/.test(token.text)) return token;
   const is = /most|max/.test(token.text) ? '<=' : '>=';
@@ -53,7 +59,7 @@ function mainColumn(question: Question): string | undefined {
   return question.speech === undefined ? numericColumns(question)[0]?.name : question.speech.measure;
 }
 
-/** Consecutive nouns, aspects and adjectives about one query. */
+/** Returns the leading tokens of `candidates` that are nouns, aspects or adjectives about a single query. */
 function run(
   candidates: readonly Token[],
   fits: (question: string) => boolean,
@@ -75,7 +81,10 @@ function run(
   return taken;
 }
 
-/** Looks to the right of `anchor`, then to its left, then at the rest of the sentence. */
+/**
+ * Returns what the number or superlative in `anchor` measures. Looks to its right, then to its left, then at the rest
+ * of the sentence.
+ */
 function measureOf(
   tokens: readonly Token[],
   anchor: readonly Token[],
@@ -208,7 +217,7 @@ function comparisons(tokens: readonly Token[], scope: Scope): readonly Token[] {
 }
 
 interface Amount {
-  /** Undefined for a bare amount: "with 4 cores". */
+  /** The comparison, or undefined for a bare amount such as "with 4 cores". */
   readonly is: Comparison | undefined;
   readonly question?: string | undefined;
   readonly value: number;
@@ -299,7 +308,10 @@ function comparison(
   return merge(tokens, takesNot ? [not, ...parts] : parts, { kind: 'condition', condition });
 }
 
-/** "At least 4 cores" and "8 GB of memory" are needs, which select nodes without asking them. */
+/**
+ * Returns the capability term for an amount such as "at least 4 cores" or "8 GB of memory", which selects nodes without
+ * querying them. Returns undefined for any other amount.
+ */
 function needOf(
   { question, column, aspect, tokens }: Measure,
   { is = '>=', isRange = false }: Amount,
@@ -358,7 +370,9 @@ function columnOf(
   );
 }
 
-/** "High load" and "low on disk" use the thresholds of the query's adjectives. */
+/**
+ * Turns phrases such as "high load" and "low on disk" into conditions, with the thresholds of the query's adjectives.
+ */
 function levels(tokens: readonly Token[], scope: Scope): readonly Token[] {
   const level = tokens.find((token) => token.kind === 'level');
   if (level === undefined) return tokens;

@@ -1,4 +1,4 @@
-/** A clause that orders an action: it must match one of these templates as a whole. Pure. */
+/** Parses a clause that orders an action on nodes. The whole clause must match one of the order templates. Pure. */
 import { wordsFault } from '#agent/features/work/actions/public/orderable.ts';
 import type { Step } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { named } from '#agent/features/work/workflows/public/plans/verbs.ts';
@@ -26,11 +26,11 @@ export type Act = Extract<Step, { readonly kind: 'act' }>;
 
 export interface OrderClause {
   readonly acts: readonly Act[];
-  /** Undefined if the clause leaves the nodes to another one. */
+  /** The nodes to act on, or undefined if another clause names them. */
   readonly target: Selection | undefined;
-  /** The words that refer back, such as "it". */
+  /** The word that refers to earlier nodes, such as "it", if the clause has such a word. */
   readonly pronoun: string | undefined;
-  /** The words that would come before a node's name. */
+  /** The preposition to put before a node's name when a choice adds that name to the clause: "on " or empty. */
   readonly preposition: string;
 }
 
@@ -51,7 +51,7 @@ const NO_NAME =
 const SERVICE_NOUNS = /^(agent|network|bluetooth|syslog|app|monitor|status|data|live|test|watch|stats|search|speaker)$/;
 const PREPOSITION = /^(on|of|at|for|across|in|to|everywhere|there)$/;
 
-/** Undefined if no template matches. */
+/** Parses a clause as an order for nodes. Returns undefined if no template matches. */
 export function parseOrder(words: readonly Word[], lexicon: Lexicon): OrderClause | undefined {
   const matcher = matcherFor(lexicon);
   let failure: ParseError | undefined;

@@ -1,4 +1,7 @@
-/** Builds a set of nodes from names, needs and conditions joined by and, or, not and except. Every token must have a part in it. Pure. */
+/**
+ * Builds a set of nodes from names, capabilities and conditions joined by "and", "or", "not" and "except". Every token
+ * must be used. Pure.
+ */
 import type {
   Alternative,
   Condition,
@@ -17,17 +20,17 @@ import type { Word } from './tokenize.ts';
 
 export interface Selection {
   readonly query: QueryStep;
-  /** In the order of their first mention. */
+  /** The names of the queries that the phrase mentions, in the order of their first mention. */
   readonly questions: readonly string[];
   readonly conditions: readonly Condition[];
   readonly anyOf: readonly Alternative[] | undefined;
   readonly rank: Rank | undefined;
 }
 
-/** A phrase after all but its set operations are parsed. */
+/** A phrase whose conditions, negations and exceptions are parsed, but whose "and" and "or" are not yet. */
 export interface Phrase {
   readonly tokens: readonly Token[];
-  /** The names behind "except". */
+  /** The names of the nodes after "except". */
   readonly except: readonly string[];
   /** Every filler that was skipped. */
   readonly fillers: readonly string[];
@@ -63,7 +66,10 @@ function rejectUnknown(tokens: readonly Token[], words: readonly Word[]): void {
   }
 }
 
-/** "Attic, the shed node and cellar" becomes one token. Its text keeps the conjunctions. */
+/**
+ * Merges a list of node names, such as "attic, the shed node and cellar", into one token. The token's text keeps the
+ * conjunctions.
+ */
 function joinNames(tokens: readonly Token[]): readonly Token[] {
   for (const [at, token] of tokens.entries()) {
     if (token.kind !== 'name') continue;
@@ -102,7 +108,7 @@ export function negate(condition: Condition, lexicon: Lexicon): Condition {
   return { ...test, is: NEGATED[test.is], ...(hasSeveralRows && rows === undefined ? { rows: 'all' } : {}) };
 }
 
-/** Undefined if the token cannot be negated. */
+/** Returns the negation of a token, or undefined if the token cannot be negated. */
 function negated(token: Token, lexicon: Lexicon): Token | undefined {
   if (token.kind === 'condition') return { ...token, condition: negate(token.condition, lexicon) };
   if (token.kind === 'need') return { ...token, isNegated: token.isNegated !== true };
@@ -208,7 +214,10 @@ export function groupsOf(tokens: readonly Token[]): readonly (readonly Token[])[
 
 type Property = Token & { readonly kind: 'condition' | 'need' };
 
-/** One noun phrase: all of `required`, and one of `either` if there are any. */
+/**
+ * The nodes of one noun phrase. A node must have every property in `required`, and at least one in `either` unless that
+ * list is empty.
+ */
 interface Group {
   readonly names: readonly string[];
   readonly required: readonly Property[];
@@ -314,7 +323,7 @@ function conditionsIn(properties: readonly Property[]): readonly Condition[] {
   ];
 }
 
-/** Whether the selected nodes depend on what they answer. */
+/** Whether the selection depends on the results of queries, and not only on names and capabilities. */
 export function isMeasured({ conditions, anyOf, rank }: Selection): boolean {
   return conditions.length > 0 || anyOf !== undefined || rank !== undefined;
 }

@@ -29,7 +29,7 @@ const FAILURE =
   /^(?:(?:any|anything|something|anybody|one|it|that|this|they|of|them|the|a|nodes?|machines?|copy|copies|has|have) )*(?:fail|fails|failed|goes wrong|does not work)$/;
 const THERE_ARE_ANY = /^(?:(?:there|is|are|was|were|any|anything|something|one|some|you|find)(?: |$)){2,}$/;
 const FUTURE = /\b(gets?|goes|go|becomes?|drops?|rises?|falls?|reaches|hits|starts?|ever|fills)\b/;
-/** A question with a subject of its own: "is web up and when was the last backup?" */
+/** Matches the start of a second question that has its own subject: "is web up and when was the last backup?" */
 const SECOND_QUESTION = / and (?:(?:when|where|how) )?(?:is|are|was|were|did|does|has|have) (?:the|my|our) /;
 const NOTIFY_WHAT = 'tell you if what? Say for example "if any node is hot", "if any failed" or "if anything is odd".';
 
@@ -71,7 +71,10 @@ export function parseSentence(utterance: Utterance, vocabularies: Vocabularies):
   return plan;
 }
 
-/** In a question, a single time is more likely about the past. */
+/**
+ * Returns the phrase that says when the sentence is to run, if any. A one-off time in a question does not count,
+ * because it is more likely about the past.
+ */
 function timeOf(words: readonly Word[], vocabularies: Vocabularies): TimePhrase | undefined {
   const time = findTime(words);
   if (time === undefined || time.isRecurring) return time;
@@ -146,7 +149,10 @@ function parseLater(whole: Clause, time: TimePhrase, vocabularies: Vocabularies)
   return { kind: 'graph', graph: [time.step(), ...steps], ...(hasCalls && { parts: partsOfPlan(plan) }) };
 }
 
-/** Calls at a later time become a workflow, which reports a failure by itself and has no reader for an answer. */
+/**
+ * Throws a `ParseError` unless the calls can run at a later time. Such calls become a workflow, which reports a failure
+ * by itself, and in which nobody would read an answer.
+ */
 function checkTimedCalls(
   plan: PlanReading,
   main: readonly Word[],
@@ -171,7 +177,7 @@ function checkTimedCalls(
   if (fault !== undefined) ask(fault);
 }
 
-/** In "reboot attic now and shed at 3 am" the time does not apply to everything. */
+/** Throws a `ParseError` if the time may apply to only part of an order, as in "reboot attic now and shed at 3 am". */
 function checkOrderTime({ spans }: TimePhrase, main: readonly Word[], words: readonly Word[]): void {
   const guard = main.findIndex(({ text }) => /^(if|unless|when|whenever|but|only)$/.test(text));
   const order = main.slice(0, guard > 0 ? guard : undefined);
@@ -206,7 +212,10 @@ function parseTrigger(words: readonly Word[], lexicon: Lexicon, questions?: read
   };
 }
 
-/** "Tell me if any node is hot": the question is the condition. */
+/**
+ * Returns the plan of a notification with no other step, such as "tell me if any node is hot": the condition is also
+ * the query.
+ */
 function notifyAlone(words: readonly Word[], lexicon: Lexicon): Graph {
   if (FAILURE.test(textOf(words))) ask('if what failed?');
   const { selection, as } = parseTrigger(words, lexicon);

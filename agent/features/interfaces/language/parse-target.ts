@@ -19,12 +19,15 @@ const SMALL_WORDS =
 const CONDITION_WORDS = /^(at|do|does|gets|getting|goes|there|really|very|got|pending|waiting|looks|already)$/;
 const PRONOUN =
   /^(?:(?:on|of|from|to) )?(?:it|them|there|those|that one|those ones|(?:that|those|this|these) (?:nodes?|machines?)|them all|all of them|both|both of them|each of them)$/;
-/** One noun phrase, in the kinds of its tokens. */
+/** Matches one well-formed noun phrase, written as the kinds of its tokens with a space after each. */
 const NOUN_PHRASE =
   /^(?:(?:all )?name |(?:all |any )?(?:rank )?(?:condition |need )*(?:nodes|node|all|any) (?:(?:and |or |but |comma )*(?:condition|need|rank) )*|rank )$/;
 const WHICH_NODES = 'which nodes? Name them, or say "all nodes", "the hottest node", "nodes with a camera".';
 
-/** Undefined if the words are missing or only refer back to other nodes. */
+/**
+ * Parses the words that select an order's nodes. Returns undefined if there are none, or if they only refer to earlier
+ * nodes ("it", "them").
+ */
 export function parseTarget(all: readonly Word[], lexicon: Lexicon, takesPreposition: boolean): Selection | undefined {
   if (all.length === 0 || PRONOUN.test(textOf(all))) return undefined;
   const leads =
@@ -108,11 +111,11 @@ function isNounPhrase(tokens: readonly Token[], { except }: Phrase, takesPreposi
 
 export interface Guard {
   readonly selection: Selection;
-  /** It says "any node". */
+  /** Whether the condition is about "any node" instead of the nodes that the order changes. */
   readonly isAnyNode: boolean;
 }
 
-/** The words after "if" or "unless". */
+/** Parses the condition after "if" or "unless". */
 export function parseGuard(words: readonly Word[], isUnless: boolean, lexicon: Lexicon, context: Context): Guard {
   const example = 'if what? Say for example "if it is hotter than 80 degrees".';
   if (words.length === 0) ask(example);

@@ -8,9 +8,12 @@ import { findWords, type Word } from './tokenize.ts';
 export type TimeStep = Extract<Step, { readonly kind: 'schedule' | 'wait' }>;
 
 export interface TimePhrase {
-  /** Throws a `ParseError` if the phrase is incomplete. Call it last, so that a refusal of the rest comes first. */
+  /**
+   * Returns the schedule or wait step. Throws a `ParseError` if the phrase is incomplete. Call this last, so that an
+   * error in the rest of the sentence is reported first.
+   */
   step(): TimeStep;
-  /** The other words. */
+  /** The words of the sentence outside the time phrase. */
   readonly rest: readonly Word[];
   readonly spans: readonly Span[];
   readonly isRecurring: boolean;
@@ -43,7 +46,10 @@ const CLOCK = pattern(
   `(?:at|(?=\\d+(?::\\d\\d)? [ap]m|\\d+:\\d\\d))(?: ?(?<named>noon|midday|midnight)| ?(?<hour>\\d{1,2})(?:[:. ](?<minute>\\d\\d))?(?: o'clock| oclock)?(?: (?<half>am|pm))?(?: (?:in the|at) (?<part>${PART}))?)(?! (?:%|percent|degrees?|°\\S*|c|f|gb|mb|ms|or|\\d+)(?!\\S))`,
 );
 
-/** Where no time of day is said. 03:00 exists once on every day, also when clocks change. */
+/**
+ * The time of day to use for each part of the day if the sentence gives no clock time. 03:00 occurs exactly once on
+ * every day, also when clocks change.
+ */
 const DEFAULT_TIMES: Readonly<Record<string, string>> = {
   night: '03:00',
   morning: '07:00',

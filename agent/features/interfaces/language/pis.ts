@@ -5,7 +5,10 @@ export const PIS = /^(r?pis?|raspis?|raspberry|raspberries)$/;
 const PI =
   /(?<![\w/.-])(?:(\S+) )??(?:raspberry pi|raspi|r?pi)(s|'s(?=\W*$))?(?![\w/-]| \d| hole| in (?:the|my) (?!mesh|cluster|house)| os\b| zero)/gi;
 
-/** Unchanged if only some nodes are Raspberry Pis, because the word then selects them. */
+/**
+ * Replaces "pi" and "pis" with "node" and "nodes". Returns the sentence unchanged if only some nodes are Raspberry Pis,
+ * because the word then selects those nodes.
+ */
 export function withNodesForPis(sentence: string, lexicon: Lexicon): string {
   const pis = lexicon.get('pis');
   if (pis?.kind === 'name' && pis.names.length < lexicon.names.length) return sentence;

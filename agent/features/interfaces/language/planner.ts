@@ -43,7 +43,7 @@ import { type Declared, Loading, NamesNeeded, nameTypesOf } from './vocabularies
 export interface Mesh {
   readonly status: StatusAnswer;
   readonly lexicon: Lexicon;
-  /** Time ranges count back from here. */
+  /** The present wall-clock time in milliseconds, from which time ranges count back. */
   readonly now: number;
 }
 
@@ -64,7 +64,9 @@ type Declarations = Pick<Declared, 'frames' | 'intents'>;
 
 const vocabularies = new WeakMap<readonly Feature[], Promise<Declarations>>();
 
-/** `previous` is the sentence that this one may correct. */
+/**
+ * Parses a sentence into a plan or a rejection. `previous` is the earlier sentence, which this sentence may correct.
+ */
 export async function interpret(
   sentence: string,
   mesh: KnownMesh,
@@ -94,7 +96,10 @@ export async function interpret(
     : explained(reading, sentence, mesh.lexicon);
 }
 
-/** A question in a past tense whose source knows only the present goes to a history if one fits, and is marked otherwise. */
+/**
+ * Handles a question in a past tense whose plan reports only the present. Returns a plan that reads a history if one
+ * fits, and otherwise marks the plan with `isAboutPast`.
+ */
 async function inItsTense(
   reading: Reading,
   typed: string,
@@ -118,9 +123,12 @@ async function inItsTense(
   return isPlan ? { ...reading, isAboutPast: true } : reading;
 }
 
-/** The uptime, the system log and the security scan look back by themselves. */
+/**
+ * Whether the plan reports only the present state. The uptime, the system log and the security scan also cover the
+ * past.
+ */
 function isOnlyPresent({ graph, intent, parts }: PlanReading): boolean {
-  // Each part says so itself.
+  // Each part carries its own `isAboutPast` mark.
   if (parts !== undefined) return false;
   if (intent !== undefined) return intent.frame !== undefined && !coversPast(intent.frame);
   const questions = stepOf(graph, 'scatter')?.questions ?? [];
@@ -130,7 +138,10 @@ function isOnlyPresent({ graph, intent, parts }: PlanReading): boolean {
   return !looksBack && (stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) === undefined;
 }
 
-/** Replaces each clause whose meaning depends on the present state. */
+/**
+ * Replaces each clause whose meaning depends on the mesh's present state with an explicit clause, and parses the
+ * sentence again.
+ */
 async function readRestated(
   reading: PlanReading,
   typed: string,
@@ -203,8 +214,8 @@ async function readInAnyWording(
 }
 
 /**
- * Combines the ways to simplify a sentence: without its reason, as a direct request, and with other or fewer words. If
- * the literal reading has a plan, only an order replaces it.
+ * Parses simplified forms of a sentence: without its reason, as a direct request, and with other or fewer words. If the
+ * literal reading has a plan, only an order may replace that plan.
  */
 async function readReworded(
   literal: Reading,
@@ -268,7 +279,10 @@ function knownWords(lexicon: Lexicon, frames: Declared['frames'], names: Names):
   };
 }
 
-/** Loads only the names that could change the reading, and puts the names of nodes in place of a node set. */
+/**
+ * Parses a sentence, loading only the names that could change its reading. A node set such as "the hottest node" is
+ * replaced by its nodes' names.
+ */
 async function readWithNames(
   sentence: string,
   mesh: KnownMesh,
@@ -344,7 +358,10 @@ export function loadVocabularies(features: readonly Feature[]): Promise<Declarat
   return loading;
 }
 
-/** A list that the caller may not read, or that cannot be read now, is empty. */
+/**
+ * Loads the allowed values of an intent's slots. A list that the caller may not read, or that cannot be read now, is
+ * empty.
+ */
 export async function withLists(loaded: LoadedIntent, api: ApiCaller): Promise<LoadedIntent> {
   const lists = Object.entries(loaded.intent.slots ?? {}).map(
     async ([name, slot]): Promise<readonly (readonly [string, readonly string[]])[]> => {
@@ -364,7 +381,7 @@ export async function warningsOf(reading: PlanReading, api: ApiCaller): Promise<
   return warnings.filter((warning) => warning !== undefined);
 }
 
-/** With the nearest command, unless there are choices. */
+/** Returns a rejection's message, followed by the nearest command unless the rejection offers choices. */
 export function messageOf({ message, choices, command }: Rejection): string {
   return command === undefined || choices.length > 0
     ? message

@@ -20,7 +20,10 @@ export function loadPrevious(env: Environment): string | undefined {
   }
 }
 
-/** Without a writable folder, only the next correction is lost, and that is then refused. */
+/**
+ * Saves the sentence for a later correction. Ignores errors: without a writable folder, the only effect is that the
+ * next correction is refused.
+ */
 export function savePrevious(env: Environment, sentence: string): void {
   try {
     asInvokingUser(env, (folder) => {

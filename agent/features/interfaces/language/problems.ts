@@ -1,4 +1,4 @@
-/** The problems that an answer names are those of `robonet status`, which asks every member. */
+/** Reads the problems that an answer names. They are the problems of `robonet status`, which queries every node. */
 import type { Graph } from '#agent/features/work/workflows/public/plans/graph.ts';
 import type { ListedProblem } from '#agent/features/cluster/status/public/verdict.ts';
 import { withUnconfirmed } from '#agent/features/cluster/status/public/entries.ts';

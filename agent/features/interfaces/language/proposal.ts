@@ -1,4 +1,7 @@
-/** What a language model is told, and what is taken of its answer: a graph that passes the type check, or nothing. Pure. */
+/**
+ * Builds the prompt for a language model, and accepts its answer only if that is a plan that passes the type check.
+ * Pure.
+ */
 import { type Graph, stepOf } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { checkedGraph } from '#agent/features/work/workflows/public/plans/graph-schema.ts';
 import { jsonOf } from '#core/bytes/json.ts';
@@ -8,12 +11,12 @@ import { readSentence } from './read-sentence.ts';
 import { tokenize } from './tokenize.ts';
 import { BUILT_IN, signaturesOf } from '#agent/features/work/workflows/public/plans/verbs.ts';
 
-/** What came of asking it. */
+/** The result of asking a language model: a plan, or the reason why there is none. */
 export type Proposal =
   | { readonly kind: 'graph'; readonly graph: Graph }
   | { readonly kind: 'none'; readonly why: string };
 
-/** Together they have every kind of step. */
+/** The example sentences of the prompt. They are chosen to show the different kinds of step. */
 const EXAMPLES = [
   'which nodes are hot and low on disk?',
   'the 3 busiest nodes',
@@ -23,7 +26,10 @@ const EXAMPLES = [
   'every hour tell me if any node is hotter than 60 degrees',
 ];
 
-/** The verbs as they are declared, the words of this mesh, and graphs that the grammar has made. */
+/**
+ * Returns the system prompt: the declared queries and actions, this mesh's node names and skills, and example plans
+ * made by the parser.
+ */
 export function briefingOf({ names, skills }: Surroundings): string {
   const lexicon = new Lexicon({ names: ['attic'], skills: [] });
   return [
@@ -42,7 +48,10 @@ export function briefingOf({ names, skills }: Surroundings): string {
   ].join('\n');
 }
 
-/** The graph in an answer, written as the grammar would: the same plan has the same number. */
+/**
+ * Extracts and checks the plan in a model's answer. Normalises it as the parser would, so that the same plan has the
+ * same ID.
+ */
 export function proposalOf(answer: string, sentence: string): Proposal {
   const steps = jsonOf(answer.trim().replaceAll(/^```(?:json)?|```$/g, ''));
   if (!Array.isArray(steps) || steps.length === 0) return { kind: 'none', why: 'its answer is not a plan' };

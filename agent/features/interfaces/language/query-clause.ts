@@ -19,7 +19,7 @@ export interface QuestionClause {
   readonly tokens: readonly Token[];
 }
 
-/** Both lists are in the same order. */
+/** The query frames as declared and as compiled. Both lists are in the same order. */
 interface Frames {
   readonly declared: readonly QueryFrame[];
   readonly compiled: readonly CompiledFrame[];
@@ -65,7 +65,10 @@ function termOf(token: Token): string {
   return token.kind === 'anomalies' && /^(?:suspicious|fishy)$/.test(token.text) ? '#suspicious' : `#${token.kind}`;
 }
 
-/** The clause as a sentence of terms, with those that its function words and the earlier clause supply. */
+/**
+ * Converts a clause into terms such as `#condition` for the frame matcher, adding the terms that its function words and
+ * the earlier clause imply.
+ */
 function termsOf({ tokens, fillers }: Phrase, words: readonly Word[], lexicon: Lexicon, context: Context): Said {
   const terms = new Set(tokens.map(termOf));
   if (words[0]?.text === 'how' && fillers.length === 1) terms.add('#how');
@@ -76,7 +79,7 @@ function termsOf({ tokens, fillers }: Phrase, words: readonly Word[], lexicon: L
   return saidOf('', span, { ...mood, words: [...terms].map((text) => ({ text, raw: text, ...span })) }, lexicon, 0);
 }
 
-/** With the tokens that the frame implies. */
+/** Returns the tokens together with the tokens that the frame implies, such as its default query. */
 function completed(tokens: readonly Token[], frame: QueryFrame, lexicon: Lexicon, context: Context): readonly Token[] {
   if (frame.measuresCapacity === true)
     return tokens.map((token) => {
@@ -95,7 +98,7 @@ function completed(tokens: readonly Token[], frame: QueryFrame, lexicon: Lexicon
   ];
 }
 
-/** Says what keeps the clause from matching a frame. */
+/** Throws a `ParseError` that explains why the clause matches no frame. */
 function askForQuestion(tokens: readonly Token[], words: readonly Word[], lexicon: Lexicon): never {
   if (tokens.length === 0)
     ask('what do you want to know? Ask for example "is everything ok?" or "which nodes are hot?".');

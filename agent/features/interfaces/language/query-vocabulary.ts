@@ -7,18 +7,18 @@ import type { Question } from '#agent/features/work/queries/public/question.ts';
 
 export interface QueryFrame {
   readonly example: string;
-  /** As in any frame: one term of each list must be said, and those of `also` may be. */
+  /** Lists of terms. The clause must contain one term of each list, and may contain the terms in `also`. */
   readonly nouns: readonly string[];
   readonly also: string;
   /** How the nodes' answers are combined. */
   readonly as: Extract<Step, { readonly kind: 'synthesize' }>['as'];
-  /** The query to ask, if no term names one. */
+  /** The query to run if no term of the clause names a query. */
   readonly question?: string;
-  /** A `#capacity` is measured, rather than used to select nodes. */
+  /** Whether a `#capacity` term, such as "4 cores", is checked with a query instead of being used to select nodes. */
   readonly measuresCapacity?: true;
 }
 
-/** Every frame accepts these. */
+/** The terms that describe a set of nodes. Every query frame accepts them. */
 export const NODE_SET = `#name, #nodes, #node, #all, #any, #pronoun, #need, #capacity, #and, #or, #nor, #but, #comma, #between, #if,
   #unit, #count, #how, #listing, #earlier`;
 
@@ -26,7 +26,7 @@ const ODD = '#anomalies, #suspicious';
 const PRESENCE = '#online, #offline';
 const ASKED = '#health, #measure, #condition, #rank';
 
-/** Of frames with the same score, the first wins. */
+/** Returns the frames for questions about nodes. Among frames with the same score, the first wins. */
 export function queryFrames(questions: readonly Question[]): readonly QueryFrame[] {
   // "Check" gives way to "details", and both give way to "scan".
   const implying = questions

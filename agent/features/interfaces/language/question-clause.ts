@@ -9,7 +9,7 @@ const QUESTION = new RegExp(
     which, who, hows?, where, when, since when, any\\w*, everything, all, show, list, tell, check, give me, remind me, let me see`)}\\b`,
   'i',
 );
-/** Such a clause is a part of the question, or withdraws it. */
+/** Matches a clause that narrows or withdraws the question, and so must not be dropped. */
 const RESTRICTION =
   /^(?:on|in|for|from|of|at|since|except|excluding|apart|without|only|not|no|and|or|then|if|unless|never|ignor\w+|skip\w*|by|sorted|last|yesterday|today|tomorrow|this \w+$|every|each|\d+)\b|\b(?:meant?|instead|ignore|care)\b/i;
 const PERIOD = /day\b|\b(?:night|week|weekend|month)s?\b/i;
@@ -18,7 +18,10 @@ const ASKS_FOR_STATE =
   /^(?:is it|why|why is that|how come|what(?:'?s| is) (?:up|wrong|going on|happening|the (?:matter|problem|deal))|what gives|any (?:ideas?|clue)(?: why)?|(?:can|could) you (?:check|look)(?: (?:on|into|at))?(?: it)?|is (?:something|anything) (?:wrong|up|broken)|is (?:it just me|that \w+)|did (?:i|we|someone) (?:stop it|\w+ it (?:off|down)))$/i;
 const GENERAL = /\b(?:every\w*|all|any(?:thing|one|body)|others?|else|nodes|pis|machines|apps)\b/i;
 
-/** Each ends with a question mark, and so is never read as an order. */
+/**
+ * Returns candidate wordings of the question in a sentence with several clauses. Each ends with a question mark, so it
+ * is never read as an order.
+ */
 export function questionsIn(sentence: string, known: Known): readonly string[] {
   const clauses = sentence
     .replaceAll('’', "'")
@@ -40,7 +43,7 @@ export function questionsIn(sentence: string, known: Known): readonly string[] {
   return completions(question, others.join(' '), known).map((text) => `${text}?`);
 }
 
-/** The question with what the other clauses say it is about. */
+/** Returns wordings of the question that include its subject, taken from the other clauses in `context`. */
 function completions(question: string, context: string, known: Known): readonly string[] {
   const namesIn = (text: string): readonly string[] => [...new Set(wordsIn(text))].filter((word) => known.isName(word));
   const [name, ...more] = namesIn(context);

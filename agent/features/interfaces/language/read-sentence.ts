@@ -71,7 +71,10 @@ export function hasUnknownWord(sentence: string, lexicon: Lexicon, declared: Dec
   return unknownWordsOf(sentence, lexicon, declared).unknown.length > 0;
 }
 
-/** A word that only the features know, such as the name of a service, is not why the sentence failed. */
+/**
+ * Rewrites a rejection's message to name the word that is really unknown. A word that a feature declares, such as a
+ * service's name, is not why the sentence failed.
+ */
 function blaming(rejection: Rejection, [word]: readonly Word[], { frames }: Declared): Rejection {
   const verb = /^"([^"]+)" changes something .*no sentence does that/.exec(rejection.message)?.[1];
   const examples = new Set(
@@ -94,7 +97,7 @@ function blaming(rejection: Rejection, [word]: readonly Word[], { frames }: Decl
   };
 }
 
-/** One edit for each typo, in every combination. */
+/** Returns the combinations of spelling corrections, each with one edit for each typo, up to the limit. */
 function combinations(typos: readonly Typo[], list: 'words' | 'likely'): readonly (readonly Edit[])[] {
   const all = typos.reduce<readonly (readonly Edit[])[]>(
     (sets, typo) => sets.flatMap((set) => typo[list].map((text) => [...set, { ...typo.word, text }])),
@@ -103,7 +106,10 @@ function combinations(typos: readonly Typo[], list: 'words' | 'likely'): readonl
   return typos.length === 0 ? [] : all.slice(0, LIMITS.correctionsMax);
 }
 
-/** The plan, if all likely corrections that parse agree on it. A change is never planned from a guess: only its courtesy words may be misspelt. */
+/**
+ * Returns the plan of the sentence with its typos corrected, if all likely corrections that parse give the same plan. A
+ * change is never planned from a guess: only its polite words may be misspelt.
+ */
 function corrected(sentence: string, typos: readonly Typo[], parse: Parse): PlanReading | undefined {
   const plans = combinations(typos, 'likely').flatMap((edits) => {
     const reading = parse(applyEdits(sentence, edits));
@@ -118,7 +124,7 @@ function corrected(sentence: string, typos: readonly Typo[], parse: Parse): Plan
   };
 }
 
-/** Offers only sentences that have a plan, and each plan once. */
+/** Returns the rejection with the choices to offer: only sentences that have a plan, and each plan once. */
 function withChoices(rejection: Rejection, sentence: string, typos: readonly Typo[], parse: Parse): Rejection {
   const respelt = combinations(typos, 'words').map((edits) => applyEdits(sentence, edits));
   const choices = new Map<string, string>();
@@ -137,7 +143,7 @@ function withChoices(rejection: Rejection, sentence: string, typos: readonly Typ
     : result;
 }
 
-/** Undefined if the sentence cannot be split into words. */
+/** Splits a sentence into words and removes its polite phrases. Returns undefined if the sentence cannot be split. */
 export function utteranceOf(sentence: string, lexicon: Lexicon): Utterance | undefined {
   try {
     return removeCourtesy(wordsOf(sentence, lexicon), lexicon.isName);
@@ -147,7 +153,10 @@ export function utteranceOf(sentence: string, lexicon: Lexicon): Utterance | und
   }
 }
 
-/** A language model may try only where unknown words are in the way, and no verb of change or order is present. */
+/**
+ * Whether a language model may propose a plan: only if the sentence failed because of unknown words, and has no verb of
+ * change and no order.
+ */
 export function mayBeProposed(sentence: string, reading: Reading, lexicon: Lexicon): boolean {
   const words = utteranceOf(sentence, lexicon)?.words;
   if (reading.kind !== 'unknown' || reading.choices.length > 0 || words === undefined) return false;

@@ -19,32 +19,38 @@ export interface PlanReading {
   readonly corrections?: readonly (readonly [typed: string, read: string])[];
   /** The sentence that was read instead, after a correction or without a remark. */
   readonly sentence?: string;
-  /** A query of the machines, which know only the present, was asked in a past tense. */
+  /** Set if a question in a past tense has a plan that reports only the present. */
   readonly isAboutPast?: true;
   /** Words of a question that the plan does not account for. */
   readonly ignored?: readonly string[];
-  /** What the id is made of, if the graph depends on the present time. */
+  /** The graph from which the plan ID is computed, if `graph` depends on the present time. */
   readonly timeless?: Graph;
-  /** Present if the graph has a call and more: its consecutive parts without the time. Each is one call, or stages on machines. */
+  /**
+   * The plan's consecutive parts without its schedule, if the graph has a call and other steps. Each part is one call,
+   * or stages on nodes.
+   */
   readonly parts?: readonly PlanReading[];
-  /** Present if the graph is one call. */
+  /** Details of the call, if the graph is exactly one call of a feature. */
   readonly intent?: {
     readonly phrase: string;
     readonly isReadOnly: boolean;
     readonly isStream?: boolean;
-    /** The command line that carries it out, without `robonet`. */
+    /** The words of the command line that runs the call, without `robonet`. */
     readonly command?: readonly string[] | undefined;
     readonly change?: AskedChange | undefined;
     readonly page?: PageTarget | undefined;
-    /** The same change for a client without a terminal. */
+    /** The API call that makes the same change as `command`, for a client without a terminal. */
     readonly call?: { readonly graph: Graph; readonly warning: Warning | undefined } | undefined;
-    /** `interpret` replaces such a plan, so it is never run. */
+    /**
+     * Set if the clause must be restated from the mesh's present state. `interpret` replaces such a plan, so it is
+     * never run.
+     */
     readonly restatement?: Restatement | undefined;
     readonly warning?: Warning | undefined;
     readonly frame?: AnyFrame;
-    /** The clause that it was read from. */
+    /** The position in the sentence of the clause that gave this call. */
     readonly span?: Span;
-    /** Present if the change continues after the call has returned. */
+    /** Checks whether the change has finished. Set only if the change continues after the call has returned. */
     readonly progress?: AnyProgress | undefined;
     /** The words of the sentence that fill the frame's slots. */
     readonly filled?: readonly { readonly slot: string; readonly typed: string; readonly start?: number | undefined }[];
@@ -65,8 +71,9 @@ export function partsOfPlan(reading: PlanReading): readonly PlanReading[] {
 }
 
 /**
- * Replaces the plan's command by its call, if it has one. The id stays the same. A plan with several steps keeps its
- * commands, because a call does not wait for the end of its change, and a client signs only the first request.
+ * Replaces the plan's command line by the equivalent API call, if there is such a call. The plan ID stays the same. A
+ * plan with several steps keeps its commands, because a call does not wait for the end of its change, and a client
+ * signs only the first request.
  */
 export function withoutTerminal(reading: Reading): Reading {
   if (reading.kind !== 'graph' || reading.intent?.call === undefined || reading.graph.length > 1) return reading;
@@ -75,7 +82,7 @@ export function withoutTerminal(reading: Reading): Reading {
   return { ...reading, graph, timeless: reading.timeless ?? reading.graph, intent };
 }
 
-/** Why the plan cannot become a workflow, if so. */
+/** Returns the reason why the plan cannot be saved or scheduled as a workflow, or undefined if it can. */
 export function storageFault(reading: PlanReading): string | undefined {
   const intents = partsOfPlan(reading).map(({ intent }) => intent);
   const command = intents.find((intent) => intent?.command !== undefined)?.command;
@@ -91,7 +98,7 @@ export function storageFault(reading: PlanReading): string | undefined {
   );
 }
 
-/** One plan that runs these in turn. */
+/** Joins the parts into one plan that runs them in order. */
 export function sequenceOf(parts: readonly PlanReading[]): PlanReading {
   const [only] = parts;
   if (only !== undefined && parts.length === 1) return only;
@@ -101,23 +108,29 @@ export function sequenceOf(parts: readonly PlanReading[]): PlanReading {
   return { kind: 'graph', graph: parts.flatMap(({ graph }) => graph), parts, ...(timeless && { timeless }) };
 }
 
-/** Words that select nodes for a call. `steps` finds them, and their names then take the place of the words. */
+/**
+ * A span of the sentence that selects nodes for a call, such as "the hottest node". Running `steps` finds the nodes,
+ * whose names then replace the span.
+ */
 export interface NodeSet extends Span {
   readonly steps: Graph;
 }
 
 export interface Rejection {
-  /** `refused`: the sentence is about a change, and is not an order that sentences can give. */
+  /**
+   * Why there is no plan. `unknown`: a word is not understood. `unclear`: the sentence is ambiguous or incomplete.
+   * `refused`: it is about a change, but is not an order that sentences can give.
+   */
   readonly kind: 'unknown' | 'unclear' | 'refused';
   readonly message: string;
   /** Whole sentences that the user may have meant. */
   readonly choices: readonly string[];
-  /** A prohibition, or a question about a change. */
+  /** Whether the sentence is a prohibition, or a question about a change. */
   readonly isNotAnOrder?: boolean;
-  /** The words of the command that does exactly this. */
+  /** The words of the command that does exactly what the sentence asks for. */
   readonly words?: readonly string[] | undefined;
   readonly nodeSet?: NodeSet | undefined;
-  /** An unknown word may be a name that could not be loaded. */
+  /** Set if some of the mesh's names could not be loaded, so that an unknown word may be such a name. */
   readonly lacksNames?: true;
   /** The nearest command, without `robonet`. */
   readonly command?: string | undefined;
@@ -135,7 +148,7 @@ export interface Edit extends Span {
   readonly text: string;
 }
 
-/** Ends the parse. Each edit turns the sentence into one that the user may have meant. */
+/** Thrown to end the parse. Each of its edits turns the sentence into a sentence that the user may have meant. */
 export class ParseError extends Error {
   readonly kind: Rejection['kind'];
   readonly edits: readonly Edit[];
@@ -166,7 +179,7 @@ export function attempt<Result>(parse: () => Result): Result | ParseError {
   }
 }
 
-/** Asks the user, offering each text in place of the span. */
+/** Throws a `ParseError` with a question for the user. Each of `texts` is offered as a replacement for `span`. */
 export function ask(question: string, span?: Span, ...texts: readonly string[]): never {
   throw new ParseError(
     'unclear',

@@ -7,7 +7,7 @@ import { anyOf } from './word-classes.ts';
 const CONJUNCTION =
   anyOf(`because of, because, 'cause, cause, cos, coz, cuz, since, as, seeing as, given that, now that,
   so that, so, before, while, in case, just in case, in order to, due to, ahead of, bc, otherwise, to, for`);
-/** Begins a clause even without punctuation: "restart feeds its stuck". */
+/** A pattern for words that begin a new clause even without punctuation, as "its" does in "restart feeds its stuck". */
 const RUN_ON = `(?<!\\b(?:${CONJUNCTION}|if|when|whether|unless|once|until|after|and|but|that|think|sure|where|what|how) )${anyOf(`it's,
   its(?= (?:not|been|so|too|really|stuck|frozen|slow|broken|dead|down|hung|\\w+ing)\\b)(?! \\w+ing \\w+s$), it (?:keeps|froze|hangs|won'?t), i'?m, we're, i (?:need|have to|want to|don'?t|never), nobody`)}`;
 const BOUNDARY = new RegExp(
@@ -21,7 +21,7 @@ const FINITE_VERB =
   anyOf(`is, are, was, were, has, have, had, can, cannot, will, does, did, \\w+n'?t, keeps?, kept, seems?,
   looks?, feels?, sounds?, needs?, wants?, says?, gets?, got, went, came, broke, froze, hangs?, takes?, makes?, made, ran,
   should be, runs, uses, eats, works, loads, crashes, freezes, sucks, fell, lost, left, took, gave, said, told, bought, sold, could, might, shows, gives, \\w{2,}ed`);
-/** A subject and a verb, or a statement without its "I" or "it". */
+/** Matches a statement: a subject and a verb, or a statement whose "I" or "it" is left out. */
 const STATEMENT = new RegExp(
   `^(?:${PRONOUN}(?:'\\w+)? \\w|(?:[\\w'.-]+ ){1,5}${FINITE_VERB}\\b|(?:\\w+ ){0,2}\\w+'s (?:\\w+(?:ing|ed)|here|back|not|been|gone|dead|down|stuck|frozen|slow|broken|full|on|off|out|an?|too|so)\\b|` +
     `(?:need|have|want|going|about|got|time) to |(?:gotta|gonna|been|seems|looks|keeps|too|can'?t|won'?t|just (?:got|bought|saw|\\w+ed)|never|no longer|no new|heard|saw|found|bought|sold|forgot|tired|sick|done|off to|new|might as well) |` +
@@ -37,7 +37,7 @@ const PURPOSE = new RegExp(
 );
 const QUESTION =
   /^(?:is|are|was|were|has|have(?! to)|do|does|did|can(?!'t)|could|would|will|should|what|why|which|who|how|where|when)\b/i;
-/** A clause with one of these limits, corrects, quotes or withdraws the request. */
+/** Matches a clause that limits, corrects, quotes or withdraws the request, and so is not a mere reason. */
 const QUALIFIER = new RegExp(
   `\\b${anyOf(`if, unless, once, until, till, provided, providing, assuming, long as, soon as, only (?:at|on|after|from|when), except,
     excluding, including, keeping, leaving out, skipping, (?<!n'?t |not )meant?, ignore, skip, (?<!^(?:i|we) )leave, leave (?!for)\\w+, keep running,
@@ -51,7 +51,10 @@ const QUALIFIER = new RegExp(
     `|^(?:\\w+ )?(?:the )?(?:morning|afternoon|evening|night|weekend|week|time)$|\\b(?:said|says?|typed|wrote|asked|told \\w+|not|\\w+n't)$`,
   'i',
 );
-/** These may delay or narrow a request, which matters unless it is harmless or says "now". */
+/**
+ * Matches words that may delay or narrow a request. They are ignored only in a full statement beside a request that is
+ * harmless or says "now".
+ */
 const POSSIBLE_QUALIFIER = new RegExp(
   `\\b${anyOf(`when, whenever, only, using the, but, then, first, also, as well, without, instead, rather, other, others, rest,
     later, tomorrow, tonight, midnight, noon, afterwards, yet, next \\w+, every \\w+, on (?!holiday)\\w+day, at \\d\\w*,
@@ -60,7 +63,7 @@ const POSSIBLE_QUALIFIER = new RegExp(
 );
 const HARMLESS =
   /\b(?:start|install|set up|back ?up|back .+ up|blink|undelete|back on|auto\S*|(?<!for )now)\b|^(?:is|are|wh\w+|how|show|list)\b/i;
-/** Remarks that agree with any order. */
+/** Matches a closing remark that agrees with any order, such as "go ahead", and so can be removed. */
 const ASSENT = new RegExp(
   `(?:,|\\.| -)? ${anyOf(`(?:so |please )?(?:go ahead|go for it|do it|do that)(?: please| now)?, i think, i guess, i suppose, i reckon,
     sorry(?: my \\w+)?, my (?:mistake|bad|fault), (?:maybe|hopefully|(?:and |to )?see if) (?:that|it)(?:'ll| will)? (?:helps?|fix(?:es)? it|works?|comes back),
@@ -70,11 +73,17 @@ const ASSENT = new RegExp(
 );
 const SEVERAL = /\b(?:all|every\w*|each|both|nodes|machines|pis|apps|services)\b/i;
 const REFERENCE = /\b(?:it|its|them|that (?:one|pi|node|box)|th(?:e|at) (?:app|thing))\b/i;
-/** These can only mean the app or node that the reason names, wherever the name stands. */
+/**
+ * Matches requests that can only refer to the app that the reason names, wherever the name stands. `OF_NODE` does the
+ * same for a node.
+ */
 const OF_APP = /\b(?:restart|bounce|kick|start|update|upgrade|install|roll|automatic|its data)\b/i;
 const OF_NODE = /\b(?:that (?:pi|node|box)|reboot|drain|blink|shut it down)\b/i;
 const DOUBT = /^(?:is (?:it|that (?:true|right|so))|(?:can|could) you (?:check|look)|any ideas?(?: why)?|why)\??$/i;
-/** Circumstances that do not change what a question about the present asks. */
+/**
+ * Matches a closing circumstance, such as "after the storm", that does not change what a question about the present
+ * asks.
+ */
 const CIRCUMSTANCE =
   /(?<=^(?:is|are|how is|how are) .*) (?:(?:after|despite|following) (?:the|that|this|all|my) [a-z ]+|(?:in|with) this [a-z]+|for (?:my|the) (?:wife|husband|partner|kids|family|son|daughter|parents|guests))(?=\??$)/i;
 const OPENER_WORDS_MAX = 3;
@@ -83,7 +92,7 @@ const BOUNDARIES_MAX = 6;
 export interface Known {
   /** Whether the word names a node, an app or another thing of this mesh. */
   isName(word: string): boolean;
-  /** Whether it names a node, an app or a service. */
+  /** Whether the word names a node, an app or a service. */
   isRunning(word: string): boolean;
   isNode(word: string): boolean;
   isVerbOfChange(word: string): boolean;
@@ -93,7 +102,9 @@ export function mayHaveReason(sentence: string): boolean {
   return sentence.search(BOUNDARY) >= 0;
 }
 
-/** The requests that remain without a reason before them, after them or both. The longest is first. */
+/**
+ * Returns the requests that remain when a reason is removed from the sentence's start, its end or both, longest first.
+ */
 export function withoutReason(sentence: string, known: Known): readonly string[] {
   const text = sentence.replaceAll('’', "'").replace(/[\s.!)]+$/, '');
   const plain = text.replace(ASSENT, '');
@@ -121,7 +132,7 @@ export function withoutReason(sentence: string, known: Known): readonly string[]
     .sort((a, b) => b.length - a.length);
 }
 
-/** A few words that set the scene: an exclamation, or a heading before a question. */
+/** Whether the text before `end` is only a short opening: an exclamation, or a heading before a question. */
 function isOpener(text: string, end: number, known: Known): boolean {
   const opener = text.slice(0, end);
   const words = wordsIn(opener);
@@ -164,7 +175,10 @@ function isReason(text: string, conjunction: string | undefined, known: Known): 
   );
 }
 
-/** Undefined if the reason may decide what the request is about. */
+/**
+ * Returns the request, completed with the name that its reason supplies if needed. Returns undefined if dropping the
+ * reason may change what the request is about.
+ */
 function complete(request: string, reason: string, known: Known): string | undefined {
   // "One" stands for a thing in the reason.
   if (/\b(?:there|have|got) one\??$/i.test(request)) return undefined;
@@ -193,14 +207,20 @@ function complete(request: string, reason: string, known: Known): string | undef
   return mayChangeTargets ? undefined : request;
 }
 
-/** "The router in the kitchen" and "the kitchen radio" are no nodes. */
+/**
+ * Whether a node's name is used as a place in the reason. "The router in the kitchen" and "the kitchen radio" do not
+ * mean the node kitchen.
+ */
 function isPlace(name: string, reason: string): boolean {
   const words = wordsIn(reason);
   const isOfMachine = words.some((word) => /^(?:pi|node|card|disk|drive|fan|case|power|rewiring)$/.test(word));
   return !isOfMachine && /^(?:the|my|in|on|by|near|at)$/.test(words[words.indexOf(name) - 1] ?? '');
 }
 
-/** Whether the name is the subject or object itself. In "the light in the kitchen is on", it is neither. */
+/**
+ * Whether the name is itself the subject or object of the reason. In "the light in the kitchen is on", "kitchen" is
+ * neither.
+ */
 function isTopic(name: string, reason: string): boolean {
   const words = wordsIn(reason).filter(
     (word) => !/^(?:the|my|our|pi|app|node|service|think|new|version|update|upgrade)$/.test(word),

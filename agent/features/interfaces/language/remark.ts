@@ -9,7 +9,7 @@ const COMPLAINT =
 const OPENING = /^(?:(?:hi|hello|hey|oops|sorry|ok|okay|help|ugh|hmm|so|well)\b[ ,.!]*)+/i;
 const PERSONAL =
   /^(?:(?:before|now that) )?(?:it|they|i|we|i'?m|i've|we're|we've|something|things|everything|just (?:got|came)|my \w+ (?:says|said|thinks|told me))\b/i;
-/** A remark with one of these asks, restricts or corrects, and so is a part of the request. */
+/** Matches a clause that asks, restricts or corrects, and so is part of the request instead of a remark. */
 const NO_REMARK =
   /\?|^(?:is|are|was|were|has|have|do|does|did|can|could|what|why|which|who|how|where|shut|take|turn|bring|scale|show|list|check|and|then)\b|\b(?:if|unless|when|until|only|except|but|not|no|never|without|want|need|like|looking for|care|meant?|instead|rather|ignore|skip|other|else|rest|should|will|later|tomorrow|fine)\b|n't/i;
 const GLUE =
@@ -19,7 +19,10 @@ const ASKS_ABOUT_PAST = /\b(?:happened|did|was|were|miss|missed|went)\b/i;
 
 export interface Request {
   readonly sentence: string;
-  /** Only a complaint without further words may come with an order. */
+  /**
+   * Whether the request may be an order. Only a remark that is a plain complaint, with no further words, may come with
+   * an order.
+   */
   readonly mayChange: boolean;
 }
 
@@ -33,7 +36,10 @@ export function mayHaveRemark(sentence: string): boolean {
   return parts.length > 1 && parts.some((part) => part.search(COMPLAINT) >= 0 || PERSONAL.test(part));
 }
 
-/** For each way to split the sentence, the request with all that the remark names. */
+/**
+ * Returns, for each way to split the sentence into a remark and a request, the request completed with the things that
+ * the remark names.
+ */
 export function requestsIn(sentence: string, words: Words): readonly Request[] {
   const text = sentence
     .trim()
@@ -70,7 +76,7 @@ function requestAfter(remark: string, request: string, words: Words): Request | 
   return { sentence, mayChange: isComplaint && isPlain };
 }
 
-/** Takes out the longest time range. */
+/** Splits the words into their longest time range and the remaining words. */
 function splitTime(
   words: readonly string[],
   now: number,
@@ -92,7 +98,10 @@ function splitTime(
   return { time: [], others: words };
 }
 
-/** The words that name something: a node, a live name, a file, a number, a kind of name, or what a query measures. */
+/**
+ * Returns the words that name something: a node, another name of the mesh, a file, a number, a kind of name, or what a
+ * query measures.
+ */
 function subjectOf(words: readonly string[], { lexicon, frames, names }: Words): readonly string[] {
   const kinds = frames.flatMap(({ slots }) => slots.filter(({ type }) => isNameType(type)).map((slot) => slot.words));
   return words

@@ -1,6 +1,6 @@
 /**
- * The last attempt at a question without a plan: the synonyms and omissions of the lowest cost that give it one. Frames
- * and queries of the machines compete in one ranking. Pure.
+ * The last attempt to parse a question that has no plan: finds the cheapest synonyms and omissions that give it a plan.
+ * Features' frames and node queries compete in one ranking. Pure.
  */
 import { stepOf } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { phrases } from '#agent/features/work/queries/public/question.ts';
@@ -25,7 +25,9 @@ export interface Rewording {
 
 interface Candidate extends Rewording {
   readonly cost: number;
-  /** An omitted word may have been the topic, so the plan must have found one in other words. */
+  /**
+   * Whether an omitted word may have been the topic. If so, the plan counts only if the remaining words name a topic.
+   */
   readonly needsTopic: boolean;
 }
 
@@ -34,16 +36,16 @@ const QUESTION = new RegExp(
     whereabouts, when, since when, why, how, any, anything, anyone, everything, all, show, list, tell, give me, send me, remind me,
     let me, check, checking, see, know, find out, i forgot, i forget, i wonder, can i trust, can i rely, can i see, can i still, can i restore, can i really, could i, would, can all, can the, got, do they, do both, make sure, confirm, look for, (?:need )?the (?:link|url|address|port|ip)`)} `,
 );
-/** These ask for instructions or a prediction, not about the state. */
+/** Matches questions that ask for instructions or a prediction, not about the mesh's state. */
 const NOT_ABOUT_STATE =
   /^how (?:to|(?:do|can|should) (?:i|we)) |^(?:what|would) .*\bif\b|^if |\bwill\b|^can i (?:have|get) |^remind me to |^let me know /;
 const BYSTANDER = new RegExp(`(?:\\b(?:for|to)|(?<=\\b(?:give|send|tell))) (?:my|our|the) ${anyOf(BYSTANDERS)}\\b`);
 const PRESENT_TIME = /(?<=^(?:how )?(?:is|are) .*) (?:today|this (?:morning|afternoon|evening))$/;
-/** The occasion of a question, at its end. */
+/** Matches the occasion at the end of a question, such as "after the power cut", which may be left out. */
 const OCCASION =
   / (?:(?:after|despite|following) (?:the|that|this|all|my) [a-z ]+|(?<=\bsurvived? )the [a-z ]+|since (?:i|we) [a-z ]+|(?:for|to run|to install) (?:another|one more|a new) \w+|(?:that )?(?:i|we) (?:have not|should|need to|ought to) \w+(?: about| at| of)?(?: yet)?)$/;
 
-/** A circumstance, a purpose or an expectation, at the end of a question. */
+/** Patterns for a circumstance, a purpose or an expectation at the end of a question, which may be left out. */
 const ADJUNCTS = [
   / (?:with|when|since|now|now that|after|while) (?:the )?\S+ (?:is |being |has |went )?(?:offline|down|gone|dead|died|off|out|missing|failed)$/,
   / (?:that|when (?:it|they)) should(?: not)?(?: be)?$| without (?:a )?re(?:boot|start)\w*$/,
@@ -57,7 +59,10 @@ const SYNONYM_PATTERNS = Object.entries(SYNONYMS).map(
   ([text, list]) => [text, new RegExp(`(?<!\\S)${anyOf(list)}(?!\\S)`, 'g')] as const,
 );
 
-/** A question with a read-only plan. `declared` must have all the names of this mesh. */
+/**
+ * Returns a rewording of the question that has a read-only plan, or undefined. `declared` must hold all the names of
+ * this mesh.
+ */
 export function rewordedQuestion(
   sentence: string,
   lexicon: Lexicon,
@@ -117,7 +122,10 @@ function replacementsIn(question: string): readonly Edit[] {
   ];
 }
 
-/** The question itself, and for each frame and for the queries, the question without the words that are left over. */
+/**
+ * Returns the candidates to try: the question itself, and the question without the words that each frame, or the node
+ * queries, cannot use.
+ */
 function shortenings(question: string, lexicon: Lexicon, declared: Declared, known: Known): readonly Candidate[] {
   const { frames, names, now } = declared;
   const utterance = utteranceOf(question, lexicon);
@@ -140,7 +148,10 @@ function shortenings(question: string, lexicon: Lexicon, declared: Declared, kno
   });
 }
 
-/** The positions of the words that no query knows, each time with up to two known ones, which may have another sense. */
+/**
+ * Returns sets of word positions to omit. Each set has all the words that no query accepts, and up to two accepted
+ * words, which may be meant in another sense.
+ */
 function leftOverByQueries(
   { grams, lexicon, utterance }: Said,
   costs: readonly (number | undefined)[],
@@ -155,7 +166,7 @@ function leftOverByQueries(
   return subsetsOf(others).map((more) => [...foreign, ...more]);
 }
 
-/** Those of at most two items, smallest first. */
+/** Returns the subsets of at most two items, smallest first. */
 function subsetsOf<Item>(items: readonly Item[]): readonly (readonly Item[])[] {
   const pairs = items.flatMap((item, at) => items.slice(at + 1).map((other) => [item, other]));
   return [[], ...items.map((item) => [item]), ...pairs];
@@ -165,7 +176,10 @@ function areApart([one, other]: readonly Edit[]): boolean {
   return one === undefined || other === undefined || one.end <= other.start || other.end <= one.start;
 }
 
-/** Whether the sentence asks for something other than the general state, which almost any words about a name do. */
+/**
+ * Whether the plan asks for something more specific than the general state, which almost any sentence with a name would
+ * match.
+ */
 function hasTopic({ graph, intent }: PlanReading, sentence: string): boolean {
   if (intent === undefined)
     return stepOf(graph, 'scatter')?.questions.join() !== 'health' || /\bundervoltage\b/.test(sentence);

@@ -8,7 +8,7 @@ const WORD = /[^\s,]+/g;
 const NOUN_PHRASE =
   /(?<!\S)(?:(?:the|my|our|that) )?(?:(APP)(?: app| service)?|(NODE)(?: pi| node| box| machine| server)?)(?![^\s,])/g;
 
-/** Other wordings of a request in lower case. Those with the fewest rewrites are first. */
+/** Returns other wordings of a lower-case request. The wordings with the fewest rewrites come first. */
 export function rewritesOf(request: string, known: Known): readonly string[] {
   const words: readonly string[] = request.match(WORD) ?? [];
   const node = words.find((word) => known.isNode(word));

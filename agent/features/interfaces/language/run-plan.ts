@@ -25,7 +25,7 @@ import { sentenceOf, summaryOf } from './wording.ts';
 
 type Result = Omit<SentenceResult, 'id'>;
 
-/** `isLast`: the client's call returns with this result. */
+/** Reports the result of one step. `isLast` is true if the client's call returns with this result. */
 type Report = (result: Result, isLast?: boolean) => void;
 
 interface Run {
@@ -76,7 +76,10 @@ export async function runPlan(run: Run): Promise<Result> {
   };
 }
 
-/** `first` ends with the client's call, which the later parts outlast. */
+/**
+ * Runs the parts of a plan in order. Only the first part uses the caller `first`, which is aborted when the client's
+ * call ends; later parts outlast that call.
+ */
 async function runParts(run: Run, first: ApiCaller, report: Report): Promise<void> {
   const { platform, context } = run;
   const later = bound(platform.as(context.principal).api, { signal: platform.signal });
@@ -110,7 +113,7 @@ async function approval(request: string | null, platform: Platform): Promise<voi
   if (view !== undefined && view.phase !== 'done') throw new Fault('RN-ACT-003', failureWords(view));
 }
 
-/** False if a stage had no nodes. */
+/** Runs the stages of a plan on its nodes. Returns false if a stage matched no nodes. */
 async function runStages({ sentence, reading, mesh, platform, context }: Run, report: Report): Promise<boolean> {
   const { api } = platform.as(context.principal);
   const { verbs } = mesh.lexicon;

@@ -5,7 +5,7 @@ import { listOf } from '#agent/platform/contract/answers.ts';
 
 interface Part {
   readonly question: RegExp;
-  /** Matches the column `finding`. */
+  /** The pattern that selects this part's rows by their `finding` column. */
   readonly findings: RegExp;
   readonly label: string;
 }
@@ -25,7 +25,7 @@ const PARTS: readonly Part[] = [
 ];
 const NAMED_MAX = 3;
 
-/** One sentence for each part that the question names. */
+/** Returns one sentence of findings for each part of the security scan that the question names. */
 export function securityLeads(sentence: string, { answered }: Conclusion): readonly string[] {
   const nodes = answered.find(({ question }) => question === 'security')?.answers ?? [];
   const asked = nodes.length === 0 ? [] : PARTS.filter(({ question }) => question.test(sentence.toLowerCase()));

@@ -100,7 +100,10 @@ export function start(platform: Platform): Service<'language'> {
   };
 }
 
-/** A refusal takes the place of the plan, because `language.plan` fails only if it cannot read the sentence. */
+/**
+ * Returns the steps and cautions of the changes that a sentence asks for. A change that would be refused gives a
+ * caution instead of an error, because `language.plan` fails only if it cannot read the sentence.
+ */
 async function changeOf(
   reading: Reading,
   { features }: Platform,

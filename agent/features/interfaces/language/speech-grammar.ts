@@ -83,7 +83,7 @@ export function isSpeakable({ frame }: CompiledFrame): boolean {
   return (frame.command === undefined || frame.call !== undefined) && frame.isUnspoken !== true;
 }
 
-/** Adds the lists that the frame's slots need. */
+/** Returns a frame's speech templates and menu item, and adds the word lists that its slots need to `lists`. */
 function spokenFrame(
   { frame, slots, topic, verbs }: CompiledFrame,
   names: Names,
@@ -108,7 +108,8 @@ function spokenFrame(
     return list;
   };
   const listNames = new Map(slots.map((slot) => [slot.name, listFor(slot)]));
-  // Undefined if a required part cannot be spoken. The menu has one wording, and keeps slots whose lists are empty.
+  // Renders a template, or returns undefined if a required part cannot be spoken. The menu has one wording, and keeps
+  // slots whose lists are empty.
   const write = (template: Template, isMenu: boolean): string | undefined => {
     const parts = template.map((part) => {
       if ('word' in part) return part.word;

@@ -4,7 +4,7 @@ import type { Lexicon } from './lexicon.ts';
 
 export interface Dictionary {
   has(word: string): boolean;
-  /** May have repetitions. */
+  /** Returns all words of the dictionary, possibly with repetitions. */
   words(): readonly string[];
   allowsTwoSlips(word: string): boolean;
 }
@@ -12,11 +12,11 @@ export interface Dictionary {
 export interface Suggestion {
   /** The nearest words, best first. */
   readonly words: readonly string[];
-  /** The words among them that are so close that a question may use one without asking. */
+  /** The entries of `words` that are so close to the typo that a question may use them without asking the user. */
   readonly likely: readonly string[];
 }
 
-/** "Atic" is more likely a misspelt node than a service. */
+/** Whether the word is within a typo of a node's name. "Atic" is more likely a misspelt node than a service. */
 export function resemblesName(word: string, { names }: Lexicon): boolean {
   return names.some((name) => name.length >= 4 && editDistance(word, name.toLowerCase()) <= (name.length >= 7 ? 2 : 1));
 }
@@ -60,7 +60,10 @@ export function suggest(typed: string, dictionary: Dictionary, lexicon: Lexicon)
   };
 }
 
-/** A short word with one letter changed is usually another word ("lead", "load"), and pi-5 is not a typo of pi-4. */
+/**
+ * Whether `typed` is likely a typo of `word`. A short word with one letter changed is usually another word ("lead",
+ * "load"), and pi-5 is not a typo of pi-4.
+ */
 function isLikelySlip(typed: string, word: string, lexicon: Lexicon): boolean {
   if (typed.replaceAll(/\D/g, '') !== word.replaceAll(/\D/g, '')) return false;
   if (isReordering(typed, word)) return true;
@@ -70,7 +73,10 @@ function isLikelySlip(typed: string, word: string, lexicon: Lexicon): boolean {
   return editDistance(typed, word) === 1 || (lexicon.get(word)?.kind ?? 'filler') !== 'filler';
 }
 
-/** "Mounted" and "hosting" are other words, not typos of "mounts" and "host". */
+/**
+ * Whether the word is a dictionary word with an ending such as -ed or -ing. "Mounted" and "hosting" are not typos of
+ * "mounts" and "host".
+ */
 function isDerived(typed: string, dictionary: Dictionary): boolean {
   const stem = /^(.{4,})(?:ed|ing|er|ly)$/.exec(typed)?.[1];
   return stem !== undefined && dictionary.has(stem);
@@ -84,7 +90,10 @@ function isReordering(a: string, b: string): boolean {
   return a.length === b.length && a.split('').sort().join() === b.split('').sort().join();
 }
 
-/** "Diskspace", "cputemp". */
+/**
+ * Splits two known nouns that were typed as one word, such as "diskspace" or "cputemp". Returns undefined if the word
+ * is not such a pair.
+ */
 function splitCompound(typed: string, lexicon: Lexicon): string | undefined {
   const isNoun = (word: string): boolean =>
     ['topic', 'aspect', 'implied', 'name'].includes(lexicon.get(word)?.kind ?? '');

@@ -12,15 +12,18 @@ type Clauses = readonly (readonly Word[])[];
 const CONNECTOR =
   /^(?: ?(?:,|and|then|also|afterwards|after that|next|finally|(?:when|once) (?:that is |it is |you are )?(?:done|finished))(?!\S))+/;
 const QUESTION_START = /^(show|check|tell|list|display|see|find|give|get|report|what|which|how|is|are|scan|ping)$/;
-/** These also begin relative clauses and remarks. */
+/** Matches words that may begin a question, but also begin relative clauses and remarks. */
 const WEAK_QUESTION_START = /^(who|when|where|why|did|does|do|has|have|was|were|any|let|make|search)$/;
 
-/** The clauses between the boundaries that leave no doubt. */
+/** Splits a sentence into clauses, only at boundaries that are certain. */
 export function clausesOf({ words, allowsGerund, isWish }: Utterance, lexicon: Lexicon): Clauses {
   return split(placeLast(allowsGerund ? words.map(baseForm) : isWish ? wishAsOrder(words) : words, lexicon), lexicon);
 }
 
-/** Also splits before any other verb or question word, unless `isWhole`: "show the load and free memory" is one clause. */
+/**
+ * Splits a clause further, before any other verb or question word that follows a connector. Words for which `isWhole`
+ * is true stay together, as in "show the load and free memory".
+ */
 export function subdivide(
   words: readonly Word[],
   vocabularies: Vocabularies,
@@ -51,7 +54,7 @@ function baseForm(word: Word): Word {
   return verb === undefined ? word : { ...word, text: verb };
 }
 
-/** "Attic rebooted", after "I need". */
+/** Turns the words after "I need", such as "attic rebooted", into an order by putting "get" in front. */
 function wishAsOrder(words: readonly Word[]): readonly Word[] {
   const [first] = words;
   return first !== undefined && /^(rebooted|restarted|updated|upgraded|patched)$/.test(words.at(-1)?.text ?? '')
@@ -59,7 +62,7 @@ function wishAsOrder(words: readonly Word[]): readonly Word[] {
     : words;
 }
 
-/** "On attic, restart nginx" becomes "restart nginx on attic". */
+/** Moves a leading place to the end of an order: "on attic, restart nginx" becomes "restart nginx on attic". */
 function placeLast(words: readonly Word[], lexicon: Lexicon): readonly Word[] {
   const at = words.findIndex((_, index) => beginsOrder(words.slice(index), lexicon));
   if (
@@ -77,7 +80,10 @@ function placeLast(words: readonly Word[], lexicon: Lexicon): readonly Word[] {
   ];
 }
 
-/** A new clause begins with an order's verb after a connector, or with a question word after an order. */
+/**
+ * Splits words into clauses. A new clause begins at an order's verb after a connector, or at a question word after an
+ * order.
+ */
 function split(words: readonly Word[], lexicon: Lexicon): readonly (readonly Word[])[] {
   const isGuard = findWords(words, GUARD)?.from === 0;
   const isOrder = beginsOrder(words, lexicon);
@@ -108,7 +114,10 @@ function split(words: readonly Word[], lexicon: Lexicon): readonly (readonly Wor
   return [words];
 }
 
-/** "Show the disk of nas and which nodes are hot": each side has its own query and its own nodes. */
+/**
+ * Whether the two sides are separate questions, each with its own query and nodes: "show the disk of nas and which
+ * nodes are hot".
+ */
 function areSeparateQuestions(head: readonly Word[], rest: readonly Word[], lexicon: Lexicon): boolean {
   const [left = [], right = []] = [head, rest].map((words) => lexicon.tag(words).tokens);
   const isWhole = (tokens: typeof left): boolean =>

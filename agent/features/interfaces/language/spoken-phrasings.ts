@@ -27,7 +27,7 @@ const SHOW =
   "([please|can you|could you] (show [me]|list|tell me [about]|give me|check [on]|read [me|out])|(let me|can i|i want to|i'd like to) (see|know))";
 const WHETHER = '([can you] (tell me|check|see)|do you know|i want to know) (if|whether)';
 const ON = `(on|of|for) (${NODE}|(all [the]|the|my) ${MACHINES}|(each|every) ${MACHINE})`;
-/** Each empty choice makes the words less likely. */
+/** An optional word for the present at the end of a question. Each empty choice makes the words less likely. */
 const NOW = '[|||right now|now|today|at the moment|please]';
 const PAST = '({range}|lately|last week|this month|over the weekend|while i was away)';
 const ANY = '(are there any|any|do (i|we) have any|have (i|we) got any)';
@@ -98,7 +98,10 @@ const UPKEEP = [
   `(is ${NODE} (on|using|connected to) [the] wifi|does ${NODE} have a (fixed|static) (address|ip))`,
 ];
 const ASK = "[|please|(can|could|would) you [please]|i (want|need) to|i'd like to]";
-/** The speech grammar has these too, but there each is as likely as the rarest order. */
+/**
+ * Common orders, repeated here to make them likelier. In the speech grammar, each is only as likely as the rarest
+ * order.
+ */
 const COMMON_ORDERS = [
   ...['reboot', 'restart', 'shut down', '(turn|power|switch) off', 'update [the (system|packages) on]'].map(
     (verb) => `${ASK} ${verb} ${NODE} [|now|please]`,
@@ -107,7 +110,10 @@ const COMMON_ORDERS = [
   `${ASK} (run|start|cancel) ${WORKFLOW} [now]`,
   `${ASK} (turn (on|off) automatic updates|update robonet|install the updates|refresh the [app] catalogue)`,
 ];
-/** Orders that voice cannot carry out. Without these, they would be heard as similar ones that it can. */
+/**
+ * Orders that voice control cannot run. They are listed so that the recogniser does not mistake them for similar orders
+ * that it can run.
+ */
 const UNSPOKEN_ORDERS = [
   `[please|can you] (start|update|upgrade|install|uninstall|publish) ${APP} [again]`,
   `(turn on|switch on|wake up|start) ${NODE}`,

@@ -23,7 +23,7 @@ interface Mesh {
 
 const SLACK_MS = 3 * SECOND;
 
-/** The same API, with these options on every call. */
+/** Returns an API caller that adds the `fixed` options to every call. */
 export function bound(api: ApiCaller<ClientOptions>, fixed: ClientOptions): ApiCaller<ClientOptions> {
   return {
     call: (method, input, options) => api.call(method, input, { ...fixed, ...options }),
@@ -33,7 +33,10 @@ export function bound(api: ApiCaller<ClientOptions>, fixed: ClientOptions): ApiC
 
 type Intent = NonNullable<PlanReading['intent']>;
 
-/** Calls a method that a vocabulary names. The agent validates the input. A fault that the frame answers is returned. */
+/**
+ * Calls the method that a vocabulary names; the agent validates the input. An error for which the frame has its own
+ * answer (`ifFault`) is returned instead of thrown.
+ */
 export async function callByName(
   api: ApiCaller<ClientOptions>,
   { method, input }: { readonly method: string; readonly input: unknown },
@@ -133,7 +136,10 @@ export async function conclude(
   return concludeFrom(stage, new Map(await Promise.all(answers)), lexicon.verbs);
 }
 
-/** "Any updates?" needs only one part of the security scan. */
+/**
+ * Returns the one part of a query that the stage's conditions need, or undefined for the whole query. "Any updates?"
+ * needs only one part of the security scan.
+ */
 function subjectOf(stage: Graph, question: Question | undefined): string | undefined {
   const conditions = conditionsOf(stage).filter((condition) => condition.question === question?.name);
   return question?.subjects?.find(
@@ -141,7 +147,10 @@ function subjectOf(stage: Graph, question: Question | undefined): string | undef
   );
 }
 
-/** The `needs` and `on` of the stage's actions. `offline` nodes are left out, as they are from "all nodes"; a named one is not. */
+/**
+ * Returns the `needs` and `on` selectors for the stage's actions, and the `offline` nodes that were left out. Offline
+ * nodes are left out as they are from "all nodes", unless the sentence names them.
+ */
 export function actionTargets(
   stage: Graph,
   { status }: Mesh,

@@ -8,7 +8,10 @@ const NEUTRAL =
   /^((app(lication)?|service|volume|link|url)s?|many|status|data|use|deployed|installed|longer|why|should)$/;
 const QUALIFIER = /^(one|everywhere|every|properly|correctly)$/;
 
-/** `words` are those of the question that fill no slot. */
+/**
+ * Begins an answer that lists things with the items that meet the question's condition, or with a note that the
+ * condition cannot be checked. `words` are the question's words that fill no slot.
+ */
 export function withSubset({ subsets, ...answer }: Answer, words: readonly string[]): Answer {
   const isFiller = (word: string): boolean => ARTICLE.test(word) || FILLER_KEYS.question.has(stemOf(word));
   const condition = words.filter((word) => QUALIFIER.test(word) || !(isFiller(word) || NEUTRAL.test(word))).join(' ');

@@ -12,7 +12,7 @@ export interface Matcher {
   /** Whether a slot may hold these words. */
   accepts(slot: string, words: readonly Word[]): boolean;
   equals(literal: string, word: Word): boolean;
-  /** Words that may stand before any part. */
+  /** Words, such as articles, that are skipped before a literal word of the template. */
   readonly skipped: ReadonlySet<string>;
 }
 
@@ -32,7 +32,7 @@ export function parseTemplate(source: string): Template {
   return [{ choices: alternatives(undefined) }];
 }
 
-/** Every way in which the template covers all the words, shorter slots first. */
+/** Yields the slots' words for every way in which the template matches all the words, shorter slots first. */
 export function* matchTemplate(
   template: Template,
   words: readonly Word[],
@@ -58,7 +58,7 @@ export function* matchTemplate(
   }
 }
 
-/** A quick test that rules out most templates: are the words that it requires there at all? */
+/** Whether `words` contains every word that the template requires. This quick test rules out most templates. */
 export function mayMatch(template: Template, words: ReadonlySet<string>): boolean {
   return template.every((part) =>
     'choices' in part ? part.choices.some((choice) => mayMatch(choice, words)) : 'slot' in part || words.has(part.word),
@@ -71,13 +71,13 @@ export function literalsOf(template: Template): readonly string[] {
   );
 }
 
-/** The words that a match can begin with. */
+/** Returns the words with which a match of the template can begin. */
 export function firstWordsOf([part, ...rest]: Template): readonly string[] {
   if (part === undefined || 'slot' in part) return [];
   return 'word' in part ? [part.word] : part.choices.flatMap((choice) => firstWordsOf([...choice, ...rest]));
 }
 
-/** The shortest wording, with "…" for each slot. */
+/** Returns a short label for a template: its first alternatives, without optional parts, and with "…" for each slot. */
 export function labelOf(source: string): string {
   return source
     .replaceAll(/ ?\[[^\]]*\] ?/g, ' ')

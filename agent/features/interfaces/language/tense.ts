@@ -2,7 +2,7 @@
 import type { AnyFrame } from '#agent/platform/contract/vocabulary.ts';
 import { textOf, type Word } from './tokenize.ts';
 
-/** What a question in a past tense means if it names no period. */
+/** The period that a question in a past tense covers if it names none. */
 export const IMPLIED_PERIOD = 'last 7 days';
 export const ONLY_PRESENT = 'The past is unknown here; this is the present state.';
 

@@ -45,7 +45,10 @@ export function rejectMismatches(tokens: readonly Token[], lexicon: Lexicon): vo
   }
 }
 
-/** A unit ("in percent") or an aspect ("free") needs no condition if the answer shows it anyway. */
+/**
+ * Whether a token contributes nothing to the query. A unit ("in percent") or an aspect ("free") counts as used if the
+ * answer shows it anyway.
+ */
 function isUnused(token: Token, tokens: readonly Token[], lexicon: Lexicon): boolean {
   const questions = tokens.flatMap((other) => lexicon.question(questionOf(other) ?? '') ?? []);
   // "Uptime in days", but not "a quiet week".
@@ -60,7 +63,10 @@ function isUnused(token: Token, tokens: readonly Token[], lexicon: Lexicon): boo
   return token.kind === 'any' && token.before.at(-1) === 'tell';
 }
 
-/** "GPU temperature" is about the GPU, not about nodes that have one. */
+/**
+ * Whether a capability word refers to the hardware device itself: "GPU temperature" is about the GPU, not about nodes
+ * that have a GPU.
+ */
 function isDevice(token: Token, next: Token | undefined, tokens: readonly Token[]): boolean {
   if (token.kind !== 'need' || token.term.includes('=') || token.before.some((word) => /^(with|has|have)$/.test(word)))
     return false;
@@ -71,7 +77,10 @@ function isDevice(token: Token, next: Token | undefined, tokens: readonly Token[
   );
 }
 
-/** Two queries without a conjunction between them form a compound that no query answers: "disk temperature", "processes using the most CPU". */
+/**
+ * Throws a `ParseError` if two queries stand together without a conjunction, forming a compound that no query answers:
+ * "disk temperature", "processes using the most CPU".
+ */
 export function rejectCompounds(tokens: readonly Token[]): void {
   let previous: Token | undefined;
   for (const [at, token] of tokens.entries()) {

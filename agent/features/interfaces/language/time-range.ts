@@ -7,7 +7,7 @@ import { UNITS } from './english.ts';
 
 type Span = readonly [from: number, to: number];
 
-/** Hours after midnight. A night ends on the next day. */
+/** The start and end of each part of a day, in hours after midnight. A night ends on the next day. */
 const PARTS: Readonly<Record<string, Span>> = {
   '': [0, 24],
   morning: [4, 12],
@@ -92,7 +92,10 @@ export const RANGE_WORDS: readonly string[] = [
   'yesterday since ago past previous during weekend within',
 ].flatMap((text) => text.split(' '));
 
-/** "2 hours", "one day", "few minutes" or "hour", in milliseconds. */
+/**
+ * Parses a duration such as "2 hours", "one day", "few minutes" or "hour" into milliseconds. Returns undefined for
+ * other text.
+ */
 export function durationOf(text: string): number | undefined {
   const [, count = '1', unit = ''] = /^(?:(\d+(?:\.\d+)?|one|few|several) )?([a-z]+)$/.exec(text) ?? [];
   const scale = UNITS.get(unit);
@@ -100,7 +103,10 @@ export function durationOf(text: string): number | undefined {
   return scale?.unit === 'seconds' && value > 0 ? scale.convert(value) * SECOND : undefined;
 }
 
-/** The range that these words, without articles, name as a whole. */
+/**
+ * Parses words without articles, such as "last night", as a time range. Returns undefined unless the whole text is a
+ * range.
+ */
 export function rangeOf(words: string, now: number): TimeRange | undefined {
   if (!HAS_TIME.test(words)) return undefined;
   const away = /^while i was (?:away|gone|out|asleep) (.+)$/.exec(words)?.[1];
@@ -131,7 +137,10 @@ export function rangeOf(words: string, now: number): TimeRange | undefined {
   };
 }
 
-/** The one past time that these words name: "2 hours ago", "by 30 minutes", "at 3 pm". A day stands for the present time on that day. */
+/**
+ * Parses words such as "2 hours ago", "by 30 minutes" or "at 3 pm" as one past time, or returns undefined. A day stands
+ * for the present time of day on that day.
+ */
 export function momentOf(words: string, now: number): number | undefined {
   if (!HAS_TIME.test(words)) return undefined;
   const length = /^(?:by (.+)|(.+) ago)$/.exec(words)?.slice(1).join('');

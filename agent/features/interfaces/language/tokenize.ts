@@ -5,11 +5,11 @@ import { ask, type Span, spanOf } from './reading.ts';
 
 export interface Word extends Span {
   readonly text: string;
-  /** As typed: paths and service names keep their case. */
+  /** The word as it was typed, so that paths and service names keep their case. */
   readonly raw: string;
 }
 
-/** Characters that were meant for a shell, or that would change the meaning if they were skipped. */
+/** Matches characters that were meant for a shell, or that would change the meaning if they were skipped. */
 const SHELL_SIGN = /[|$`*~]|&&|!(?=[\w=])|(?<=\s)\.(?=\d)|\d,\d(?!\d\d\b)/;
 const WORD =
   /[<>]=?|[≥≤=%&+,;?]|\.\.\.|…|\d{1,2}:\d\d(?:[ap]m)?\b|\d{1,3}(?:,\d{3})+\b|(?:[^\s<>=≥≤%&,;?!"“”()[\]{}:….]|\.(?!\.\.?(?!\/))|\.\.(?=\/))+/giu;
@@ -130,7 +130,7 @@ const IDIOMS: readonly (readonly [RegExp, string])[] = [
 
 export const NUMBER_WORDS: readonly string[] = [...SMALL_NUMBERS, ...TENS, 'hundred'];
 
-/** `isName` protects names such as "4g" and "r" from normalisation. */
+/** Splits a sentence into normalised words. `isName` protects names such as "4g" and "r" from normalisation. */
 export function tokenize(sentence: string, isName: (text: string) => boolean): readonly Word[] {
   const sign = SHELL_SIGN.exec(sentence)?.[0];
   if (sign !== undefined) ask(`what does "${sign}" mean here? Say it in words.`);
@@ -164,7 +164,7 @@ function normalise(text: string): string {
   return REPLACEMENTS.get(text) ?? (contraction === undefined ? text : text.replace(...contraction));
 }
 
-/** "Eighty five" becomes 85. A lone "one" stays, because it is also a pronoun. */
+/** Converts number words to digits: "eighty five" becomes 85. A lone "one" stays, because it is also a pronoun. */
 function joinNumbers(words: readonly Word[]): readonly Word[] {
   const result: Word[] = [];
   let value: number | undefined;
@@ -195,13 +195,16 @@ export function textOf(words: readonly { readonly text: string }[]): string {
 }
 
 export interface WordMatch {
-  /** Word positions; `to` is exclusive. */
+  /** The position of the first matched word. `to` is the position after the last. */
   readonly from: number;
   readonly to: number;
   readonly groups: Readonly<Record<string, string | undefined>>;
 }
 
-/** The first match of a pattern that covers whole words. The pattern sees the words joined by spaces. */
+/**
+ * Finds the first match of a pattern in the words joined by spaces. Returns undefined if there is none, or if it does
+ * not cover whole words.
+ */
 export function findWords(words: readonly Word[], pattern: RegExp): WordMatch | undefined {
   const text = textOf(words);
   const match = pattern.exec(text);

@@ -1,4 +1,7 @@
-/** The general question about the one topic of a question that has no plan in any wording. Pure. */
+/**
+ * Falls back to a general question about the topic, if a question has no plan in any wording and names exactly one
+ * topic. Pure.
+ */
 import type { Lexicon } from './lexicon.ts';
 import { hasUnknownWord, readExactly, utteranceOf } from './read-sentence.ts';
 import { changesSomething, type PlanReading } from './reading.ts';
@@ -63,10 +66,16 @@ const TOPICS: Readonly<Record<Subject, readonly Topic[]>> = {
 };
 const ASKS_ABOUT_STATE =
   /^(?:is|are|was|were|has|does|did|what|which|who|where|when|any|anything|last|latest|show|list|tell me|how (?:close|far|many|much|long|often|old|recent)|(?:do|have) (?:i|we|updates|backups)|can the)\b/;
-/** The general question would lose a second clause, a condition, a comparison or an exception. */
+/**
+ * Matches a second clause, a condition, a comparison or an exception, which a general question about the topic would
+ * lose.
+ */
 const LIMITED = /[,\d]|\b(?:and|then|if|than|except|not|no|without|should|will|going|mean|password|key|cost)\b/;
 
-/** A read-only plan. `declared` must have all the names of this mesh. */
+/**
+ * Returns the read-only plan of a general question about the sentence's topic, or undefined. `declared` must hold all
+ * the names of this mesh.
+ */
 export function readByTopic(
   sentence: string,
   lexicon: Lexicon,
@@ -80,7 +89,10 @@ export function readByTopic(
   return plan.kind === 'graph' && !changesSomething(plan) ? { ...plan, sentence: question } : undefined;
 }
 
-/** Undefined unless the words ask about one topic of at most one thing. */
+/**
+ * Returns the general question for the words' topic. Returns undefined unless they ask about exactly one topic and name
+ * at most one thing.
+ */
 function generalQuestion(words: readonly string[], known: Known): string | undefined {
   const text = words.join(' ');
   const [name, ...others] = words.filter((word) => known.isName(word));

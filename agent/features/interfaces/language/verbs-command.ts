@@ -1,4 +1,4 @@
-/** `robonet verbs`: what nodes can be asked and ordered, as it is declared. */
+/** `robonet verbs`: lists the declared queries and actions of nodes. */
 import { BUILT_IN, signaturesOf } from '#agent/features/work/workflows/public/plans/verbs.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 

@@ -27,11 +27,16 @@ export interface Declared {
   readonly intents: readonly LoadedIntent[];
   readonly names: Names;
   readonly now: number;
-  /** If given, a clause that depends on names of another type throws `NamesNeeded`. */
+  /**
+   * The state of name loading. If it is set, a clause that depends on names that were not yet requested throws
+   * `NamesNeeded`.
+   */
   readonly loading?: Loading | undefined;
 }
 
-/** The state between the attempts to parse one sentence. */
+/**
+ * The state that is kept between attempts to parse one sentence: the name types requested so far, and cached clauses.
+ */
 export class Loading {
   readonly requested = new Set<NameType>();
   readonly said = new Map<string, { readonly said: Said; types?: readonly NameType[] }>();
@@ -50,7 +55,7 @@ export class NamesNeeded extends Error {
 export interface Clause extends Utterance {
   /** The part of the sentence that a choice or a restatement replaces. */
   readonly span: Span;
-  /** Undefined if it runs now. */
+  /** Whether the clause runs once at a later time or on a recurring schedule. Undefined if it runs now. */
   readonly time?: 'once' | 'recurring' | undefined;
 }
 
@@ -85,7 +90,7 @@ export class Vocabularies {
     );
   }
 
-  /** The clause by itself, as a query or an order for machines. */
+  /** Parses the clause by itself as a query or an order for nodes. Returns the error instead of throwing it. */
   machines(clause: Clause): Graph | ParseError {
     const { machines } = this.#loading;
     const key = keyOfClause(clause);
@@ -96,7 +101,10 @@ export class Vocabularies {
     return graph;
   }
 
-  /** Undefined if no feature reads the clause, or if `rival`, its reading for machines, is the better one. */
+  /**
+   * Parses the clause as a call of a feature. Returns undefined if no feature matches it, or if `rival`, its reading as
+   * a clause about nodes, is better.
+   */
   call(clause: Clause, rival?: Graph): PlanReading | undefined {
     if (!this.hasFeatures) return undefined;
     const key = keyOfClause(clause);
@@ -106,12 +114,14 @@ export class Vocabularies {
     return plan;
   }
 
-  /** Throws the question for a slot or a name, if a frame lacks only that. */
+  /**
+   * Throws a `ParseError` that asks for a slot or a name, if the clause matches a frame except for that slot or name.
+   */
   askForSlot(clause: Clause): void {
     if (this.hasFeatures) askForSlot(this.#said(clause).said, this.#declared.frames, this.#declared.names);
   }
 
-  /** The name of a mesh service never goes to systemd. */
+  /** Throws a `ParseError` if the plan treats one of the mesh's services as a systemd service. */
   rejectPrograms(graph: Graph): void {
     const programs = programsIn(graph);
     if (programs.length === 0) return;
@@ -127,7 +137,10 @@ export class Vocabularies {
     ask(`${program} runs on the mesh, not under systemd.`, whole, `status of ${program}`, `logs of ${program}`);
   }
 
-  /** On a mesh with volumes, "the fullest volume" is not the fullest disk. */
+  /**
+   * Throws a `ParseError` if a node query uses a noun that also names things that this mesh has. On a mesh with
+   * volumes, "the fullest volume" is not the fullest disk.
+   */
   rejectSharedNouns(plan: PlanReading, words: readonly Word[]): void {
     const parts = partsOfPlan(plan);
     if (parts.every(({ intent }) => intent !== undefined)) return;

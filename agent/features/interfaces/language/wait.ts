@@ -5,7 +5,10 @@ import { Fault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import { type Millis, MINUTE } from '#core/time/time.ts';
 
-/** The plan's id stays that of the relative time, so "in 10 minutes" can be confirmed a minute later. */
+/**
+ * Replaces each wait step with a schedule that runs once at an absolute time. The plan ID is still computed from the
+ * relative time, so "in 10 minutes" can be confirmed a minute later.
+ */
 export function asSchedule(graph: Graph, now: Millis, zone = systemTimeZone()): Graph {
   return graph.map((step) =>
     step.kind === 'wait' ? { kind: 'schedule', timing: { kind: 'once', at: endOfWait(step, now, zone) } } : step,

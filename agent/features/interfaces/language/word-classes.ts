@@ -1,7 +1,7 @@
 /** Classes of everyday English words that no vocabulary needs to list. */
 import { phrases } from '#agent/features/work/queries/public/question.ts';
 
-/** A pattern for any phrase of the list. The longest one matches. */
+/** Returns a regular expression's source that matches any phrase of a comma-separated list, longest first. */
 export const anyOf = (list: string): string =>
   `(?:${phrases(list)
     .toSorted((a, b) => b.length - a.length)
@@ -25,11 +25,14 @@ export const LIGHT_WORDS = `put, set, make, made, take, took, taken, send, sent,
   story, name, its, more, same, new, big, bigger, mounted, plugged, attached, useful, docker, behind, first, since, last, old, using,
   usb, home, house, system, server, network, today, day, trouble, access, level, look, percent, need`;
 
-/** Those on whose behalf something is asked. */
+/** Words for people on whose behalf a user may ask, as in "for my wife". */
 export const BYSTANDERS = `wife, husband, partner, son, daughter, kids, children, family, friend, friends, mum, mom, dad, parents,
   guests, flatmate, roommate, neighbour, neighbor`;
 
-/** Patterns that mean the same in a question. The key is the one that the vocabularies know. */
+/**
+ * Synonyms in questions. Each key is the wording that the vocabularies accept, and its value lists patterns that mean
+ * the same.
+ */
 export const SYNONYMS: Readonly<Record<string, string>> = {
   crashed: `fallen over, fell over, fall over, falling over, conked out, packed up, packed in, given up, gave up, keeled over, blown up,
     locked up, seized up, croaked, bombed, borked, gone belly up, bitten the dust, kicked the bucket`,
@@ -94,11 +97,11 @@ export const MANNERS = `instead, again, anyway, properly, nicely, carefully, com
   one by one, one after the other, one after another, in turn, and see if that helps, and see if it helps, to see if that helps,
   from now on, right now, now, straight away, for real, after all, already, over, once more, as well, too, then`;
 
-/** These agree with a stop, and contradict a removal. */
+/** Phrases that make an order temporary. They fit an order to stop something, and contradict an order to remove it. */
 export const TEMPORARY = `for now, for a bit, for a while, for a moment, for the time being, for a few minutes, for a few days, for a little while, for the night, for today, temporarily, until i say so,
   until further notice, until i am back, until we are back, until i need it, without deleting it, without removing it, but keep it installed`;
 
-/** These are no typos, although no vocabulary may have them. */
+/** The words of the classes above. They are never treated as typos, even if no vocabulary has them. */
 export const CLASSED_WORDS: ReadonlySet<string> = new Set(
   [MODIFIERS, LIGHT_WORDS, BYSTANDERS, ...Object.values(SYNONYMS)].join(' ').match(/[a-z]+/g),
 );

@@ -54,7 +54,10 @@ export function valueWords(
   return cell(named(named(verbs.questions, question)?.columns ?? [], column) ?? { unit: 'text' }, row[column] ?? null);
 }
 
-/** "is hot", "have no failed services". With `holds` false, its negation. */
+/**
+ * Returns a condition as a predicate, such as "is hot" or "have no failed services". With `holds` false, returns its
+ * negation.
+ */
 export function predicateOf(condition: Condition, verbs: Verbs, isPlural: boolean, holds = true): string {
   const { question, column, is, value, match = {}, rows } = condition;
   const isTrue = holds !== (rows === 'none');
@@ -82,7 +85,7 @@ export function predicateOf(condition: Condition, verbs: Verbs, isPlural: boolea
   return have(`${measureWords(condition)} ${COMPARISONS[is]} ${valueWords(condition, { [column]: value }, verbs)}`);
 }
 
-/** The whole filter of a stage; undefined if it has none. */
+/** Returns a stage's whole filter in words, or undefined if the stage has no filter. */
 export function filterWords(stage: Graph, verbs: Verbs, isPlural: boolean): string | undefined {
   const filter = stepOf(stage, 'filter');
   if (filter === undefined) return undefined;
@@ -109,7 +112,10 @@ function actionWords(action: string, [first = '', second = '']: readonly string[
   return words[action] ?? `run ${first} on`;
 }
 
-/** What to read back before a plan runs. `targets`: the names that each stage selects. */
+/**
+ * Returns the sentence that is read back to the user before a plan runs. `targets` holds the node names that each stage
+ * selects.
+ */
 export function summaryOf(graph: Graph, targets: readonly (readonly string[])[], verbs: Verbs): string {
   const stages = stagesOf(graph).map((stage, at) => {
     const names = targets[at] ?? [];
@@ -132,7 +138,7 @@ export function summaryOf(graph: Graph, targets: readonly (readonly string[])[],
   return summaryOfParts(graph, stages);
 }
 
-/** The plan's time, then these phrases or summaries in turn. */
+/** Returns one sentence with the plan's schedule, if any, followed by `parts` in order. */
 export function summaryOfParts(graph: Graph, parts: readonly string[]): string {
   const schedule = stepOf(graph, 'schedule');
   const wait = stepOf(graph, 'wait');

@@ -61,7 +61,10 @@ export async function perform(
   return awaitRequest(session, request, action.done ?? `${label}: done.`, runningMsMax);
 }
 
-/** The tab may close after one signature, so a second request would never be signed. */
+/**
+ * Returns a function that makes one high-risk call, has it signed and waits for it. A second call throws, because the
+ * tab may close after the first signature and leave the second request unsigned.
+ */
 function approvingCaller(session: Session, browser: Browser): ActionContext['callApproved'] {
   let isUsed = false;
   return async (method, input) => {
@@ -78,7 +81,10 @@ function approvingCaller(session: Session, browser: Browser): ActionContext['cal
   };
 }
 
-/** If the tab has closed, the request stays unsigned under Approvals. */
+/**
+ * Returns a function that has the browser sign a request, and waits until it has run. If the tab has closed, the
+ * request stays unsigned under Approvals.
+ */
 function approver(session: Session, browser: Browser): ActionContext['approved'] {
   return async (request, origin) => {
     await session.confirm(request, origin, browser);
@@ -87,7 +93,10 @@ function approver(session: Session, browser: Browser): ActionContext['approved']
   };
 }
 
-/** Unlike a command, this leaves a slow request pending when it stops waiting. */
+/**
+ * Waits for a high-risk request to finish, and throws if it fails. Unlike a command, it leaves a slow request pending
+ * when it stops waiting.
+ */
 export async function awaitRequest(
   { client }: Session,
   request: string,

@@ -33,14 +33,14 @@ import { devicePairing } from './pairing-kind.ts';
 
 export interface Logins {
   sessionOf(headers: IncomingHttpHeaders): Session | undefined;
-  /** Only where the mesh serves the page. */
+  /** Sign-in for paired browsers. Set only when a node serves the page, not for `robonet ui`. */
   readonly devices?: {
     challenge(): Challenge;
-    /** Unlike `sessionOf`, this is no sign-in. */
+    /** Whether the request comes from a paired browser. Unlike `sessionOf`, this does not count as a sign-in. */
     isPaired(headers: IncomingHttpHeaders): boolean;
     awaitsAdmin(): boolean;
     otherNodes(): Hello['otherNodes'];
-    /** The public keys of the printed codes. */
+    /** Returns the public keys of the printed sign-in codes. */
     recoveryKeys(): readonly string[];
     offer(id: string, offer: PairingOffer): Promise<void>;
     signOut(headers: IncomingHttpHeaders): Promise<void>;
@@ -75,7 +75,7 @@ const click = z.object({
 });
 
 const LARGE_BODIES = ['preview', 'action', 'upload-complete'];
-/** What a person approves, wrote or searches for is never reworded. */
+/** The panels whose text is sent unchanged: what a person approves, wrote or searches for must never be reworded. */
 const VERBATIM_PANELS = ['approvals', 'logs', 'tasks', 'files'];
 
 const NONE = ["'none'"];
@@ -87,19 +87,19 @@ const headersFor = ({ devices }: Logins): MiddlewareHandler =>
       scriptSrc: SELF,
       styleSrc: SELF,
       imgSrc: [...SELF, 'data:'],
-      // An open page also goes on with a node that has joined since it was loaded.
+      // An open page may fail over to any node, including a node that joined after the page was loaded.
       connectSrc: devices === undefined ? SELF : [...SELF, 'https:'],
       baseUri: NONE,
       formAction: NONE,
       frameAncestors: NONE,
       requireTrustedTypesFor: ["'script'"],
     },
-    // It would apply to every other service on this host name.
+    // HSTS would apply to every other service on this host name.
     strictTransportSecurity: false,
     xFrameOptions: 'DENY',
   });
 
-/** The caller checks the Host and Origin headers. */
+/** Creates the HTTP handler of the web page. The caller must check the Host and Origin headers. */
 export async function createApplication(features: readonly Feature[], logins: Logins): Promise<RawHandler> {
   const app = new Hono<HttpEnv>().use(headersFor(logins));
   for (const [path, { type, body }] of Object.entries(await pageFiles()))
@@ -227,7 +227,10 @@ function notSignedIn(): HTTPException {
   return new HTTPException(401, { message: 'this browser is not signed in' });
 }
 
-/** A handler that stops reading early must still be able to answer. */
+/**
+ * Returns the request's body. The connection stays open if a handler stops reading early, so that the handler can still
+ * respond.
+ */
 function bodyOf(c: Context<HttpEnv>): AsyncIterable<Uint8Array> {
   return c.env.incoming.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
 }
@@ -252,7 +255,10 @@ async function readJson<Input>(
   }
 }
 
-/** Direction overrides are replaced, because they could make a request read as something else. */
+/**
+ * Sends a JSON response. Unicode direction overrides are replaced, because they could make a request read as something
+ * else.
+ */
 function sendJson(c: Context, status: Status, value: unknown): Response {
   return send(
     c,
@@ -262,7 +268,10 @@ function sendJson(c: Context, status: Status, value: unknown): Response {
   );
 }
 
-/** Unrounded measurements would double the size of a large table. */
+/**
+ * A `JSON.stringify` replacer that rounds numbers of magnitude 1 or more to two decimals. Unrounded measurements would
+ * double the size of a large table.
+ */
 function rounded(_key: string, value: unknown): unknown {
   return typeof value === 'number' && !Number.isInteger(value) && Math.abs(value) >= 1
     ? Math.round(value * 100) / 100

@@ -1,4 +1,7 @@
-/** The page returns at its name and with its certificate authority, so the browsers' keys stay valid. */
+/**
+ * Backs up the web page's state. A restored page has the same name and certificate authority, so the browsers' keys
+ * stay valid.
+ */
 import * as z from 'zod';
 import type { StateKind } from '#agent/platform/feature.ts';
 import { deviceView } from './contract.ts';
@@ -62,5 +65,8 @@ const reservations: StateKind<true> = {
   }),
 };
 
-/** A page that is off reserves its name only while devices are paired, so they come first. */
+/**
+ * The kinds of state to back up, in restore order. Paired browsers come before the page, because a page that is off
+ * reserves its name only while browsers are paired.
+ */
 export const kinds: readonly StateKind[] = [reservations, devices, page];

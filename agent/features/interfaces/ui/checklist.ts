@@ -7,7 +7,7 @@ const STATES = {
   optional: { text: 'optional', tone: 'muted' },
 } as const;
 
-/** Undefined for a block that is no step. */
+/** Returns the state of a checklist step, or undefined if the block is not a step. */
 function stateOf(block: Blocks[number]): keyof typeof STATES | undefined {
   // A step that could not be read.
   if (block.kind === 'notices' && block.notices.length > 0) return 'open';

@@ -1,6 +1,9 @@
 /** Codes that a person can type, in Crockford's base 32. The browser uses this file too. */
 export const CODE_LETTERS = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
-/** Every member can read a code's digest or public key, so both lengths must withstand guessing offline. */
+/**
+ * The length of a pairing code. Every node can read a code's digest or public key, so this length and
+ * `RECOVERY_LETTERS` must withstand offline guessing.
+ */
 export const PAIRING_LETTERS = 16;
 export const RECOVERY_LETTERS = 28;
 
@@ -13,5 +16,5 @@ export const lettersOf = (typed: string): string =>
 
 export const formatCode = (letters: string): string => letters.replace(/.{4}(?=.)/g, '$&-');
 
-/** Its SHA-256 is the seed of the code's Ed25519 key. */
+/** Returns the text whose SHA-256 is the seed of a sign-in code's Ed25519 key. */
 export const recoveryMessage = (code: string): string => `robonet-sign-in-code\0${code}`;

@@ -24,7 +24,7 @@ type Caller = Pick<Principal, 'name' | 'role'>;
 
 export class CommandSession implements Session {
   readonly context: VerbContext;
-  /** Undefined on a node's own socket, which may call everything. */
+  /** The name and role of the operator. Undefined on a node's local socket, which may call every method. */
   readonly operator: Caller | undefined;
   readonly #target: Readonly<Record<string, string | undefined>>;
   #client: AgentClient;
@@ -44,7 +44,10 @@ export class CommandSession implements Session {
     this.#client = client;
   }
 
-  /** Fixes the mesh now, so that a later `robonet context use` does not redirect an open page. */
+  /**
+   * Connects to the mesh, and pins the session to it, so that a later `robonet context use` does not redirect an open
+   * page.
+   */
   static async open(invocation: Invocation, context: VerbContext): Promise<CommandSession> {
     const client = clientFor(invocation);
     await client.call('status', {}, { signal: context.signal });
@@ -64,7 +67,10 @@ export class CommandSession implements Session {
     return this.#client;
   }
 
-  /** Concurrent callers share one call. After a failure the next call connects anew, to any member that answers. */
+  /**
+   * Reads the mesh's status. Concurrent callers share one call. After a failure, the next call reconnects to any node
+   * that responds.
+   */
   status(): Promise<StatusAnswer> {
     this.#status ??= readStatus(this.#client)
       .then((status) => this.#rememberMembers(status))
@@ -79,13 +85,13 @@ export class CommandSession implements Session {
     return this.#status;
   }
 
-  /** Runs what the user clicked. A refresh that fails meanwhile leaves its connection open. */
+  /** Awaits the work of a button click, and keeps its connection open even if a status refresh fails meanwhile. */
   async protect<Value>(click: Promise<Value>): Promise<Value> {
     this.#clicks.add(click);
     return click.finally(() => this.#clicks.delete(click));
   }
 
-  /** Waits for slow work, but fails as soon as the member stops answering. */
+  /** Waits for slow work, but fails as soon as the connected node stops responding. */
   async whileReachable<Value>(work: Promise<Value>): Promise<Value> {
     const settled = Promise.allSettled([work]);
     while ((await Promise.race([settled, systemClock.sleep(PROBE_MS, { ref: false }).then(() => 'slow')])) === 'slow')
@@ -113,7 +119,9 @@ export class CommandSession implements Session {
     return sessionSource(this.context.env)(() => Promise.resolve(node));
   }
 
-  /** An admin signs, and a voter without a key votes, as with `robonet approve`. */
+  /**
+   * Approves or denies a request as `robonet approve` does: an admin signs, and a voter without an operator key votes.
+   */
   async answer(decision: Decision): Promise<void> {
     const { message } = await (await planAnswer(this.#client, decision, this.context)).submit();
     this.context.output.line(printable(message));
@@ -123,7 +131,10 @@ export class CommandSession implements Session {
     return disconnect(this.#client);
   }
 
-  /** A member that is really gone ends the clicks itself, when its heartbeats stop. */
+  /**
+   * Disconnects a client once the running clicks have ended. If its node is really gone, the missing heartbeats end
+   * those clicks.
+   */
   #retire(client: AgentClient): void {
     void Promise.allSettled(this.#clicks).then(() => disconnect(client));
   }
@@ -132,7 +143,10 @@ export class CommandSession implements Session {
     return selectClient(this.#target['socket'], this.#target['context'], this.context.env);
   }
 
-  /** Only a login saves the member list in the context, and failover needs the members that joined since. */
+  /**
+   * Logs in again when the list of nodes changes, and returns `status`. Only a login saves that list in the context,
+   * and failover needs the nodes that joined since.
+   */
   #rememberMembers(status: StatusAnswer): StatusAnswer {
     const members = status.nodes.flatMap(({ aid, address }) => (address === null ? [] : [aid])).join();
     if (members !== this.#members) void disconnect(this.#newClient());
@@ -141,7 +155,10 @@ export class CommandSession implements Session {
   }
 }
 
-/** The client's own timeout does not cover the wait for a new connection. */
+/**
+ * Reads the status with a timeout of its own, because the client's timeout does not cover the wait for a new
+ * connection.
+ */
 async function readStatus(client: AgentClient): Promise<StatusAnswer> {
   const member = (await client.remote())?.member ?? 'the agent';
   const status = await Promise.race([
@@ -153,7 +170,7 @@ async function readStatus(client: AgentClient): Promise<StatusAnswer> {
   return status;
 }
 
-/** Connects first, if the client has not yet. */
+/** Closes a client's connection to a remote node. A client that has not connected yet connects first. */
 async function disconnect(client: AgentClient): Promise<void> {
   (await client.remote().catch(() => undefined))?.agent.destroy();
 }

@@ -1,4 +1,4 @@
-/** Turns the mesh's own web page on, and pairs devices with it. */
+/** The API that turns the mesh's own web page on and off, and pairs browsers with it. */
 import * as z from 'zod';
 import { publishedName } from '#agent/features/deploy/ingress/public/publish-spec.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';

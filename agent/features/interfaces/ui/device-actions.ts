@@ -17,7 +17,10 @@ import * as pairing from './pairing.ts';
 import { devicePairing } from './pairing-kind.ts';
 
 const TIMELINE_LINES = 1_000;
-/** A device that has its code already is found within this time. */
+/**
+ * The delay before a reminder to keep the page open. A browser that already has its pairing code is found within this
+ * time.
+ */
 const REMINDER_MS = 3_000;
 
 export function pairAction(api: ApiCaller): Action {
@@ -139,7 +142,10 @@ export function revokeAction({ api, formatDate }: PanelRequest, operator: Operat
   };
 }
 
-/** For an admin who is paired at an IP address. A name moves to another node, but an address does not. */
+/**
+ * Returns a warning for an admin who is paired at an IP address, unless a sign-in code exists. If the node fails, the
+ * page's name moves to another node, but its address does not.
+ */
 export async function lockOutWarning(api: ApiCaller): Promise<readonly Block[]> {
   const { devices } = await api.call('ui.status', {});
   if (devices.some(({ isRecoveryCode }) => isRecoveryCode === true)) return [];

@@ -1,6 +1,6 @@
 /**
- * A device signs in to a node by signing that node's challenge. A session token would not do: it is stored with
- * definitions, where every member can read it.
+ * Signs a paired browser in to a node by its signature on that node's challenge. A session token would not do: it is
+ * stored with definitions, where every node can read it.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
@@ -20,7 +20,7 @@ import type { FirstPairing } from './first-pairing.ts';
 import { UI_LIMITS } from './limits.ts';
 import { type Challenge, loginMessage } from './panels/protocol.ts';
 
-/** `KEY.ISSUED_AT.MAC.SIGNATURE`; the middle two are the challenge. */
+/** The format of a browser's bearer token: `KEY.ISSUED_AT.MAC.SIGNATURE`. `ISSUED_AT.MAC` is the node's challenge. */
 const CREDENTIAL = /^(rnop1\.[\w-]{43})\.(\d{1,15})\.([\w-]{43})\.([\w-]{86})$/;
 
 export function deviceLogins(

@@ -1,4 +1,4 @@
-/** What a paired device may do. A node serves the page's code, so a hostile node could misuse the device's key. */
+/** What a paired browser may do. A node serves the page's code, so a hostile node could misuse the browser's key. */
 import type { Api } from '#agent/platform/contract/contract.ts';
 import type { OperatorRole } from '#mesh/approvals/operators.ts';
 
@@ -8,7 +8,10 @@ export type DeviceRole = (typeof DEVICE_ROLES)[number];
 export const roleNamed = (typed: string | undefined): DeviceRole =>
   DEVICE_ROLES.find((each) => each === typed) ?? 'manager';
 
-/** A manager's key is a user's, so that its signature approves nothing. */
+/**
+ * Returns the operator role of a paired browser's key. A manager's key has the role `user`, so that its signature
+ * approves nothing.
+ */
 export const operatorRoleOf = (role: DeviceRole): OperatorRole => (role === 'manager' ? 'user' : role);
 
 /** The admin methods that a manager may call. Add one only if its effect can be undone. */
@@ -30,7 +33,10 @@ const MANAGER_METHODS: readonly (keyof Api)[] = [
   'status.accept',
 ];
 
-/** Beyond the role of its key. An admin device has no terminal on a node in which to repair a lost quorum. */
+/**
+ * The methods that a paired browser may call beyond those of its key's operator role. An admin needs `repair-quorum`
+ * because a browser has no terminal on a node.
+ */
 export const DEVICE_METHODS: Readonly<Record<DeviceRole, readonly (keyof Api)[]>> = {
   viewer: [],
   manager: MANAGER_METHODS,

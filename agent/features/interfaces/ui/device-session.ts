@@ -1,4 +1,4 @@
-/** Calls the agent's API in-process, as a paired device. */
+/** Calls the agent's API in-process, on behalf of a paired browser. */
 import type { Decision } from '#agent/features/cluster/approvals/public/answer.ts';
 import type { SentCall } from '#agent/api/client.ts';
 import { compareOrder } from '#agent/features/cluster/approvals/public/intent.ts';
@@ -24,7 +24,7 @@ export class DeviceSession implements Session {
     call: async (method, input, options) => this.#api().call(method, input, options),
     stream: (method, input, options) => this.#api().stream(method, input, options),
   };
-  /** The device's latest session token, with which other nodes believe its name. */
+  /** The browser's latest session token, which proves its identity to other nodes. */
   token: string | undefined;
   readonly #platform: Platform;
   readonly #devices: Devices;
@@ -94,7 +94,10 @@ export class DeviceSession implements Session {
     return sign({ ...this.client, remote: () => Promise.resolve(undefined) }, admin, action, request, isIntended);
   }
 
-  /** Looked up for every call, so that a revocation also ends work that has begun. */
+  /**
+   * Returns this paired browser's record, and throws if it is no longer paired. It is looked up for every call, so that
+   * a revocation also ends work that has begun.
+   */
   #device(): DeviceView {
     const device = this.#devices.find(this.#key);
     if (device?.isSignedOut === false) return device;

@@ -1,4 +1,4 @@
-/** The paired devices, and the other operators. */
+/** The Devices tab: the paired browsers, and the other operators. */
 import { checkedOperator } from '#agent/features/cluster/approvals/public/operators.ts';
 import type { Action, Row } from '#agent/platform/contract/panel.ts';
 import { pairAction, recoveryCodeAction, revokeAction } from './device-actions.ts';

@@ -1,4 +1,4 @@
-/** The paired devices and the open pairings, in the replicated store. */
+/** The paired browsers and the open pairings, in the key-value store. */
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
@@ -13,10 +13,13 @@ import { type DeviceRecord, deviceRecord } from './records.ts';
 
 export class Devices {
   readonly #platform: Platform;
-  /** By public key. A record counts only while that key is an operator's with the matching role. */
+  /**
+   * The paired browsers, by public key. A record counts only while that key belongs to an operator with the matching
+   * role.
+   */
   readonly #paired: FeatureStore<DeviceRecord>;
   readonly #signedOut: FeatureStore<true>;
-  /** By pairing id. Null until a browser has offered its key. */
+  /** The open pairings, by pairing ID. A value is null until a browser has offered its key. */
   readonly #pairings: FeatureStore<PairingOffer | null>;
 
   constructor(platform: Platform) {
@@ -38,7 +41,7 @@ export class Devices {
     return this.#paired.local.list('').entries.flatMap(({ key }) => this.find(key) ?? []);
   }
 
-  /** Returns the request to approve. */
+  /** Requests that a browser's key be stored as paired. Returns the ID of the request, which needs approval. */
   async add(key: string, record: Omit<DeviceRecord, 'pairedAt'>): Promise<string> {
     const value = { ...record, pairedAt: this.find(key)?.pairedAt ?? this.#platform.clock.now().wall };
     const pending = await this.#paired.requestApproval(
@@ -60,7 +63,9 @@ export class Devices {
     await this.#pairings.delete(id);
   }
 
-  /** Only the first offer counts. */
+  /**
+   * Stores a browser's key in an open pairing. Throws if the pairing is unknown, has expired or already has an offer.
+   */
   async offer(id: string, offer: PairingOffer): Promise<void> {
     const open = await this.#pairings.get(id);
     if (open?.value !== null) throw codeExpired();

@@ -14,7 +14,10 @@ import { SECOND } from '#core/time/time.ts';
 import { errors } from './errors.ts';
 
 const SERVED_WITHIN_S = 30;
-/** A port that is taken, or another device with the name, shows only after the first attempt. */
+/**
+ * The number of seconds for which the page's name must stay served. A port that is taken, or another machine with the
+ * name, shows only after the first attempt.
+ */
 const STABLE_S = 3;
 
 export async function enablePage(invocation: Invocation, context: VerbContext): Promise<number> {

@@ -21,12 +21,15 @@ export class FirstPairing {
     this.#keys = read(this.#keysPath)?.split('\n') ?? [];
   }
 
-  /** Undefined unless the pairing is open. */
+  /** The pairing code, or undefined if the first pairing is not open. */
   get code(): string | undefined {
     return this.#code;
   }
 
-  /** The keys that were offered with the code. None has signed in, and the last replaces the others. */
+  /**
+   * The public keys that were offered with the code, oldest first. None has signed in yet, and the last key replaces
+   * the earlier keys.
+   */
   get keys(): readonly string[] {
     return this.#keys;
   }
@@ -48,7 +51,7 @@ export class FirstPairing {
     this.#keys = keys;
   }
 
-  /** Such a key is about to be revoked, and must not sign in. */
+  /** Whether a later offer has replaced this key. Such a key is about to be revoked, and must not sign in. */
   isReplaced(key: string): boolean {
     return this.#code !== undefined && this.#keys.slice(0, -1).includes(key);
   }

@@ -9,7 +9,7 @@ import type { Outcome, Pending } from './panels/protocol.ts';
 /** The browser that started a job. */
 export interface Browser {
   readonly progress: (text: string) => void;
-  /** Signs with the device's key, which never leaves the browser. */
+  /** Has the browser sign a message with its key, which never leaves the browser. */
   readonly sign: (message: Uint8Array) => Promise<Uint8Array>;
 }
 
@@ -18,7 +18,10 @@ class Job implements Browser {
   readonly outcome: Promise<Outcome>;
   #text = '';
   #changed = Promise.withResolvers<undefined>();
-  /** At most one at a time, because the work awaits it. */
+  /**
+   * The message that waits for the browser's signature. There is at most one at a time, because the job awaits the
+   * signature.
+   */
   #unsigned: { readonly message: string; readonly resolve: (signature: Uint8Array) => void } | undefined;
 
   readonly progress = (text: string): void => {

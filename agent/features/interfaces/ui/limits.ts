@@ -5,34 +5,34 @@ import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 export const UI_PORT = 7480;
 
 export const UI_LIMITS = {
-  /** A request body from the browser. Larger ones get status 413. */
+  /** The largest request body from the browser. A larger body gets status 413. */
   bodyBytesMax: 64 * 1024,
-  /** A request body with the fields of a dialog, such as a Compose file. */
+  /** The largest request body with the fields of a dialog, such as a Compose file. */
   formBytesMax: 512 * 1024,
-  /** A pairing code works once, within this time. */
+  /** The time for which a pairing code is valid. The code works once. */
   pairingMs: 10 * MINUTE,
-  /** A card without a set-up code can be claimed for this long after power-on. */
+  /** The time after power-on during which a machine without a set-up code can be claimed from a browser. */
   setupMs: 15 * MINUTE,
-  /** Wrong set-up codes in a minute; the card then refuses every code. */
+  /** The most wrong set-up codes in a minute. Beyond that, the machine refuses every code. */
   wrongSetupCodesMax: 5,
-  /** An open page knows this many other nodes, to go on with when its own fails. */
+  /** The most other nodes that an open page records, to fail over to when its own node fails. */
   otherNodesMax: 3,
-  /** A device then signs a new challenge. */
+  /** The time for which a paired browser's signed challenge is valid. The browser then signs a new challenge. */
   loginMs: 5 * MINUTE,
-  /** A manager's change that needs longer to fetch its images waits for an admin. */
+  /** The longest time that a manager's change may take to fetch its images. A slower change waits for an admin. */
   preparationMsMax: 2 * HOUR,
-  /** A download must begin within this time. */
+  /** The time within which a download must begin after its link is issued. */
   downloadTicketMs: 2 * MINUTE,
-  /** Wait for the browser to sign, or to fetch an action's outcome. */
+  /** The longest wait for the browser to sign a request, or to fetch an action's outcome. */
   browserMsMax: 10 * MINUTE,
-  /** A poll for an action's progress is answered after this time at the latest. */
+  /** The longest time before the server responds to a poll for an action's progress. */
   pollMsMax: 20 * SECOND,
-  /** A token in `--token-file`. Shorter ones are refused. */
+  /** The fewest characters of a token in `--token-file`. A shorter token is refused. */
   tokenCharactersMin: 16,
-  /** Wait for `status` before the page reports an error and tries another member. */
+  /** The longest wait for `status` before the page reports an error and tries another node. */
   statusMsMax: 5 * SECOND,
-  /** Wait for a high-risk request to finish before the page refers to Approvals. */
+  /** The longest wait for a high-risk request to finish before the page refers the user to Approvals. */
   requestMsMax: 4 * SECOND,
-  /** A button with several steps waits this long for one that is approved and running. */
+  /** The longest time that a button with several steps waits for one approved, running step. */
   stepMsMax: 20 * MINUTE,
 } as const;

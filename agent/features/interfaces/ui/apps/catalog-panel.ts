@@ -24,7 +24,10 @@ const addCatalog: Action = {
   done: 'The catalogue is added.',
 };
 
-/** The mesh keeps no login or query of an address, and cannot read a computer's folder, so it asks for those again. */
+/**
+ * Returns the button that downloads a catalogue again. If the mesh cannot do so by itself, the button asks for the
+ * source: the mesh stores no login or query string of an address, and cannot read a computer's folder.
+ */
 function refreshAction({ name, source, renews }: Pick<CatalogView, 'name' | 'source' | 'renews'>): Action {
   return {
     label: 'Refresh',

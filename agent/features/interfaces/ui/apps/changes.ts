@@ -13,7 +13,7 @@ import { START_PANEL } from '../panels/protocol.ts';
 
 const COMPOSE_FILE = 'compose.yaml';
 const ENV_FILE = '.env';
-/** No variable's name has a space. */
+/** The form field for an app's name. The field's own name has a space, so it cannot collide with a variable's name. */
 export const NAME_FIELD: Field = {
   name: 'app name',
   label: 'Name',
@@ -81,7 +81,10 @@ export function updateAction(api: ApiCaller, { name }: Pick<ServiceView, 'name'>
   }));
 }
 
-/** A deployment would make a new version, for which an app with secrets needs an approval. */
+/**
+ * Returns the button that restarts an app. It restarts the containers directly where possible, because a deployment
+ * would make a new version, which needs an approval if the app has secrets.
+ */
 export function restartAction(api: ApiCaller, { name, spec, replicas }: ServiceView, node?: string): Action {
   const unfinished = replicas.flatMap(({ containers = [] }) => containers.filter(({ state }) => state !== 'completed'));
   const running = [...new Set(unfinished.map((container) => container.name))];

@@ -14,7 +14,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 export interface Facts {
   entriesOf(app: ServiceView): Entries;
   hasUpdate(app: ServiceView): boolean;
-  /** Why it is unknown whether there is an update. */
+  /** Returns why the check for an update of the app failed, or null if it did not fail. */
   checkFailureOf(app: ServiceView): string | null;
 }
 
@@ -23,7 +23,10 @@ const PARTIAL: Cell = { text: 'only in part', tone: 'warning', link: { panel: 'b
 
 const containersOf = ({ spec }: ServiceView): readonly ContainerSpec[] => Object.values(spec.containers ?? {});
 
-/** A part that cannot be read is shown as unknown, and the apps stay listed. */
+/**
+ * Reads the backup and update state of the apps. A part that cannot be read is shown as unknown, so that the apps stay
+ * listed.
+ */
 export async function readFacts(api: ApiCaller, apps: readonly ServiceView[]): Promise<Facts> {
   const images = [...new Set(apps.flatMap(containersOf).map(({ image }) => image))];
   const failedForAll = (error: unknown): { name: string; failure: string }[] =>
@@ -77,7 +80,7 @@ function linkOf({ links = [] }: ServiceView): Cell {
   return url === undefined ? null : { text: url.replace(/^https?:\/\//, ''), url };
 }
 
-/** Its icon, its state, and where Open leads. */
+/** Returns an app's heading: its name, icon and state, and the target of its Open button. */
 export function subjectOf(app: ServiceView, status: StatusAnswer): Subject {
   const { name, spec, links = [] } = app;
   const url = links.find((link) => link.startsWith('https:')) ?? links.find((link) => link.startsWith('http:'));
@@ -89,7 +92,10 @@ export function subjectOf(app: ServiceView, status: StatusAnswer): Subject {
   };
 }
 
-/** Its web port on the node that runs it, if the app names that port. */
+/**
+ * Returns the app's URL by the IPv4 address of the node that runs it, or undefined if the app names no web port or
+ * there is no such address.
+ */
 function addressOf({ spec, replicas }: ServiceView, { nodes, self }: StatusAnswer): string | undefined {
   const port = spec.publish?.http;
   const running = replicas.find(({ state }) => state === 'healthy')?.node;
@@ -97,14 +103,17 @@ function addressOf({ spec, replicas }: ServiceView, { nodes, self }: StatusAnswe
   return typeof port === 'number' && isIPv4(host) ? `http://${host}:${port}` : undefined;
 }
 
-/** Why it is not running as defined. */
+/** Returns why an app is not running as defined, or undefined if it is healthy or the cause is unknown. */
 export function troubleOf({ name, state, stalled, unplaced, replicas }: ServiceView): string | undefined {
   if (state === 'healthy') return undefined;
   const cause = stalled ?? unplaced ?? replicas.find((replica) => replica.state !== 'healthy')?.detail;
   return cause == null ? undefined : withoutJargon(cause, [name]);
 }
 
-/** An app whose checks pass is not healthy if, for example, its disk is full. */
+/**
+ * Returns the state to show for an app, taking the mesh's problems into account. An app whose checks pass is not
+ * healthy if, for example, its disk is full.
+ */
 function confirmedState(app: ServiceView, { obligations, problems }: Verdict): Cell {
   const isUnknown = isOutOfReach(problems, app.name) && !isDown(problems, app.name);
   if (isUnknown) return { text: 'out of reach', tone: 'warning' };

@@ -83,7 +83,10 @@ export async function versionsTable({ api, formatDate }: PanelRequest, { name }:
   };
 }
 
-/** Null if the history no longer has the definition before it. */
+/**
+ * Describes the change that was deployed at time `at`. Returns null if the history no longer has the definition before
+ * that change.
+ */
 function describeChange(history: readonly HistoryEntry[], at: number | null): string | null {
   const index = history.findIndex((entry) => entry.at === at);
   const after = history[index];

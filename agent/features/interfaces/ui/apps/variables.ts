@@ -5,14 +5,17 @@ export interface InlineVariable {
   readonly container: string;
   readonly name: string;
   readonly value: string;
-  /** Of the YAML scalar in the text. */
+  /** The offset in the file's text at which the YAML scalar begins. `end` is the offset after it. */
   readonly start: number;
   readonly end: number;
-  /** `NAME=` in a list, and empty in a map. */
+  /** The scalar's text before the value: `NAME=` if `environment` is a list, and empty if it is a map. */
   readonly prefix: string;
 }
 
-/** Leaves out values that refer to other variables, or span lines. */
+/**
+ * Returns the environment variables that are written out in a Compose file, except those whose values refer to other
+ * variables or span lines.
+ */
 export function inlineVariables(compose: string): readonly InlineVariable[] {
   const services = parseDocument(compose).get('services');
   if (!isMap(services)) return [];
