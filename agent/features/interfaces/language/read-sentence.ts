@@ -44,7 +44,10 @@ type Parse = (sentence: string) => Reading;
 
 const NOTHING_DECLARED: Declared = { frames: [], intents: [], names: new Map(), now: 0 };
 
-/** `previous` is the sentence that this one may correct. */
+/**
+ * Parses a sentence into a plan or a rejection, trying corrections and typos. `previous` is the earlier sentence, which
+ * this sentence may correct.
+ */
 export function readSentence(
   sentence: string,
   lexicon: Lexicon,

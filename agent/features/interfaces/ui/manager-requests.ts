@@ -14,7 +14,7 @@ export async function approveForManagers(platform: Platform): Promise<void> {
   for (const view of node.status().approvals) {
     if (view.phase !== 'open' || !(await isManagersRight(platform, view))) continue;
     await node.answerRequest(view.id, true, 'a manager may do this').catch((error: unknown) => {
-      // It is decided, or was answered here already.
+      // The request is already decided, or this node has already voted on it.
       if (!isFault(error, ERROR_CODE.nodeCannotApprove)) throw error;
     });
   }

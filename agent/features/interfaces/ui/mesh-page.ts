@@ -1,4 +1,4 @@
-/** The page as a node serves it to paired devices. The proxy has ended TLS and checked the host name. */
+/** The page as a node serves it to paired browsers. The proxy has already terminated TLS and checked the host name. */
 import { SESSION_HEADER } from '#agent/api/protocol.ts';
 import { isPrivateAddress } from '#agent/features/deploy/ingress/public/page-hosts.ts';
 import type { Platform } from '#agent/platform/feature.ts';

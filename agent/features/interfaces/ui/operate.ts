@@ -1,4 +1,6 @@
-/** A long operation behind a button. After the one signature, it no longer needs the page. */
+/**
+ * Starts and follows a long operation for a button. After its single signature, the operation no longer needs the page.
+ */
 import { followOperation, resultOf, startOperation } from '#agent/features/cluster/operations/public/client.ts';
 import type { ActionContext } from '#agent/platform/contract/panel.ts';
 import { follows } from '#agent/platform/operations/rules.ts';

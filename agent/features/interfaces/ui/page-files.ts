@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 
-/** By URL path. */
+/** Returns the page's static files, keyed by URL path. */
 export async function pageFiles(): Promise<Readonly<Record<string, { readonly type: string; readonly body: string }>>> {
   const folder = join(import.meta.dirname, 'page');
   const bundle = async (entry: string): Promise<string> => {

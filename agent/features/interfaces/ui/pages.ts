@@ -30,7 +30,7 @@ import { callNearby, FLEET_PANELS } from './panels/nearby.ts';
 import { recent } from './recent.ts';
 import { operatorText, type Session } from './session.ts';
 
-/** The browser draws it from the list of panels. */
+/** The More menu. It has no content of its own, because the browser draws it from the list of panels. */
 const morePanel: CorePanel = { id: MORE_PANEL, title: 'More', load: () => Promise.resolve([{ kind: 'toolbar' }]) };
 const setupPanel: CorePanel = { id: 'setup', title: 'Set-up', load: ({ checklist }) => checklist() };
 const CHECKLIST = ['devices', 'disks', 'backups', 'receivers', 'releases', 'recovery'];
@@ -76,7 +76,7 @@ export class Pages {
     return new Pages(session, [...CORE_PANELS, ...added.flat()], new Map(methods.flat()));
   }
 
-  /** A panel that fails shows its error; only an unreachable mesh fails the whole page. */
+  /** Builds the page of a route. A panel that fails shows its error; only an unreachable mesh fails the whole page. */
   async render(route: Route, signal: AbortSignal): Promise<Page> {
     const snapshot = await this.#snapshot(route);
     const blocks = await this.#session.whileReachable(
@@ -108,7 +108,10 @@ export class Pages {
     };
   }
 
-  /** Loads the panel again, so the browser can run only what the panel offers now. */
+  /**
+   * Returns the action of a clicked button. It loads the panel again, so the browser can run only what the panel offers
+   * now.
+   */
   async findAction(
     { route, id }: { readonly route: Route; readonly id: string },
     signal: AbortSignal,
@@ -127,7 +130,7 @@ export class Pages {
   }
 
   async #snapshot({ panel }: Route): Promise<Snapshot> {
-    // The agent keeps the members' answers, and the status that follows includes them.
+    // The agent caches the nodes' health responses, so the status that is read next includes them.
     await (FLEET_PANELS.includes(panel) ? this.#nearbyHealth() : this.#health());
     return {
       status: await this.#session.status(),
@@ -193,7 +196,10 @@ export class Pages {
     };
   }
 
-  /** The agent checks the role of every call as well. */
+  /**
+   * Whether the session's role may call a method, which decides if its button is shown. The agent also checks the role
+   * of every call.
+   */
   #mayCall(method: string): boolean {
     const spec = this.#methods.get(method === 'answer' ? 'approvals.endorse' : method);
     try {
@@ -226,7 +232,10 @@ function buttonOf(action: Action): Button {
   return { ...look, id: idOf(action), hasForm: form !== undefined, hasPreview: preview !== undefined };
 }
 
-/** The start page shows the problems, also when its panel fails. Backups repeats its own, such as an overdue run. */
+/**
+ * Returns the problem notices above a panel. The start page shows all problems, even if its panel fails. The Backups
+ * page repeats those about backups, such as an overdue run.
+ */
 function problemBlocks(api: ApiCaller, { panel, item }: Route, { status }: Snapshot, hidden?: string[]): Blocks {
   if (panel === 'backups') {
     const problems = status.problems.filter(({ code }) => /^(?:BACKUP|RESTORE)_/.test(code));

@@ -1,4 +1,4 @@
-/** Pairing a device as an operation: one signature covers its record and its operator. Pure. */
+/** Defines pairing a browser as an operation: one signature covers both its record and its operator. Pure. */
 import * as z from 'zod';
 import { checkedOperator, type Operator } from '#agent/features/cluster/approvals/public/operators.ts';
 import { isPlanned } from '#agent/features/cluster/operations/public/call-list.ts';
@@ -10,7 +10,10 @@ import { deviceView } from './contract.ts';
 import { operatorRoleOf } from './device-roles.ts';
 import { deviceWrite } from './records.ts';
 
-/** A returned node reads `name`, `key` and `role` from stored signatures, so those fields never change. */
+/**
+ * The input of a pairing. A node that returns after an absence reads `name`, `key` and `role` from stored signatures,
+ * so those fields must never change.
+ */
 const newDevice = deviceView
   .pick({ key: true, role: true, isRecoveryCode: true })
   .extend({ name: z.string().regex(OPERATOR_NAME) });

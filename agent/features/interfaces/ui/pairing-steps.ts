@@ -1,4 +1,7 @@
-/** The steps of a pairing. The device's record has no effect until its key is an operator's, so that comes last. */
+/**
+ * The steps of a pairing. The browser's record has no effect until its key belongs to an operator, so adding the
+ * operator comes last.
+ */
 import { deviceOf } from '#agent/platform/definitions/protected-services.ts';
 import type { OperationSteps, StepContext } from '#agent/platform/feature.ts';
 import { hex } from '#core/bytes/bytes.ts';
@@ -12,7 +15,10 @@ interface Observed {
 
 const keyOf = ({ key }: NewDevice): string => hex(parsePublicKey(key));
 
-/** A node that is off now will believe the new admin only with this signature. */
+/**
+ * Stores the admin's signature on the pairing. A node that is offline now accepts the new admin only with this
+ * signature.
+ */
 async function keepSignature({ id, input, platform }: StepContext<NewDevice>): Promise<void> {
   const signed = (await platform.use('operations')).signed(id);
   if (signed !== undefined) await (await platform.use('voters')).keepPairing(keyOf(input), signed);
@@ -21,7 +27,7 @@ async function keepSignature({ id, input, platform }: StepContext<NewDevice>): P
 const steps: OperationSteps<NewDevice, Observed, 'record' | 'admit'> = {
   kind: devicePairing,
   async check(device, { api }) {
-    // It refuses a name or a key that is taken.
+    // The preview refuses a name or a key that is taken.
     await api.call('approvals.preview', { kind: 'operator-add', operator: operatorOf(device) });
   },
   observe: ({ input, platform }) => ({

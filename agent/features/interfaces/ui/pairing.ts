@@ -24,7 +24,7 @@ export function recoveryKeyOf(code: string): string {
   return formatPublicKey(createNodeCrypto().signKey(hash('sha256', recoveryMessage(code), 'buffer')).publicKey);
 }
 
-/** Under the mesh's domain, if that has a certificate. */
+/** Returns the page's URL, under the mesh's domain if that domain has a certificate. Throws if the page is off. */
 export async function pageAddress(api: Api): Promise<string> {
   const { url } = await api.call('ui.status', {});
   if (url === null)
@@ -32,10 +32,13 @@ export async function pageAddress(api: Api): Promise<string> {
   return (await api.call('ingress.list', {})).find(({ links }) => links.includes(url))?.links[0] ?? url;
 }
 
-/** A new device trusts no `.local` name yet, so it begins with plain HTTP, where it is offered the certificate. */
+/**
+ * Returns the URL that a new browser opens first. It does not trust a `.local` name yet, so it begins with plain HTTP,
+ * where it is offered the certificate.
+ */
 export const entryOf = (url: string): string => (url.endsWith('.local') ? url.replace('https:', 'http:') : url);
 
-/** For a QR code. */
+/** Returns the link, including the pairing code, that the QR code holds. */
 export const pairingLink = (url: string, code: string): string =>
   `${entryOf(url)}${url.endsWith('.local') ? TRUST_PATH : '/'}#pair=${code}`;
 
@@ -56,13 +59,16 @@ export async function receiveKey(api: Api, code: string, signal?: AbortSignal): 
     { id: pairingIdOf(code) },
     { ...(signal && { signal }), timeoutMs: 0 },
   );
-  // Every member can read the id, and could offer a key of its own.
+  // Every node can read the pairing ID, and could offer a key of its own.
   if (proof !== createHmac('sha256', code).update(key).digest('base64url'))
     throw new Fault(errors['RN-UI-003'], 'a key was offered by someone who has not seen the code');
   return key;
 }
 
-/** Without an operation: for a mesh that has no admin yet, and for an agent of release 0.4. */
+/**
+ * Pairs a browser with two approved calls instead of an operation: for a mesh that has no admin yet, and for an agent
+ * of release 0.4.
+ */
 export async function addDevice(callApproved: ActionContext['callApproved'], device: NewDevice): Promise<void> {
   const { name: _name, ...record } = device;
   await callApproved('ui.add-device', record);

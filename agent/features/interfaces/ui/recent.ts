@@ -3,7 +3,10 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 
 const WAIT_MS = 400;
 
-/** Reads at most once per `maxAgeMs`, and returns the previous value while a read is slow. Undefined after a failure. */
+/**
+ * Returns a cached reader that calls `read` at most once per `maxAgeMs`. The reader returns the previous value while a
+ * read is slow, and undefined after a failure.
+ */
 export function recent<Value>(maxAgeMs: number, read: () => Promise<Value>): () => Promise<Value | undefined> {
   let value: Value | undefined;
   let readAt = -Infinity;

@@ -1,34 +1,37 @@
-/** The approved keys of the web page in the replicated store. */
+/** The web page's records in the key-value store. Writing them needs approval. */
 import * as z from 'zod';
 import { publishedName } from '#agent/features/deploy/ingress/public/publish-spec.ts';
 import type { ExpectedWrite } from '#agent/platform/contract/backup.ts';
 import { DEVICE_ROLES } from './device-roles.ts';
 
-/** Under `approved/page`. While it is off, it only keeps apps from the name, under which browsers hold their keys. */
+/**
+ * The page's settings, stored under `approved/page`. While the page is off, the record only keeps apps from taking its
+ * name, under which browsers store their keys.
+ */
 export const pageRecord = z.object({ name: publishedName, isOn: z.boolean() });
 export type PageRecord = z.infer<typeof pageRecord>;
 
-/** Under `approved/devices/PUBLIC_KEY`. */
+/** A paired browser's record, stored under `approved/devices/PUBLIC_KEY`. */
 export const deviceRecord = z.object({
   role: z.enum(DEVICE_ROLES),
   pairedAt: z.number(),
-  /** An admin has given it today's rights of a manager. Release 0.3 gave fewer. */
+  /** Whether an admin has granted the browser a manager's present rights. Release 0.3 gave managers fewer rights. */
   isConfirmed: z.boolean().default(false),
   isRecoveryCode: z.boolean().default(false),
-  /** The key of the operator who paired it, in hexadecimal. */
+  /** The public key of the operator who paired the browser, in hexadecimal. */
   pairedBy: z.string().optional(),
 });
 export type DeviceRecord = z.infer<typeof deviceRecord>;
 
-/** What `ui.add-device` asks the voters to store. */
+/** Returns the write that `ui.add-device` asks the voters to approve. */
 export function deviceWrite(key: string, value: Omit<DeviceRecord, 'pairedAt' | 'pairedBy'>): ExpectedWrite {
   return { key: `ui/approved/devices/${key}`, value, except: ['pairedAt', 'pairedBy'] };
 }
 
-/** Followed by an app's name. */
+/** The key prefix of the apps that are reserved for admins. The app's name follows it. */
 export const RESERVED_KEYS = 'approved/reserved/';
 
-/** The page's default name. */
+/** Converts a mesh's name to the page's default host name, without `.local`. */
 export function hostNameOf(mesh: string): string {
   return (
     mesh

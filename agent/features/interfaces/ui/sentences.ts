@@ -16,10 +16,13 @@ import { updateAction } from './apps/changes.ts';
 
 const APP_BUTTONS = { start: startAction, update: updateAction } as const;
 
-/** Each page's last sentence, as it was typed and after a correction was applied. */
+/** The last sentence of each session: `typed` as it was entered, and `meant` after a correction was applied. */
 const latest = new WeakMap<Session['client'], { readonly typed: string; readonly meant: string }>();
 
-/** The button that does what the sentence says, so that both show the same plan. */
+/**
+ * Returns the page's button that does what the sentence asks, if there is such a button, so that sentence and button
+ * show the same plan.
+ */
 async function buttonFor(
   api: Session['client'],
   features: readonly Feature[],

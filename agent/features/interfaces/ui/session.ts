@@ -1,4 +1,4 @@
-/** How the page's server acts for one person: with the key of `robonet ui`, or as a paired device. */
+/** How the page's server acts for one person: with the operator key of `robonet ui`, or as a paired browser. */
 import type { Decision } from '#agent/features/cluster/approvals/public/answer.ts';
 import type { ClientOptions, SentCall } from '#agent/api/client.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
@@ -9,14 +9,14 @@ import type { Browser } from './jobs.ts';
 
 export interface Session {
   readonly client: ApiCaller<ClientOptions>;
-  /** Undefined on a node's own socket. */
+  /** The name and role of the person. Undefined on a node's local socket. */
   readonly operator: { readonly name: string; readonly role: string } | undefined;
   /** The role with which the session calls this method. */
   roleFor(method: string): Role;
   status(): Promise<StatusAnswer>;
-  /** Signs the request if the person is an admin, and it is what `origin` asked for. */
+  /** Signs a request if the person is an admin and the request matches the call `origin`. */
   confirm(request: string, origin: SentCall, browser: Browser): Promise<void>;
-  /** Undefined unless the person is an admin whose key is available. */
+  /** Returns a signer for the person's key, or undefined unless the person is an admin whose key is available. */
   signer(browser: Browser): Promise<Signer | undefined>;
   tokenFor(node: string, browser: Browser): Promise<string | undefined>;
   answer(decision: Decision, browser: Browser): Promise<void>;
@@ -24,7 +24,7 @@ export interface Session {
   record(text: string): void;
   /** Keeps the connection to the mesh open until `click` has ended. */
   protect<Value>(click: Promise<Value>): Promise<Value>;
-  /** Waits for slow work, but fails as soon as the mesh stops answering. */
+  /** Waits for slow work, but fails as soon as the mesh stops responding. */
   whileReachable<Value>(work: Promise<Value>): Promise<Value>;
 }
 

@@ -15,13 +15,18 @@ import type { FoundMesh, Neighbours } from './setup-neighbours.ts';
 
 type Html = ReturnType<typeof html>;
 
-/** No connection may outlive the page, because the mesh's proxy takes over its port. */
+/**
+ * The headers of every response. They close each connection, because the mesh's proxy later takes over the page's port.
+ */
 const HEADERS = { 'cache-control': 'no-store', 'x-frame-options': 'DENY', connection: 'close' };
 const COOKIE = 'robonet-setup';
 const COOKIE_SECONDS = 7 * 24 * 3_600;
 const STYLE =
   '.sign-in { padding-top: 6vh } .sign-in svg { width: 44px } code, a { white-space: nowrap } details form { margin-top: 14px }';
-/** A second tap would lose the response to the first. */
+/**
+ * The page's script. It disables a pressed button, because a second tap would lose the first response, and follows the
+ * `#next` link once that address responds.
+ */
 const SCRIPT = `onsubmit = ({ submitter }) => window.setTimeout(() => Object.assign(submitter, { disabled: true, textContent: 'Please wait…' }));
 const link = document.querySelector('#next')?.href;
 const follow = () => fetch(link, { mode: 'no-cors' }).then(() => location.replace(link), () => window.setTimeout(follow, 2000));
@@ -101,7 +106,10 @@ export async function setupApplication(
     .onError((error, c) => start(c, error));
 }
 
-/** The cookie comes with the form, so a browser has it even if it never sees the response to its claim. */
+/**
+ * Identifies the browser by its address and a cookie, and sets that cookie. The cookie comes with the form, so a
+ * browser has it even if it never sees the response to its claim.
+ */
 function visitorOf(c: Context<HttpEnv>): Visitor {
   const cookie = getCookie(c, COOKIE) || newToken();
   setCookie(c, COOKIE, cookie, { httpOnly: true, sameSite: 'Lax', maxAge: COOKIE_SECONDS });

@@ -1,4 +1,4 @@
-/** Who may claim a card that has no mesh, or a mesh that has no admin yet, and what a claim can do. */
+/** Who may claim a new machine that has no mesh, or a mesh that has no admin yet, and what a claim can do. */
 import { hash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { isIPv4 } from 'node:net';
@@ -22,15 +22,15 @@ import type { Neighbours } from './setup-neighbours.ts';
 
 export interface Visitor {
   readonly address: string;
-  /** The host that it has asked for. */
+  /** The host name or address that the browser requested. */
   readonly host: string;
-  /** A random value that tells its browser from others at the same address. */
+  /** A random value that distinguishes this browser from others at the same address. */
   readonly cookie: string;
 }
 
 export interface Claimant extends Visitor {
   readonly code: string;
-  /** Of the card whose page was shown. Another card may have taken its name since. */
+  /** The fingerprint of the machine whose page was shown. Another machine may have taken its host name since. */
   readonly fingerprint: string;
 }
 
@@ -42,7 +42,10 @@ const alreadyClaimed = (): Fault =>
 const identityOf = ({ address, cookie }: Visitor): string =>
   hash('sha256', `${address.replace(/^::ffff:/, '')} ${cookie}`);
 
-/** A phone that has typed an IP address may resolve no `.local` name. */
+/**
+ * Returns the link that pairs the first admin. It keeps an IP address that the visitor typed, because such a phone may
+ * not resolve `.local` names.
+ */
 const linkFor = ({ host }: Visitor, mesh: string, code: string): string =>
   `http://${isIPv4(host) ? host : `${hostNameOf(mesh)}.local`}${TRUST_PATH}#pair=${code}`;
 
@@ -51,11 +54,14 @@ export class Claims {
   readonly #neighbours: Neighbours;
   readonly #codeDigest: string;
   readonly #pairing: FirstPairing;
-  /** Holds the identity and the host of the browser that got the pairing code. A restart of the machine deletes it. */
+  /**
+   * The file with the identity and requested host of the browser that got the pairing code. A restart of the machine
+   * deletes it.
+   */
   readonly #claimantPath: string;
-  /** The machine's uptime when its agent first started. A restart of the agent does not change it. */
+  /** The machine's uptime in seconds when its agent first started. A restart of the agent does not change it. */
   readonly #openedAtS: number;
-  /** Monotonic times. */
+  /** The monotonic times of recent wrong set-up codes, in milliseconds. */
   #wrongCodes: readonly number[] = [];
   #isBusy = false;
 
@@ -83,7 +89,10 @@ export class Claims {
     return this.#pairing.code === undefined ? undefined : this.#platform.node.ownStatus().mesh?.name;
   }
 
-  /** Why this browser cannot claim the card or finish its set-up, whatever code it has. */
+  /**
+   * Returns why this browser cannot claim the machine or finish its set-up, whatever code it has, or undefined if
+   * nothing prevents that.
+   */
   obstacle(visitor: Visitor): Fault | undefined {
     const { address } = visitor;
     const { mesh, state } = this.#platform.node.ownStatus();
@@ -92,7 +101,7 @@ export class Claims {
       return refusal('This machine is already claimed.', 'If that was you, reload this page in a minute.');
     if (isTaken && this.unfinished === undefined) return alreadyClaimed();
     const report = seedReport(this.#platform.runDirectory);
-    // The seed may have been given a code since it was last applied.
+    // The seed file may have been given a code since it was last applied.
     if (report !== null && report.state !== 'followed')
       return refusal(report.reason, 'Correct robonet.yaml on the card.');
     if (this.needsCode) return undefined;
@@ -113,7 +122,10 @@ export class Claims {
     return refusal('The time for setting this machine up has passed.', 'Switch it off and on, and reload this page.');
   }
 
-  /** `seen` has the tags of the meshes that the owner was offered. Returns the link that pairs the first admin. */
+  /**
+   * Creates a new mesh, and returns the link that pairs its first admin. `seen` holds the tags of the meshes that the
+   * owner was offered; any other mesh on the LAN stops the creation.
+   */
   found(claimant: Claimant, name: string, seen: readonly string[], signal: AbortSignal): Promise<string> {
     const neighbours = this.#neighbours;
     return this.claim(claimant, async () => {
@@ -127,7 +139,7 @@ export class Claims {
         const isFirst =
           (await neighbours.beginFounding()) && (await neighbours.meshes()).every(({ tag }) => seen.includes(tag));
         if (!isFirst) throw refusal('Another machine has just started a mesh.', 'Join that one, unless you want two.');
-        // Nobody would get the link.
+        // If the browser has gone, nobody would get the link.
         signal.throwIfAborted();
         this.#remember(claimant);
         return linkFor(claimant, name, await foundMesh(this.#platform, this.#pairing, name));
@@ -137,7 +149,7 @@ export class Claims {
     });
   }
 
-  /** Returns the link that `found` returned. */
+  /** Resumes a set-up whose mesh has no admin yet. Returns the pairing link again, as `found` did. */
   finish(claimant: Claimant): Promise<string> {
     return this.#ifEntitled(claimant, async () => {
       const mesh = this.unfinished;
@@ -167,7 +179,7 @@ export class Claims {
     });
   }
 
-  /** Runs `act` if the card has no mesh, and this browser may claim it. */
+  /** Runs `act` if the machine has no mesh and this browser may claim it. Throws otherwise. */
   async claim<Value>(claimant: Claimant, act: () => Promise<Value>): Promise<Value> {
     if (this.unfinished !== undefined) throw refusal('This machine has already started a mesh.', '');
     return this.#ifEntitled(claimant, act);

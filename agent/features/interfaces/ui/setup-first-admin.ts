@@ -10,7 +10,10 @@ import { Devices } from './devices.ts';
 import type { FirstPairing } from './first-pairing.ts';
 import { addDevice, newCode, openPairing, pairingIdOf, receiveKey } from './pairing.ts';
 
-/** Returns the pairing code. That is stored first, so that no power cut leaves a mesh without it. */
+/**
+ * Creates the mesh, and returns the pairing code of its first admin. The code is stored first, so that no power cut
+ * leaves a mesh without a code.
+ */
 export async function foundMesh({ api, node }: Platform, pairing: FirstPairing, name: string): Promise<string> {
   const code = newCode();
   pairing.begin(code);
@@ -22,13 +25,19 @@ export async function foundMesh({ api, node }: Platform, pairing: FirstPairing, 
   return code;
 }
 
-/** Ends the pairing if a terminal has added an operator, or a node on which the admin may have signed in unseen. */
+/**
+ * Ends the first pairing if the mesh already has an owner: a terminal has added an operator, or has added a node on
+ * which the admin may have signed in unnoticed.
+ */
 export async function endIfOwned({ api, members }: Platform, pairing: FirstPairing): Promise<void> {
   const operators = await api.call('approvals.operators', {});
   if (operators.some(({ key }) => members.list().length > 1 || !pairing.keys.includes(key))) pairing.end();
 }
 
-/** A terminal needs no operator to use a mesh. Whoever claims it then would get more than a blank card. */
+/**
+ * Whether the mesh has other nodes, apps, secrets, files or workflows. A terminal can use a mesh without an operator,
+ * and whoever claimed it then would get more than a blank machine.
+ */
 export async function isInUse({ api, members }: Platform): Promise<boolean> {
   const contents = [
     members.list().filter(({ self }) => !self),
@@ -65,7 +74,10 @@ export async function pairFirstAdmin(platform: Platform, pairing: FirstPairing):
   await new Devices(platform).closePairing(pairingIdOf(code));
 }
 
-/** An earlier key is revoked first, because the pairing can end as soon as the new one is an operator's. */
+/**
+ * Makes `key` the first admin. An earlier offered key is revoked first, because the pairing can end as soon as the new
+ * key belongs to an operator.
+ */
 async function admit(platform: Platform, pairing: FirstPairing, key: string): Promise<void> {
   const callApproved = onlyVoterCaller(platform);
   pairing.choose(key);
@@ -75,7 +87,10 @@ async function admit(platform: Platform, pairing: FirstPairing, key: string): Pr
   if (!operators.some((each) => each.key === key)) await addDevice(callApproved, { name: 'phone', role: 'admin', key });
 }
 
-/** The requests of a mesh's only voter need no signature. */
+/**
+ * Returns an API caller that waits for each high-risk request to finish. It signs nothing, because the requests of a
+ * mesh's only voter need no signature.
+ */
 function onlyVoterCaller({ api, approvals }: Platform): ApiCaller['call'] {
   return async (method, input) => {
     const result = await api.call(method, input);

@@ -12,17 +12,23 @@ import type { Stick } from '#agent/features/cluster/onboarding/public/stick.ts';
 
 type Html = ReturnType<typeof html>;
 
-/** It outlasts the restart, and reloads once the machine shows another page. */
+/**
+ * The script of the progress page. It keeps polling through the PC's restart, and reloads once the machine shows
+ * another page.
+ */
 const FOLLOW = `const step = document.querySelector('[data-step]').dataset.step;
 const look = async () => (await fetch('/', { signal: AbortSignal.timeout(20000) })).text();
 const again = () => window.setTimeout(() => look().then((page) => page.includes('data-step="' + step + '"') ? again() : location.replace('/'), again), 3000);
 again();`;
 
-/** The owner is at the PC now, and no program can change this setting. */
+/**
+ * Advice on the firmware's power-loss setting. It is shown during installation because the owner is at the PC then, and
+ * no program can change that setting.
+ */
 const POWER_ADVICE =
   'Many PCs stay off after a power cut. Once roboNet is installed, open the firmware set-up, often with Del or F2 at power-on. Set "Restore on AC Power Loss", also called "AC Recovery" or "State After G3", to turn the PC on.';
 
-/** Replaces the whole page. Undefined unless an installation has begun. */
+/** Returns the progress page, which replaces the whole set-up page, or undefined if no installation has begun. */
 export function installProgress(stick: Stick | undefined): { readonly title: string; readonly body: Html } | undefined {
   if (stick === undefined || stick.state.kind === 'idle') return undefined;
   const { kind, disk } = stick.state;
@@ -38,7 +44,10 @@ export function installProgress(stick: Stick | undefined): { readonly title: str
   return { title: kind === 'installing' ? 'Installing roboNet…' : 'roboNet is installed', body };
 }
 
-/** Puts the disks before the `usual` choices. `form` adds what a claim needs. */
+/**
+ * Returns the `usual` set-up choices, preceded by the offer to install on a disk if the machine runs from a USB stick.
+ * `form` adds the fields that a claim needs.
+ */
 export function withInstallOffer(stick: Stick | undefined, usual: Html, form: (fields: Html) => Html): Html {
   if (stick?.state.kind !== 'idle') return usual;
   const { disks, onlyInstalls, state } = stick;
@@ -75,7 +84,10 @@ function diskOffer(disk: PcDisk, form: (fields: Html) => Html): Html {
   return form(html`${facts}<input type="hidden" name="install" value="${disk.name} ${disk.digest}" />${confirmation}`);
 }
 
-/** From the posted form. It does not wait for the installation. */
+/**
+ * Starts installing on the disk that the posted form names, without waiting for the end. Throws if the disk has changed
+ * or erasing it was not confirmed.
+ */
 export function beginInstall(stick: Stick | undefined, field: (name: string) => string): Promise<void> {
   const disk = fitDisks(stick?.disks ?? []).find(({ name, digest }) => `${name} ${digest}` === field('install'));
   if (disk === undefined) throw new Error('That disk has changed. Nothing was erased. Choose again.');

@@ -1,17 +1,20 @@
-/** What a card without a mesh sees of its LAN, and the names that it answers for. */
+/** What a machine without a mesh finds on its LAN, and the mDNS names that it responds to. */
 import { type Lan, lansOf } from '#agent/features/deploy/ingress/public/lans.ts';
 import { loadMulticastNames } from '#agent/features/deploy/ingress/contract.ts';
 import { SETUP_HOST } from '#agent/features/deploy/ingress/public/page-hosts.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { SECOND } from '#core/time/time.ts';
 
-/** Held while a card creates a mesh. Probing for a name has one winner (RFC 6762, section 8.2). */
+/**
+ * The mDNS name that a machine holds as a lock while it creates a mesh. Probing for a name has one winner (RFC 6762,
+ * section 8.2).
+ */
 const FOUNDING_HOST = 'robonet-founding.local';
 
-/** From advertisements, which anyone can forge. */
+/** A mesh found on the LAN. Its details come from mDNS advertisements, which anyone can forge. */
 export interface FoundMesh {
   readonly tag: string;
-  /** Its name, or else "of NODE". */
+  /** The text that follows "the mesh" on the page: the mesh's name, or "of NODE" if that is unknown. */
   readonly title: string;
   readonly name?: string | undefined;
 }
@@ -20,10 +23,12 @@ export interface Neighbours {
   isOnSubnet(address: string): boolean;
   meshes(): Promise<readonly FoundMesh[]>;
   isTaken(host: string): Promise<boolean>;
-  /** False if another card is creating a mesh. */
+  /** Takes the LAN-wide lock for creating a mesh. Returns false if another machine is creating a mesh. */
   beginFounding(): Promise<boolean>;
   endFounding(): void;
-  /** Also follows changes of the interfaces. */
+  /**
+   * Starts or stops responding to the set-up host name over mDNS. Each call also picks up changed network interfaces.
+   */
   answerForSetup(isOn: boolean): Promise<void>;
   close(): Promise<void>;
 }

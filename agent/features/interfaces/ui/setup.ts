@@ -1,4 +1,7 @@
-/** A new card serves the set-up page until it has joined a mesh, or its own has an admin (docs/internals/ui.md#set-up). */
+/**
+ * A new machine serves the set-up page until it has joined a mesh, or its own mesh has an admin
+ * (docs/internals/ui.md#set-up).
+ */
 import { createServer } from 'node:http';
 import type { Server } from 'node:net';
 import type { Page } from '#agent/features/deploy/ingress/contract.ts';
@@ -21,7 +24,10 @@ import { type Neighbours, openNeighbours } from './setup-neighbours.ts';
 
 type Handler = NonNullable<Page['handleSetup']>;
 
-/** `publish` gives the set-up page to the proxy, which has port 80 once there is a mesh. */
+/**
+ * Runs the whole set-up, and resolves when it has ended. `publish` hands the set-up page to the proxy, which holds port
+ * 80 once there is a mesh.
+ */
 export async function setUp(
   platform: Platform,
   codeDigest: string,
@@ -31,14 +37,14 @@ export async function setUp(
   const neighbours = await openNeighbours(platform);
   const claims = new Claims(platform, neighbours, codeDigest, pairing);
   if (platform.node.ownStatus().mesh === null) {
-    // The code of a mesh that was never created must not open one that the card joins.
+    // The pairing code of a mesh that was never created must not open a mesh that the machine joins.
     pairing.end();
     await serveUntilMember(platform, claims, neighbours);
   }
   if (claims.unfinished !== undefined) publish(await handlerOf(platform, claims, neighbours));
   await pairFirstAdmin(platform, pairing);
   publish(undefined);
-  // A card that leaves its mesh keeps data, so it does not offer itself again.
+  // A node that leaves its mesh keeps data, so it does not offer the set-up page again.
   endSetupOffer(platform.stateDirectory);
 }
 
@@ -61,7 +67,7 @@ async function serveUntilMember(platform: Platform, claims: Claims, neighbours: 
   listener.maxConnections = HTTP_LIMITS.connectionsMax;
   listener.on('connection', (socket) => http.emit('connection', socket)).on('error', () => undefined);
   const isMember = (): boolean => node.ownStatus().mesh !== null && !claims.isBusy;
-  // It closes at once, because a later form could be submitted while the port passes to the proxy.
+  // The listener closes at once, because a later form could be submitted while the port passes to the proxy.
   http.on('request', (_request, response) => response.once('close', () => isMember() && listener.close()));
   const answering = health.loop(`answering for ${SETUP_HOST}`);
   try {

@@ -10,7 +10,10 @@ import type { Session } from './session.ts';
 
 const multipart = { name: z.string(), upload: z.string() };
 
-/** A small file is one `put`. A large one goes in parts, which the browser can repeat on another node. */
+/**
+ * One step of an upload. A small file is one `put`. A large file goes in parts, which the browser can repeat on another
+ * node.
+ */
 export const uploadStep = z.discriminatedUnion('step', [
   z.object({ step: z.literal('check'), name: z.string() }),
   z.object({ step: z.literal('put'), name: z.string() }),
@@ -20,7 +23,10 @@ export const uploadStep = z.discriminatedUnion('step', [
 ]);
 export const uploadEnd = z.object({ ...multipart, parts: z.array(z.object({ number: z.int(), etag: z.string() })) });
 
-/** A release can be downloaded again, so one copy of it is enough while a node is offline. */
+/**
+ * Returns the name and risk setting with which to store an upload. A release can be downloaded again, so a single copy
+ * of it is enough while a node is offline.
+ */
 export function destinationOf(name: string): { readonly name: string; readonly acceptRisk: boolean } {
   return { name, acceptRisk: name.startsWith(RELEASES_PREFIX) };
 }
@@ -39,11 +45,14 @@ export function upload(
   return client.call('objects.upload-begin', { ...target, metadata: {} });
 }
 
-/** A browser's download sends no header, so its address holds a ticket for one version of one file. */
+/**
+ * Serves downloads by short-lived tickets. A browser's download sends no authorization header, so its URL holds a
+ * ticket for one version of one file.
+ */
 export class Downloads {
   readonly #tickets = new Map<string, { readonly session: Session; readonly file: StoredFile | StreamedFile }>();
 
-  /** Returns the address, relative to the page. */
+  /** Issues a ticket for a file, and returns its download URL, relative to the page. */
   offer(session: Session, file: StoredFile | StreamedFile): string {
     const ticket = newToken();
     this.#tickets.set(ticket, { session, file });
@@ -64,7 +73,7 @@ export class Downloads {
     const chunks = Readable.from(content, { objectMode: false });
     return new Response(ReadableStream.from(chunks), {
       headers: {
-        // Stored HTML must never run in the page's origin, where it could use the device's key.
+        // Stored HTML must never run in the page's origin, where it could use the browser's key.
         'content-type': 'application/octet-stream',
         'content-disposition': `attachment; filename*=UTF-8''${fileName}`,
         ...(object.size !== undefined && { 'content-length': String(object.size) }),

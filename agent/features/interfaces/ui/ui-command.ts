@@ -65,7 +65,7 @@ export async function serveUi(
   return undefined;
 }
 
-/** Asks for the passphrase now, while the user is at the terminal. */
+/** Unlocks the admin's operator key, so that its passphrase is asked for now, while the user is at the terminal. */
 async function unlockKey({ client, context }: CommandSession): Promise<void> {
   try {
     await (await currentAdmin(client, context))?.unlock();

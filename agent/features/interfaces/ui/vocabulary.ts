@@ -1,4 +1,4 @@
-/** Sentences about what paired devices may do. */
+/** Sentences about what paired browsers may do. */
 import { type AnyFrame, commandFrame, type NameType, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 
 const APP: NameType = {

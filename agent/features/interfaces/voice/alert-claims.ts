@@ -1,4 +1,7 @@
-/** Decides which node speaks an alert. A claim in the store keeps the others silent, and expires if its speaker fails. */
+/**
+ * Decides which node speaks an alert. A claim in the key-value store keeps the other nodes silent, and expires if the
+ * claiming node fails.
+ */
 import * as z from 'zod';
 import type { AlertView } from '#agent/features/monitoring/alerts/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -8,11 +11,11 @@ import { isFault } from '#core/errors/fault.ts';
 import { DAY, HOUR, SECOND } from '#core/time/time.ts';
 import { meshSettings } from './common/settings.ts';
 
-/** How long other nodes leave an alert to those in `voice.alertNodes`. */
+/** How long other nodes leave an alert to the nodes in `voice.alertNodes`. */
 const FAILOVER_MS = 6 * SECOND;
 const CLAIM_MS = 45 * SECOND;
 const STORE_WAIT_MS = 2 * SECOND;
-/** Long enough to outlast the quiet hours. */
+/** The greatest age at which a notification is still spoken. It is long enough to outlast the quiet hours. */
 const NOTIFICATION_MS_MAX = 12 * HOUR;
 
 export function isQuietTime(range: string | undefined, now: Date): boolean {
@@ -26,9 +29,12 @@ export function isQuietTime(range: string | undefined, now: Date): boolean {
 export class AlertClaims {
   readonly #platform: Platform;
   readonly #claims: FeatureStore<string>;
-  /** When this node first saw each alert that is due. */
+  /** The wall-clock time at which this node first saw each alert that is due, by the alert's claim prefix. */
   #dueSince = new Map<string, number>();
-  /** Also kept here, because the store may have no quorum. */
+  /**
+   * The claims whose alerts this node has spoken. They are also kept in memory, because the key-value store may have no
+   * quorum.
+   */
   #spoken = new Set<string>();
 
   constructor(platform: Platform) {
@@ -71,7 +77,10 @@ export class AlertClaims {
     await this.#write(claim, DAY, false);
   }
 
-  /** Counts as a success without a quorum: hearing an alert twice is better than not at all. */
+  /**
+   * Writes a claim, and returns whether this node holds it. A failed or slow write, as without a quorum, counts as
+   * success: hearing an alert twice is better than not at all.
+   */
   #write(key: string, ttlMs: number, mustBeNew: boolean): Promise<boolean> {
     const written = this.#claims
       .transact({

@@ -38,7 +38,7 @@ export class SpeechRouter {
     body: Chunks,
     signal: AbortSignal,
   ): Promise<Transcript & { node: string }> {
-    // Kept whole, so that the next node can take over.
+    // The body is buffered, so that the next node can take over.
     const upload = [await readBody(body)];
     return this.#route('speech-recognition', signal, async (node, idleTimeoutMs) => {
       const messages = this.#platform.streams.open(node.aid, 'voice.recognition', input, {

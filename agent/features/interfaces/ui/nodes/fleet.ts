@@ -1,4 +1,4 @@
-/** What is known of every node without asking a remote device, and how a list words it. */
+/** Reads the state of every node without contacting remote devices, and words it for the page's lists. */
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { NodeSchedule } from '#agent/features/maintenance/autoupdate/contract.ts';
 import { systemStateOf } from '#agent/features/maintenance/autoupdate/public/system-state.ts';
@@ -17,15 +17,15 @@ const compare = new Intl.Collator('en', { numeric: true }).compare;
 
 export type Replica = ServiceView['replicas'][number];
 
-/** A part is undefined if it could not be read. */
+/** The state of all nodes for one page. A field is undefined if it could not be read. */
 export interface Fleet extends Pick<Snapshot, 'status' | 'alerts'> {
-  /** By name. */
+  /** All nodes, sorted by name. */
   readonly nodes: readonly NodeView[];
   readonly apps: readonly ServiceView[] | undefined;
   readonly releases: UpdateStatus | undefined;
   readonly schedule: NodeSchedule | null | undefined;
   readonly operations: readonly OperationView[] | undefined;
-  /** By identity, how long a node is expected to be offline. */
+  /** How long each node is expected to be offline, in milliseconds, by node ID. */
   readonly absences: ReadonlyMap<string, number>;
 }
 
@@ -56,7 +56,10 @@ export async function readFleet(request: PanelRequest & Snapshot): Promise<Fleet
   };
 }
 
-/** Alerts stand in for the problems of a remote device, which is not asked for them. */
+/**
+ * Returns the state to show for a node. Firing alerts stand in for the problems of a remote device, which is not
+ * queried for its problems.
+ */
 export function stateIn({ status, alerts = [], absences }: Fleet, node: NodeView): Mark {
   const state = stateOf(node);
   const firing = alerts.filter(({ nodes }) => nodes.includes(node.name)).length;
@@ -88,7 +91,10 @@ export function appsOn({ apps = [] }: Fleet, node: NodeView): readonly { app: Se
 export const isCurrent = (app: ServiceView, replica: Replica): boolean =>
   (replica.runningVersion ?? replica.version) === app.version;
 
-/** The tag of the app's main image. Without a number in that, the start of the digest that its history shows. */
+/**
+ * Returns a replica's version label: the tag of the app's main image or, if that tag has no digit, the start of the
+ * version digest that the app's history shows.
+ */
 export function versionOf(app: ServiceView, replica: Replica): string {
   const containers = Object.entries(app.spec.containers ?? {});
   const [name = '', container] = containers.find(([, { ports = [] }]) => ports.length > 0) ?? containers[0] ?? [];
@@ -110,7 +116,10 @@ export function appsCell(fleet: Fleet, node: NodeView): Cell {
   return placed.some(({ replica }) => isUnwell(replica)) ? { text, tone: 'warning' } : text;
 }
 
-/** Null if none is known. */
+/**
+ * Returns a summary of a node's pending, running and failed updates of roboNet, the system and apps, or null if none is
+ * known.
+ */
 export function pendingUpdates(fleet: Fleet, node: NodeView): Mark | null {
   const marks = [...releaseMarks(fleet, node), ...systemMarks(node), ...appMarks(fleet, node)];
   const tone = marks.some((mark) => mark.tone === 'warning') ? 'warning' : 'active';

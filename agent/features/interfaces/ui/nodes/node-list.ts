@@ -9,7 +9,7 @@ import { systemUpdateAction } from '../panels/system-update-action.ts';
 import { appsCell, type Fleet, labelsOf, lastContactOf, pendingUpdates, stateIn } from './fleet.ts';
 import { classAction, labelAction } from './naming-actions.ts';
 
-/** Nodes in trouble come first, because the list has several pages. */
+/** Returns the table of all nodes. Nodes in trouble come first, because the table may have several pages. */
 export function nodeList(api: ApiCaller, fleet: Fleet): Table {
   const { nodes } = fleet;
   const entries = nodes.map((node) => {

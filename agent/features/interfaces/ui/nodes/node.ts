@@ -54,7 +54,7 @@ export async function nodePage(request: PanelRequest & Snapshot, name: string): 
   const { api, status, sinceMs, query } = request;
   const node = findNode(status, name);
   const open = node.conditions.filter(({ until }) => until === null);
-  // Each refresh fetches them from the node.
+  // A remote device shows charts only on request, because each refresh fetches them from that node.
   const showsCharts = !isRemote(node) || query === 'charts';
   const [fleet, charts] = await Promise.all([
     readFleet(request),
@@ -149,7 +149,7 @@ function chartsOf({ times, series }: History): Blocks {
   return charts.filter((chart, index) => index === 0 || chart.series.length > 0);
 }
 
-/** One for each metric, with a line for each row of its query. */
+/** Returns one chart for each plugin metric, with a line for each row of the metric's query. */
 function pluginCharts(series: History['series']): readonly ChartSpec[] {
   const byMetric = Map.groupBy(
     Object.keys(series).filter(isPluginMetric),

@@ -29,7 +29,7 @@ export const overviewPanel: CorePanel = {
     if (request.item !== undefined) return nodePage(request, request.item);
     const { api, status } = request;
     const hasRemote = status.nodes.some(isRemote);
-    // The tiles ask every node.
+    // The tiles query every node, so they are left out if the mesh has remote devices.
     const [fleet, metrics, tiles] = await Promise.all([
       readFleet(request),
       request.metrics(),

@@ -1,4 +1,7 @@
-/** The progress of whatever goes from node to node. It comes from the mesh's records, so every node and tab shows it. */
+/**
+ * Shows the progress of changes that roll from node to node. It comes from the mesh's records, so every node and
+ * browser tab shows the same.
+ */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { cancelAction, resumeAction } from '#agent/features/cluster/changes/public/operation-actions.ts';
 import { systemStateOf } from '#agent/features/maintenance/autoupdate/public/system-state.ts';
@@ -20,7 +23,7 @@ interface Rollout {
   readonly total: number;
   readonly active: Named;
   readonly offline?: Named;
-  /** Why it does not go on. */
+  /** Why the rollout is held up, if it is. */
   readonly obstacle?: string | null | undefined;
   readonly actions?: readonly Action[];
 }

@@ -10,7 +10,7 @@ import type { Action, Field, PanelRequest, Values } from '#agent/platform/contra
 const WEEKDAYS = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday'];
 const SYSTEM_CRONS = ['0 2 * * 0', '0 2 * * 3', '0 2 * * *'];
 const RELEASE_CRONS = [DEFAULT_CRON, '0 5 * * 3', '0 5 * * *'];
-/** Begins each choice but "off", so that further fields can be shown for all of them. */
+/** The prefix of every choice's value except "off", so that further fields can be shown for all such choices. */
 const ON = 'on:';
 
 interface Timing {
@@ -18,7 +18,10 @@ interface Timing {
   readonly timezone: string;
 }
 
-/** "every Sunday at 02:00". */
+/**
+ * Describes a daily or weekly cron expression in words, such as "every Sunday at 02:00". Any other expression is
+ * quoted.
+ */
 export function describeCron(cron: string): string {
   const [, minute, hour, weekday] = /^(\d\d?) (\d\d?) \* \* ([0-7*])$/.exec(cron) ?? [];
   if (minute === undefined || hour === undefined) return `on the schedule "${cron}"`;
@@ -35,7 +38,10 @@ function whenField(usual: readonly string[], present: Timing | null, more: Field
   return { name: 'when', label: 'When', choices, ...(present && { value: ON + (present.cron ?? '') }) };
 }
 
-/** Undefined for "off". A time that stays as it is keeps its zone, wherever the phone is now. */
+/**
+ * Returns the schedule chosen in the form, or undefined for "off". An unchanged schedule keeps its time zone, wherever
+ * the browser is now.
+ */
 function timingIn({ when = '' }: Values, present: Timing | null, timezone: string): Timing | undefined {
   if (!when.startsWith(ON)) return undefined;
   const cron = when.slice(ON.length) || null;

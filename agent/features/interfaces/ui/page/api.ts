@@ -1,4 +1,4 @@
-/** Calls to the server, and the token or device login that they carry. */
+/** Calls to the server, with the token or the paired browser's login that they carry. */
 import type { Failure, Message, Outcome, Pending } from '../panels/protocol.ts';
 import {
   abortIfNodeFails,
@@ -14,12 +14,12 @@ import { readSetting, writeSetting } from './settings.ts';
 
 const TOKEN_KEY = 'robonet-token';
 const LOGIN_ATTEMPTS = 2;
-/** These only read, so another node is asked if the first fails. */
+/** The read-only API paths. A request to such a path is repeated on another node if the first node fails. */
 const REPEATABLE = ['page', 'icon', 'form'];
 
 export class RequestError extends Error {
   readonly next: string;
-  /** 0 if the server did not answer. */
+  /** The HTTP status, or 0 if the server did not respond. */
   readonly status: number;
 
   constructor({ message, next }: Failure['error'], status: number) {
@@ -29,7 +29,7 @@ export class RequestError extends Error {
   }
 }
 
-/** Accepts the token or the whole printed address. */
+/** Stores the login token. `text` is the token or the whole address that `robonet ui` printed. */
 export function saveToken(text: string): void {
   const inAddress = new URLSearchParams(text.trim().split('#').at(-1)).get('token');
   writeSetting(TOKEN_KEY, (inAddress ?? text).replace(/[^!-~]/g, ''));
@@ -46,7 +46,10 @@ export function noticeOf(error: unknown): Message {
   return { tone: 'critical', text: (error as Error).message, next: error instanceof RequestError ? error.next : '' };
 }
 
-/** Sends a Blob as it is, and anything else as JSON. */
+/**
+ * Posts to an API path, and fails over to another node if the server does not respond. Sends a Blob as it is, and
+ * anything else as JSON.
+ */
 export async function post<Result>(path: string, input: object, signal?: AbortSignal): Promise<Result> {
   const via = connection();
   try {
@@ -89,7 +92,10 @@ async function postTo<Result>(via: Connection, path: string, input: object, sign
   return body as Result;
 }
 
-/** Follows an action to its end, and signs the requests that it makes. Only the node that began it knows it. */
+/**
+ * Starts an action, polls it to its end, and signs the requests that it makes. It does not fail over, because only the
+ * node that began the job has its state.
+ */
 export async function runJob(path: string, input: object, onProgress?: (text: string) => void): Promise<Outcome> {
   const via = connection();
   let state = await postTo<Outcome | Pending>(via, path, input);
@@ -101,7 +107,10 @@ export async function runJob(path: string, input: object, onProgress?: (text: st
   return { ...state, url: state.url && via.base + state.url };
 }
 
-/** False if the server takes a token, or this browser has no key. */
+/**
+ * Signs the node's challenge and stores the login on the connection. Returns false if the server uses a token instead,
+ * or this browser has no key.
+ */
 async function logIn(via: Connection): Promise<boolean> {
   const { challenge } = await hello(via);
   if (challenge === null) return false;

@@ -1,26 +1,26 @@
 /**
- * Which node the page talks to. A browser keeps a name's address and its connections for minutes after that node has
- * died, so the page goes on with another node under a host of its own.
+ * Chooses the node that the page talks to. A browser keeps a name's address and its connections for minutes after that
+ * node has died, so the page fails over to another node by that node's own host name or address.
  */
 import type { Hello } from '../panels/protocol.ts';
 
 const PROBE_EVERY_MS = 1_000;
 const PROBE_MS_MAX = 2_500;
 const PROBE_FAILURES_MAX = 5;
-/** A node loads the page's code at its first request. */
+/** The timeout of `api/hello`. It is long because a node loads the page's code at its first request. */
 const HELLO_MS_MAX = 8_000;
 const NODES_REFRESH_MS = 10_000;
 
 export interface Connection {
-  /** Precedes each path. Empty for the page's own origin. */
+  /** The URL prefix of every request. Empty for the page's own origin. */
   readonly base: string;
-  /** The node that gave the last challenge. Undefined under `robonet ui`. */
+  /** The ID of the node that issued the last challenge. Undefined under `robonet ui`. */
   node?: string | undefined;
   login?: Record<string, string> | undefined;
 }
 
 let current: Connection = { base: '' };
-/** The last from `current`. */
+/** The last `api/hello` response from the current connection. */
 let greeting: Hello | undefined;
 let greetedAt = 0;
 let search: Promise<void> | undefined;
@@ -37,14 +37,17 @@ export async function hello(via: Connection, timeoutMs = HELLO_MS_MAX): Promise<
   return body;
 }
 
-/** Learns of the nodes that have joined or moved. */
+/**
+ * Refreshes the list of failover nodes in the background, at a limited rate, to include nodes that have joined or
+ * moved.
+ */
 export function refreshNodes(): void {
   if (!isServedByMesh() || performance.now() - greetedAt < NODES_REFRESH_MS) return;
   greetedAt = performance.now();
   void Promise.allSettled([hello(current)]);
 }
 
-/** Goes on with the first node that answers, which may be the same one. */
+/** Switches the current connection to the first node that responds, which may be the node that failed. */
 export function failOver(failed: Connection): Promise<void> {
   if (failed !== current || !isServedByMesh()) return Promise.resolve();
   search ??= switchNode().finally(() => {
@@ -68,8 +71,9 @@ async function switchNode(): Promise<void> {
 }
 
 /**
- * A node that loses power closes no connection, so a request to it would wait for minutes. One that cannot be repeated
- * waits longer, because the node may only be slow.
+ * Probes the node while a request runs, and aborts the request if the node fails: a node that loses power closes no
+ * connection, so the request would hang for minutes. A request that cannot be repeated gets more time, because the node
+ * may only be slow.
  */
 export async function abortIfNodeFails(
   via: Connection,

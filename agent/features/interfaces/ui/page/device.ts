@@ -6,7 +6,7 @@ const STORE = 'keys';
 const ENTRY = 'device';
 const TRIAL_ENTRY = 'trial';
 const STORE_MS_MAX = 10_000;
-/** What precedes the seed of an Ed25519 key (RFC 8410). */
+/** The PKCS #8 bytes that precede the seed of an Ed25519 private key (RFC 8410), in base64url. */
 const PKCS8_PREFIX = 'MC4CAQAwBQYDK2VwBCIEIA';
 
 const utf8 = (text: string): Uint8Array<ArrayBuffer> => new TextEncoder().encode(text);
@@ -49,7 +49,10 @@ async function inStore<Result>(use: (store: IDBObjectStore) => IDBRequest<Result
 export const loadKey = async (entry = ENTRY): Promise<CryptoKeyPair | undefined> =>
   (await inStore((store) => store.get(entry) as IDBRequest<CryptoKeyPair | null | undefined>)) ?? undefined;
 
-/** Signs with the stored copy, because a browser may accept a key and return nothing, or never answer. */
+/**
+ * Stores a key pair, and throws unless the stored copy can sign. A browser may accept a key and then return nothing, or
+ * never respond.
+ */
 export async function saveKey(pair: CryptoKeyPair, entry = ENTRY): Promise<void> {
   const isKept = async (): Promise<boolean> => {
     await inStore((store) => store.put(pair, entry));
@@ -63,7 +66,7 @@ export async function saveKey(pair: CryptoKeyPair, entry = ENTRY): Promise<void>
     throw new Error('This browser does not keep its key.');
 }
 
-/** Throws if the browser cannot keep a key. The device's present key stays. */
+/** Throws if the browser cannot store a key. The check uses a trial key, so the browser's present key stays. */
 export const checkStorage = async (): Promise<void> => saveKey(await createKey(), TRIAL_ENTRY);
 export const deleteKey = (): Promise<undefined> => inStore((store) => store.delete(ENTRY));
 export const createKey = (): Promise<CryptoKeyPair> => crypto.subtle.generateKey('Ed25519', false, ['sign']);
@@ -76,13 +79,19 @@ export async function publicKeyOf({ publicKey }: CryptoKeyPair): Promise<string>
   return encode(await crypto.subtle.exportKey('raw', publicKey));
 }
 
-/** Takes and returns base64url. */
+/**
+ * Signs a message with this browser's key. Both message and signature are base64url. Returns undefined if the browser
+ * has no key.
+ */
 export async function signMessage(message: string): Promise<string | undefined> {
   const pair = await loadKey();
   return pair && sign(pair, decode(message));
 }
 
-/** Web Crypto need not derive a public key, so this looks for it among those that the mesh knows. */
+/**
+ * Derives the key pair of a sign-in code, or returns undefined if the code is wrong. Web Crypto need not derive a
+ * public key, so the match is searched among the `known` public keys.
+ */
 export async function keyOfCode(code: string, known: readonly string[]): Promise<CryptoKeyPair | undefined> {
   const seed = new Uint8Array(await crypto.subtle.digest('SHA-256', utf8(recoveryMessage(code))));
   const encoded = Uint8Array.of(...decode(PKCS8_PREFIX), ...seed);
@@ -97,7 +106,10 @@ export async function keyOfCode(code: string, known: readonly string[]): Promise
   return undefined;
 }
 
-/** The code itself is never sent. */
+/**
+ * Returns a pairing offer: the public key, the code's digest, and an HMAC of the key under the code. The code itself is
+ * never sent.
+ */
 export async function offerOf(pair: CryptoKeyPair, code: string): Promise<object> {
   const key = `rnop1.${await publicKeyOf(pair)}`;
   const secret = await crypto.subtle.importKey('raw', utf8(code), { name: 'HMAC', hash: 'SHA-256' }, false, ['sign']);
@@ -108,7 +120,10 @@ export async function offerOf(pair: CryptoKeyPair, code: string): Promise<object
   };
 }
 
-/** The second header is a session token, as agent/platform/authority/session.ts reads it. */
+/**
+ * Returns the HTTP headers that sign this browser in: the signed challenge, and a session token as
+ * agent/platform/authority/session.ts reads it.
+ */
 export async function loginHeaders(
   pair: CryptoKeyPair,
   { text, node, expiresAt }: Challenge,

@@ -6,7 +6,10 @@ export interface Place {
   readonly row: number;
 }
 
-/** Each step goes one column right of the last step that it needs. Unknown needs and cycles are ignored. */
+/**
+ * Returns the column and row of each step of a graph. A step goes one column right of the last step that it needs.
+ * Unknown needs and cycles are ignored.
+ */
 export function layOutSteps(steps: Graph['steps']): ReadonlyMap<string, Place> {
   const byId = new Map(steps.map((step) => [step.id, step]));
   const columns = new Map<string, number>();
@@ -31,7 +34,10 @@ export function layOutSteps(steps: Graph['steps']): ReadonlyMap<string, Place> {
 
 const GOLDEN_ANGLE = Math.PI * (3 - Math.sqrt(5));
 
-/** A point in the unit circle: on its edge, or spread evenly over its area. */
+/**
+ * Returns the position of point `index` of `count` in the unit circle: on its edge (`ring`), or spread evenly over its
+ * area (`disc`).
+ */
 export function pointOf(index: number, count: number, shape: 'ring' | 'disc'): readonly [number, number] {
   const angle =
     shape === 'disc'

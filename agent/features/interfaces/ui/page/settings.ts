@@ -1,4 +1,7 @@
-/** Local storage. A browser that blocks the site's data throws on every use, and the values then last until a reload. */
+/**
+ * Reads and writes settings in local storage. A browser that blocks the site's data throws on every use; the values are
+ * then kept in memory until a reload.
+ */
 const unsaved = new Map<string, string>();
 
 export function readSetting(name: string): string {

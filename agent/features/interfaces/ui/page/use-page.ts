@@ -29,7 +29,10 @@ interface Loaded {
   readonly error?: RequestError;
 }
 
-/** After an error the last page stays, with the error. */
+/**
+ * Loads the page of a route, and refreshes it unless `isPaused`. After an error, it returns the last page together with
+ * the error.
+ */
 export function usePage(route: Route, isPaused: boolean): Loaded & { refresh(): void } {
   const [loaded, setLoaded] = useState<Loaded>({});
   const [refreshes, setRefreshes] = useState(0);

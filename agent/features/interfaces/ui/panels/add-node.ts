@@ -52,7 +52,7 @@ export function addNodeBlock({ self }: StatusAnswer): Details {
   };
 }
 
-/** `node` is a member, or the fingerprint of a waiting machine. */
+/** Returns the Confirm button. `node` is a node of the mesh, or the fingerprint of a waiting machine. */
 export function confirmAction(api: ApiCaller, node: string): Action {
   return changeAction(api, confirmNode, { node }, { label: 'Confirm' });
 }

@@ -8,10 +8,10 @@ import { powerAction } from './power-actions.ts';
 
 type Advised = Pick<ListedProblem, 'code' | 'next' | 'node'>;
 
-/** No button reaches the node of such a problem. */
+/** The codes of problems whose node is unreachable, so that no button can act on that node. */
 const OUT_OF_REACH = /^(?:NODE_|HEALTH_UNKNOWN$)/;
 
-/** The pages that have the command's button, or show what it prints. */
+/** For each command pattern, the panel that has the command's button or shows what it prints. */
 const PAGES: readonly (readonly [command: RegExp, panel: string, title: string])[] = [
   [/^backup key/, 'recovery', 'Recovery'],
   [/^backup (?:drill|restore .*--resume|run .*--keep-by-time)/, 'backups', 'Backups'],
@@ -29,7 +29,7 @@ const PAGES: readonly (readonly [command: RegExp, panel: string, title: string])
 const commandsIn = (advice: string): readonly string[] => advice.match(/`[^`]+`/g) ?? [];
 const wordsOf = (command: string): string => command.slice(1, -1).replace(/^(?:sudo )?(?:robonet )?/, '');
 
-/** By the command, with its backticks. */
+/** Returns buttons for the commands in a problem's advice, keyed by the command's text with its backticks. */
 export function adviceActions(api: ApiCaller, { code, next, node }: Advised): ReadonlyMap<string, Action> {
   const actions = new Map<string, Action>();
   for (const command of commandsIn(next)) {

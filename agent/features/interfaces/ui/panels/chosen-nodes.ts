@@ -6,7 +6,7 @@ import { Fault } from '#core/errors/fault.ts';
 
 const NAMES_SHOWN = 5;
 
-/** Names or identities, or the selected rows of a table. */
+/** The nodes that a button acts on: a list of names or IDs, or `selected` for the selected rows of a table. */
 export type Chosen = readonly string[] | 'selected';
 
 export function chosenNodes(status: StatusView, chosen: Chosen, { selected = '' }: Values): readonly NodeView[] {
@@ -14,7 +14,10 @@ export function chosenNodes(status: StatusView, chosen: Chosen, { selected = '' 
   return references.map((reference) => findNode(status, reference));
 }
 
-/** Those whose identities the plan lists. Never empty, because to `act` an empty list means every node. */
+/**
+ * Returns the chosen nodes whose IDs the confirmed plan lists. Throws if there are none, because to `act` an empty list
+ * means every node.
+ */
 export function plannedNodes(
   status: StatusView,
   chosen: Chosen,
@@ -34,7 +37,7 @@ export function offlineWarnings(nodes: readonly NodeView[]): readonly string[] {
 
 export const isOnline = ({ self, liveness }: NodeView): boolean => self || liveness === 'up';
 
-/** "attic and shed", or the first names and a count. */
+/** Joins names for a sentence, such as "attic and shed". A long list becomes its first names and a count. */
 export function namesOf(named: readonly { readonly name: string }[]): string {
   const names = named.map(({ name }) => name);
   const rest = names.length - NAMES_SHOWN;

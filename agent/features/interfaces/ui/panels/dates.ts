@@ -1,6 +1,6 @@
 /** Dates as people say them, for the server and the browser. */
 
-/** "today 07:14" or "Mar 3, 2026 07:14". */
+/** Formats a time as "today 07:14" or "Mar 3, 2026 07:14". */
 export function formatDate(
   at: number,
   now: number,
@@ -12,7 +12,7 @@ export function formatDate(
   return `${dayOf(at) === dayOf(now) ? 'today' : dayOf(at)} ${clock}`;
 }
 
-/** UTC for a zone that is unknown here. */
+/** Returns the canonical name of a time zone, or UTC if this runtime does not have that zone. */
 export function knownTimeZone(timeZone = 'UTC'): string {
   try {
     return new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone;

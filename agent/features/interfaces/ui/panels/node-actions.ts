@@ -20,7 +20,10 @@ export function takeOverAction(api: ApiCaller, node: string): Action {
   return changeAction(api, takeOverNode, { node }, { label: `Go on without ${node}`, danger: true });
 }
 
-/** It also takes along every other online node that lacks the log of `leader`. */
+/**
+ * Returns the button that makes `follower` adopt the mesh log of `leader`. Every other online node that lacks that log
+ * adopts it too.
+ */
 export function rejoinAction(api: ApiCaller, leader: string, follower: string): Action {
   return changeAction(api, letOthersFollow, { node: leader }, { label: `Let ${follower} rejoin`, primary: true });
 }
@@ -29,7 +32,10 @@ export function forgetAction(api: ApiCaller, node: string): Action {
   return changeAction(api, forgetNode, { node, adopts: true }, { label: `Remove ${node}`, danger: true });
 }
 
-/** The node that serves the page could no longer do so as a remote device. */
+/**
+ * Returns the button that makes a node a remote device, or an ordinary node again. The node that serves the page gets
+ * none, because a remote device cannot serve the page.
+ */
 export function remoteActions(api: ApiCaller, node: NodeView): readonly Action[] {
   if (node.self) return [];
   const remote = !isRemote(node);
@@ -37,7 +43,7 @@ export function remoteActions(api: ApiCaller, node: NodeView): readonly Action[]
   return [changeAction(api, markRemote, { node: node.aid, remote }, { label })];
 }
 
-/** `restore` is the identity of the re-flashed node. */
+/** Returns the button that gives a re-flashed machine its former place. `restore` is that machine's node ID. */
 export function restoreAction(api: ApiCaller, restore: string): Action {
   const hint = 'Some passwords were only on the old card. This key reads them from the backup.';
   const key = { name: 'key', label: 'Recovery key', kind: 'file', optional: true, hint } as const;

@@ -15,7 +15,10 @@ import { isPending } from '#mesh/approvals/state.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { type Chosen, chosenNodes, isOnline, namesOf, offlineWarnings, plannedNodes } from './chosen-nodes.ts';
 
-/** Short, so that the page gets its answer before the serving node goes down. */
+/**
+ * The interval between checks of the request. It is short, so that the page gets its response before the serving node
+ * goes down.
+ */
 const POLL_MS = 100;
 const APPROVAL_MS_MAX = 10_000;
 
@@ -90,7 +93,10 @@ function keepsQuorum(action: Power, { mesh, nodes: all }: StatusView, nodes: rea
   return online - (action === 'reboot' ? Math.min(1, leaving) : leaving) >= (mesh?.quorum ?? 1);
 }
 
-/** With three voters, a request that would end the quorum waits, and would take its node down unexpectedly later. */
+/**
+ * Returns why the nodes cannot be restarted or shut down now, or undefined if they can. With three or more voters, a
+ * request that would end the quorum would wait, and take its node down unexpectedly later.
+ */
 function refusalOf(action: Power, status: StatusView, nodes: readonly NodeView[]): string | undefined {
   if (nodes.length > APPROVAL_LIMITS.targetsMax)
     return `Select at most ${APPROVAL_LIMITS.targetsMax} nodes at a time, for example by label.`;

@@ -1,4 +1,7 @@
-/** The buttons for remedies. Any member can report a remedy, so this file decides which methods get one, and words the question. */
+/**
+ * The buttons for the remedies of problems. Any node can report a remedy, so this file decides which methods get a
+ * button, and words the confirmation.
+ */
 import { acceptRisk } from '#agent/features/cluster/changes/public/changes.ts';
 import { changeSettings } from '#agent/features/cluster/config/public/changes.ts';
 import { settleIdentity } from '#agent/features/cluster/identity/public/changes.ts';
@@ -37,7 +40,10 @@ import { forgetAction, prepareAction, rejoinAction, restoreAction, takeOverActio
 import { cancelRequestAction, powerAction } from './power-actions.ts';
 import { systemUpdateAction } from './system-update-action.ts';
 
-/** `names` are the text fields of the remedy's input. By default the button calls the remedy's method. */
+/**
+ * Builds the button for a remedy, or returns undefined for none. `names` holds the string fields of the remedy's input.
+ * By default the button calls the remedy's method.
+ */
 type Button<Method extends keyof Api> = (
   names: Readonly<Record<string, string>>,
   input: Remedy['input'],
@@ -225,7 +231,10 @@ function adoptAction(api: ApiCaller, name: string): Action {
   });
 }
 
-/** After a change was undone, a rollback only ends the report. */
+/**
+ * Returns the "Keep this version" button. After a change was undone, a rollback changes nothing and only clears the
+ * reported problem.
+ */
 function keepAction(name: string): Action {
   return {
     label: 'Keep this version',
@@ -242,7 +251,10 @@ function keepAction(name: string): Action {
   };
 }
 
-/** The page may be served by any node, so a remedy for one node gets no button, unless any survivor can do it. */
+/**
+ * Returns the buttons of a remedy. Any node may serve the page, so a remedy that must run on a particular node gets no
+ * button, unless any surviving node can do it.
+ */
 export function actionsFor(
   api: ApiCaller,
   { method, input, effect, node, role, assumesOff }: Remedy,

@@ -14,7 +14,7 @@ import { actionsFor } from './problem-actions.ts';
 import { SEVERITY_TONES } from './shared.ts';
 import { adviceActions, adviceLink } from './advice.ts';
 
-/** By the problem's code. */
+/** The panel to link to, for each pattern of problem codes. */
 const PAGES: readonly (readonly [RegExp, panel: string, title: string])[] = [
   [/^(?:APPROVAL_WANTED|REQUESTS_WAITING|COMMAND_PENDING)$/, 'approvals', 'Approvals'],
   [/^(?:BACKUP_MISSING|ALERT_RECEIVER_MISSING|ALERT_UNDELIVERED|DISK_UNUSED)$/, 'setup', 'Set-up'],
@@ -29,7 +29,10 @@ const PAGES: readonly (readonly [RegExp, panel: string, title: string])[] = [
   [/^(?:BACKGROUND_FAILING|BACKGROUND_STUCK|FEATURE_FAILED|CHECK_FAILED)$/, 'logs', 'Logs'],
 ];
 
-/** `hiddenCodes` are shown elsewhere on the page. */
+/**
+ * Returns one notice for each cause among the problems. Problems with `hiddenCodes` are left out, because the page
+ * shows them elsewhere.
+ */
 export function problemNotices(
   api: ApiCaller,
   { problems, unchecked = [], obligations }: Pick<Verdict, 'problems'> & Partial<Verdict>,
@@ -56,7 +59,7 @@ export function problemNotices(
   ];
 }
 
-/** One problem by itself, for the page of its subject. */
+/** Returns the notice of a single problem, without its consequences, for the page of its app or node. */
 export function noticeOf(api: ApiCaller, problem: ListedProblem): Notice {
   const full = inFull(api, problem);
   const { plain, nodes, service = '' } = problem;

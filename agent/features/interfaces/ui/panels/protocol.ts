@@ -12,7 +12,7 @@ import type {
 
 export const START_PANEL = 'apps';
 export const MORE_PANEL = 'more';
-/** The main menu. */
+/** The IDs of the panels in the main menu, in order. */
 export const MAIN_PANELS: readonly string[] = [START_PANEL, 'files', 'backups', 'nodes', MORE_PANEL];
 
 /** An action without its method and input, which stay on the server. */
@@ -20,14 +20,14 @@ export interface Button extends ActionLook {
   readonly id: string;
   readonly hasForm: boolean;
   readonly hasPreview: boolean;
-  /** The browser adds the ids of a table's selected rows. */
+  /** The IDs of a table's selected rows, separated by commas. The browser sets this. */
   readonly selected?: string;
 }
 
-/** What a device signs to use one node. */
+/** The challenge that a paired browser signs to sign in to one node. */
 export interface Challenge {
   readonly text: string;
-  /** For its session token. */
+  /** The ID of the issuing node, for which the browser also signs a session token. */
   readonly node: string;
   readonly expiresAt: number;
 }
@@ -35,19 +35,19 @@ export interface Challenge {
 export const loginMessage = (challenge: string): string => `robonet-page-login\0${challenge}`;
 
 export interface Hello {
-  /** Null from `robonet ui`, which takes a token. */
+  /** The challenge to sign. Null from `robonet ui`, which uses a token instead. */
   readonly challenge: Challenge | null;
-  /** The mesh's first admin has not signed in yet. */
+  /** True while the mesh's first admin has not signed in. */
   readonly awaitsAdmin?: boolean | undefined;
-  /** Where the page goes on if this node fails. */
+  /** The nodes, with their host names or addresses, to which the page fails over if this node fails. */
   readonly otherNodes?: readonly { readonly node: string; readonly hosts: readonly string[] }[] | undefined;
 }
 
-/** An action that has not ended. */
+/** The state of an action that is still running, which the browser polls by its `job` ID. */
 export interface Pending {
   readonly job: string;
   readonly progress: string;
-  /** A message to sign, in base64url. */
+  /** A message that the browser must sign for the action to continue, in base64url. */
   readonly sign?: string | undefined;
 }
 
@@ -56,7 +56,7 @@ export interface MapNode {
   readonly state: string;
   readonly tone: Tone;
   readonly role: 'leader' | 'voter' | 'member' | 'mesh';
-  /** From the node that answers, which has `self`. */
+  /** The state of the connection from the serving node to this node. The serving node itself has `self`. */
   readonly link: 'self' | 'open' | 'failing' | 'none';
   readonly rttMs: number | null;
 }
@@ -79,13 +79,13 @@ export type PageBlock<Action = Button> = Block<Action> | MeshMap | ChecklistProg
 export interface Route extends Link {
   readonly sinceMs?: number | undefined;
   readonly timeZone?: string | undefined;
-  /** The page was opened at a node's IP address, under which the browser keeps its key. */
+  /** Whether the page was opened at a node's IP address. The browser then stores its key under that address. */
   readonly isByAddress?: boolean | undefined;
 }
 
 export interface Page {
   readonly mesh: string;
-  /** The node that answers. */
+  /** The name of the node that served this page's data. */
   readonly via: string;
   readonly operator: string;
   readonly panels: readonly {
@@ -95,13 +95,13 @@ export interface Page {
     readonly parent?: string | undefined;
     readonly search?: string | undefined;
   }[];
-  /** An id stays the same while its problem lasts. */
+  /** The mesh's present problems. A problem's ID stays the same for as long as the problem lasts. */
   readonly problems: readonly { readonly id: string; readonly text: string }[];
   readonly blocks: readonly PageBlock[];
 }
 
 export interface Outcome extends Omit<ActionResult, 'download'> {
-  /** Of a file to download. */
+  /** The URL of a file that the browser is to download. */
   readonly url?: string | undefined;
   readonly table?: Table<Button> | undefined;
 }

@@ -8,25 +8,28 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import type { PageBlock } from './protocol.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 
-/** Read once for each page. */
+/** The mesh's state, read once for each page and shared by the panels. */
 export interface Snapshot {
-  /** The name of the person or device that looks. Empty for the owner of a node. */
+  /** The name of the operator or paired browser that views the page. Empty on a node's local socket. */
   readonly operator: string;
   readonly status: StatusAnswer;
-  /** The firing ones; undefined if they could not be read. */
+  /** The firing alerts, or undefined if they could not be read. */
   readonly alerts: readonly AlertView[] | undefined;
   metrics(): Promise<readonly NodeMetrics[]>;
-  /** Asks no remote device. Undefined while the first answer is slow, and after a failure. */
+  /**
+   * Lists the apps without contacting remote devices. Returns undefined while the first response is slow, and after a
+   * failure.
+   */
   apps(): Promise<readonly ServiceView[] | undefined>;
 }
 
 export type Blocks = readonly PageBlock<Action>[];
 
-/** The figures that features add to the overview. */
+/** Loads the figures that features add to the overview. */
 export type Tiles = () => Promise<Figures['figures']>;
 
 export interface CorePanel extends Omit<Panel, 'load'> {
-  /** A count in the menu. */
+  /** Returns the count to show beside the panel's menu entry. */
   badge?(snapshot: Snapshot): number;
   load(request: PanelRequest & Snapshot & { tiles: Tiles; checklist: () => Promise<Blocks> }): Promise<Blocks>;
 }

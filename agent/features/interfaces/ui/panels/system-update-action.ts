@@ -38,7 +38,10 @@ export function systemUpdateAction(api: ApiCaller, chosen: Chosen, label = 'Upda
   };
 }
 
-/** Each node is asked by itself, so that one without apt or without space holds up no other. */
+/**
+ * Returns the preview of a system update. Each node gets its own dry run, so that a node without apt or without space
+ * holds up no other node.
+ */
 async function planUpdate(api: ApiCaller, chosen: readonly NodeView[]): Promise<Preview> {
   const ask = async (node: NodeView): Promise<{ node: NodeView; isAble: boolean; text: string }> => {
     try {

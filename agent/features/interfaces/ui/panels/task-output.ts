@@ -4,7 +4,7 @@ import type { TaskView } from '#agent/features/work/tasks/public/task.ts';
 import { TranscriptReader } from '#agent/features/work/tasks/public/transcript.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 
-/** The end of a task's output that the page shows. */
+/** The most bytes of a task's output that the page shows, counted from the end. */
 const OUTPUT_BYTES_MAX = 64 * 1024;
 
 class Tail {
@@ -22,7 +22,7 @@ class Tail {
   }
 }
 
-/** Kept for the last few tasks, so that a refresh fetches only new output. */
+/** The output read so far of the last few tasks, by task ID, so that a refresh fetches only new output. */
 const tails = new Map<string, { readonly attempt: number; readonly tail: Tail }>();
 const TAILS_MAX = 8;
 

@@ -1,4 +1,4 @@
-/** Trust scores and Sentinel's findings, as the answering node sees them. */
+/** Trust scores and Sentinel's findings, as the node that serves the page sees them. */
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { releaseNode } from '#agent/features/security/sentinel/public/release-changes.ts';
 import { trustWords } from '#agent/cli/node-text.ts';

@@ -2,17 +2,23 @@
 import { withLocalTimes } from '#core/node/command-line/timestamp.ts';
 
 const ANY_FLAG = /(?<![\w-])--[a-z]|\bROBONET_[A-Z]/;
-/** A statement may quote an app's command or log, whose flags must stay. These are the ways in which we name our own. */
+/**
+ * Matches the ways in which a message names one of roboNet's own flags. A message may also quote an app's command or
+ * log, whose flags must stay.
+ */
 const OWN_FLAG =
   /`(?:sudo )?(?:robonet|provision) [^`]*--|(?:\b(?:add|with|without|use|or|out|which|lower|longer|another|check) |\()--[a-z]/i;
-/** The page's forms have fields for these. */
+/** Matches mentions of the flags for which the page's forms have fields. */
 const WITH_FIELD = / with --(?:name|key-file|credentials)(?: [A-Z]+)?(?=[.,;]|$)/g;
 const SENTENCE_END = /(?<=\.) (?=[A-Z`-])/;
 const CLAUSE_START = /(?=; |, (?:or|then|which) | or --| unless you )/;
 
 export const namesFlag = (text: string): boolean => ANY_FLAG.test(text);
 
-/** Ends each sentence before its first such clause. A command is never shortened, because it would then do something else. */
+/**
+ * Cuts each sentence before its first clause that matches `pattern`; `keepsFirst` exempts the text's first clause. A
+ * command is never shortened, because it would then do something else.
+ */
 function withoutClauses(text: string, pattern: RegExp, keepsFirst: boolean): string {
   const matches = (part: string): boolean => pattern.test(part.replace(/"[^"]*"/g, ''));
   if (!matches(text)) return text;

@@ -7,12 +7,15 @@ import { FRAME_SAMPLES } from './endpointer.ts';
 import { durationMs, fromBytes, SAMPLE_RATE, toBytes } from './pcm.ts';
 
 const FORMAT = ['-q', '-t', 'raw', '-f', 'S16_LE', '-c', '1', '-r', String(SAMPLE_RATE), '--period-time=20000'];
-/** A long buffer does not delay a recording, and keeps it whole while the machine is busy. */
+/** The arguments of arecord. A long buffer does not delay a recording, and prevents gaps while the machine is busy. */
 const RECORDING = [...FORMAT, '--buffer-time=2000000'];
 const PLAYBACK = [...FORMAT, '--buffer-time=200000'];
 const FRAME_BYTES = FRAME_SAMPLES * 2;
 
-/** Delivers frames until the signal aborts. That ends arecord, which closes the device. */
+/**
+ * Records from a microphone, and passes each frame to `onFrame` until the signal aborts. Aborting ends arecord, which
+ * closes the ALSA device.
+ */
 export async function record(device: string, onFrame: (frame: Int16Array) => void, signal: AbortSignal): Promise<void> {
   const child = spawn('arecord', [`--device=${device}`, ...RECORDING], { signal, killSignal: 'SIGKILL' });
   let rest = Buffer.alloc(0);
@@ -28,11 +31,11 @@ export async function record(device: string, onFrame: (frame: Int16Array) => voi
   if (!signal.aborted) throw new Fault(errors['RN-VOICE-005'], `the microphone "${device}" stopped sending audio`);
 }
 
-/** Resolves when the sound has ended or the signal has stopped it. */
+/** Plays samples on a speaker. Resolves when the sound has ended or the signal has stopped it. */
 export async function play(device: string, samples: Int16Array, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return;
   const child = spawn('aplay', [`--device=${device}`, ...PLAYBACK], { signal, killSignal: 'SIGKILL' });
-  // If aplay fails, its exit says why.
+  // A write error is ignored: if aplay fails, its exit reports the cause.
   child.stdin.on('error', () => undefined).end(toBytes(samples));
   // With a sound server or Bluetooth, aplay can end before the sound does.
   await Promise.all([

@@ -1,7 +1,7 @@
 /** Removes steady background noise with a Wiener filter (decision-directed estimate, Ephraim and Malah 1984). */
 const SIZE = 512;
 const HOP = SIZE / 4;
-/** The noise is the mean spectrum of this share of the frames, the quietest. */
+/** The share of the frames, the quietest first, whose mean spectrum is taken as the noise. */
 const QUIET_SHARE = 0.15;
 const SMOOTHING = 0.96;
 const GAIN_MIN = 0.2;

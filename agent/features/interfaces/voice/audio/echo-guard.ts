@@ -1,22 +1,31 @@
-/** Tells the user's voice from the speaker's own sound in the microphone, by level. */
+/** Distinguishes the user's voice from the loudspeaker's echo in the microphone, by level. */
 import { FRAME_MS, FRAME_SAMPLES, levelOf } from './endpointer.ts';
 
-/** The user must be this much louder than the loudest echo (2.3 dB). */
+/** The factor by which the user must be louder than the loudest echo (2.3 dB). */
 const ECHO_MARGIN = 1.3;
-/** Buffers and reverberation outlast the playback. */
+/** The number of frames for which echo is still expected after playback, because of buffers and reverberation. */
 const TAIL_FRAMES = 300 / FRAME_MS;
 
 export class EchoGuard {
-  /** The microphone's peak level divided by the played one. Nothing can interrupt until one playback has measured it. */
+  /**
+   * The microphone's peak level divided by the peak level that was played. It is infinite, so that nothing can
+   * interrupt, until one playback has measured it.
+   */
   #coupling = Infinity;
   #playedPeak = 0;
   #heardPeak = 0;
   #framesLeft = 0;
-  /** Frames of the sound that the microphone has not delivered yet. On a busy machine they arrive after the playback has ended. */
+  /**
+   * The number of played frames that the microphone has not delivered yet. On a busy machine they arrive after the
+   * playback has ended.
+   */
   #framesDue = 0;
   #measures = false;
 
-  /** A tone invites speech, so it hides only its own length of the microphone's sound, however late the player ends. */
+  /**
+   * Begins guarding against the echo of `samples`. A tone invites speech, so it masks the microphone only for its own
+   * length, however late the player ends.
+   */
   start(samples: Int16Array, isTone = false): void {
     this.#framesDue = Math.ceil(samples.length / FRAME_SAMPLES);
     this.#measures = false;
@@ -27,7 +36,10 @@ export class EchoGuard {
     this.#framesLeft = isTone ? this.#framesDue + TAIL_FRAMES : Infinity;
   }
 
-  /** After an interruption the user is speaking, so there is no tail and no measurement. */
+  /**
+   * Records how the playback ended. After an interruption the user is speaking, so no echo tail is masked and the echo
+   * is not measured.
+   */
   end(how: 'finished' | 'tone' | 'interrupted'): void {
     this.#framesLeft = {
       finished: this.#framesDue + TAIL_FRAMES,
@@ -37,12 +49,18 @@ export class EchoGuard {
     this.#measures = how === 'finished';
   }
 
-  /** An interruption that was no command may have been the echo or nearby talk, so the next one must be louder. */
+  /**
+   * Raises the threshold after an interruption that was not a command. That may have been the echo or nearby talk, so
+   * the next interruption must be louder.
+   */
   falseAlarm(): void {
     this.#coupling = Math.min(this.#coupling * ECHO_MARGIN, this.#heardPeak / this.#playedPeak);
   }
 
-  /** The level that speech must exceed in this frame; undefined while the speaker is silent. */
+  /**
+   * Consumes one microphone frame, and returns the level that speech must exceed in it. Returns undefined while the
+   * loudspeaker is silent.
+   */
   threshold(frame: Int16Array): number | undefined {
     if (this.#framesLeft === 0) return undefined;
     const threshold = ECHO_MARGIN * this.#coupling * this.#playedPeak;

@@ -5,23 +5,23 @@ import { concatenate, SAMPLES_PER_MS } from './pcm.ts';
 export const FRAME_MS = 20;
 export const FRAME_SAMPLES = FRAME_MS * SAMPLES_PER_MS;
 
-/** Speech is this many times louder than the background (7 dB). */
+/** The factor by which speech must be louder than the background (7 dB). */
 const SPEECH_RATIO = 2.2;
-/** About -68 dBFS. */
+/** The lowest RMS level that counts as speech, about -68 dBFS. */
 const SPEECH_LEVEL_MIN = 13;
-/** The background is the quietest tenth of this many frames. */
+/** The number of recent frames whose tenth percentile of level is taken as the background noise. */
 const NOISE_WINDOW_FRAMES = 200;
-/** Shorter sounds are clicks. */
+/** The number of consecutive loud frames that start speech. Shorter sounds are clicks. */
 const ONSET_FRAMES = 3;
-/** Counted from the onset. The vowel of a quick "stop" is hardly longer. */
+/** The fewest speech frames in an utterance, counted from the onset. The vowel of a quick "stop" is hardly longer. */
 const SPEECH_FRAMES_MIN = 3;
-/** Kept on each side of a sound, for weak consonants. */
+/** The number of frames kept on each side of a sound, for weak consonants. */
 const MARGIN_FRAMES = 8;
 const UTTERANCE_FRAMES_MAX = VOICE_LIMITS.speechMsMax / FRAME_MS;
 
 export type Utterance = { readonly kind: 'speech'; readonly samples: Int16Array } | { readonly kind: 'too-long' };
 
-/** The root mean square, without any DC offset. */
+/** Returns a frame's level: the root mean square of its samples, without any DC offset. */
 export function levelOf(frame: Int16Array): number {
   const mean = frame.reduce((sum, value) => sum + value, 0) / frame.length;
   return Math.sqrt(frame.reduce((sum, value) => sum + (value - mean) ** 2, 0) / frame.length);
@@ -35,7 +35,7 @@ export class Endpointer {
   #speechFrames = 0;
   #quietFrames = 0;
 
-  /** `background` holds frame levels that are known in advance. */
+  /** `background` holds frame levels that are known in advance, as the first estimate of the noise. */
   constructor(background: readonly number[] = []) {
     this.#levels = [...background];
   }
@@ -73,7 +73,7 @@ export class Endpointer {
   }
 }
 
-/** The utterances of a recording, which may begin and end in the middle of speech. */
+/** Splits a recording into utterances. The recording may begin and end in the middle of speech. */
 export function utterancesOf(samples: Int16Array, pauseMs: number): Utterance[] {
   const frames = Array.from({ length: Math.floor(samples.length / FRAME_SAMPLES) }, (_, index) =>
     samples.subarray(index * FRAME_SAMPLES, (index + 1) * FRAME_SAMPLES),

@@ -9,7 +9,7 @@ export function toBytes(samples: Int16Array): Uint8Array {
   return new Uint8Array(samples.buffer, samples.byteOffset, samples.byteLength);
 }
 
-/** Copies, because the bytes may not be aligned. */
+/** Converts bytes to 16-bit samples. It copies them, because the bytes may not be aligned. */
 export function fromBytes(bytes: Uint8Array): Int16Array {
   return new Int16Array(new Uint8Array(bytes).buffer, 0, bytes.length >> 1);
 }
@@ -26,7 +26,7 @@ export function clip(value: number): number {
   return Math.max(-32_768, Math.min(32_767, Math.round(value)));
 }
 
-/** Converts samples between -1 and 1 at any rate, with a Hann-windowed sinc filter. */
+/** Converts samples between -1 and 1 at any rate to 16 kHz, 16-bit samples, with a Hann-windowed sinc filter. */
 export function resample(input: Float32Array, rate: number): Int16Array {
   if (rate === SAMPLE_RATE) return Int16Array.from(input, (value) => clip(value * 32_768));
   const step = rate / SAMPLE_RATE;

@@ -3,7 +3,7 @@ import { concatenate, SAMPLE_RATE, SAMPLES_PER_MS } from './pcm.ts';
 
 const LEVEL = 7_000;
 
-/** The length of each note, then their frequencies in Hz. */
+/** For each tone, the length of a note in milliseconds, followed by the frequency of each note in Hz. */
 const TONES = {
   listening: [70, 880],
   working: [70, 440],

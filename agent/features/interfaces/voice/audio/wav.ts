@@ -16,7 +16,10 @@ const FLOAT = 3;
 const A_LAW = 6;
 const MU_LAW = 7;
 const EXTENSIBLE = 0xfffe;
-/** Programs that write to a pipe cannot know the length. They declare about 2 or 4 GiB, or zero. */
+/**
+ * A declared data length of at least this many bytes means "unknown". Programs that write to a pipe declare about 2 or
+ * 4 GiB, or zero.
+ */
 const UNKNOWN_LENGTH_MIN = 0x7fff_0000;
 
 const SAMPLE_READERS: Readonly<Record<string, (data: Buffer, at: number) => number>> = {

@@ -15,7 +15,10 @@ import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { Messages } from '../dialogue/messages.ts';
 import { inEnglish, type Part } from '../dialogue/reply.ts';
 
-/** Time for the voters to count a signature, so that the answer is not "waiting" for a request that needs nobody else. */
+/**
+ * How long to wait for the voters to count a signature, so that the reply is not "waiting" for a request that needs
+ * nobody else.
+ */
 const APPROVAL_WAIT_MS = 1_500;
 const POLL_MS = 100;
 
@@ -33,7 +36,7 @@ export type Action =
 
 export interface Applied {
   readonly parts: readonly Part[];
-  /** A high-risk request that has not ended yet. */
+  /** The ID of the high-risk request that the action made, if that request has not ended yet. */
   readonly request?: string;
 }
 
@@ -96,7 +99,9 @@ async function runSentence(
   return { parts: progressOf(view, messages), ...(isPending(view) ? { request } : {}) };
 }
 
-/** The key signs only the operation and the nodes that the user heard. */
+/**
+ * Whether a request has only the operation and the nodes that were read back to the user. The key signs nothing else.
+ */
 function wasReadBack({ operation, targets }: Order, action: Extract<Action, { kind: 'sentence' }>): boolean {
   const operations = action.verbs.flatMap((verb) => actionOf(verb)?.operation ?? []);
   if (operations.length === 0) return operation === 'store-write' || operation.startsWith('feature-');

@@ -5,21 +5,23 @@ import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { errors } from '../common/errors.ts';
 
-/** Presses closer together count as one. This covers a tremor, and the repeats of a held key. */
+/**
+ * Presses that are less than this far apart count as one press. This covers a tremor, and the repeats of a held key.
+ */
 export const DEBOUNCE_MS = 600;
 const POLL_MS = 20;
 const CTRL_C = 3;
-/** `struct input_event` on 64-bit systems. */
+/** The layout of Linux's `struct input_event` on 64-bit systems, and the type and value of a key press. */
 const EVENT = { bytes: 24, typeAt: 16, valueAt: 20, key: 1, pressed: 1 } as const;
 
 export interface ButtonEvents {
   onPress(): void;
-  /** Standard input has ended, and there is no device. */
+  /** Called when standard input has ended and no input device is in use. */
   onEnd?(): void;
   onError(error: unknown): void;
 }
 
-/** Returns the function that releases the terminal and the device. */
+/** Watches the terminal and the optional input device for presses. Returns a function that releases both. */
 export function watchButton(device: string | undefined, events: ButtonEvents): () => void {
   let lastAt = -Infinity;
   const press = (): void => {

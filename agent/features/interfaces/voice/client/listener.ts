@@ -13,13 +13,19 @@ import { Speaker } from './speaker.ts';
 
 const TICK_MS = 100;
 const POLL_MS = 2_000;
-/** Listing the mesh's names asks every feature. */
+/**
+ * The interval between reloads of the mesh's names and the settings. It is long because listing the names queries every
+ * feature.
+ */
 const REFRESH_MS = 6_000;
-/** Interruptions are single words, so they end after a short pause. */
+/** The silence that ends an interruption. It is short because interruptions are single words. */
 const INTERRUPTION_PAUSE_MS = 400;
-/** Overheard utterances that may wait while one is handled. Speech after a key press or the wake phrase always waits its turn. */
+/** The most overheard utterances that may be queued. Speech after a key press or the wake phrase is always queued. */
 const BACKLOG_MAX = 2;
-/** After this many utterances in a row that were not understood, the wake phrase is needed again. They may come from a television. */
+/**
+ * The number of utterances in a row that may be not understood before the wake phrase is needed again. They may come
+ * from a television.
+ */
 const MISSES_MAX = 3;
 
 export class Listener {
@@ -32,13 +38,13 @@ export class Listener {
   #microphone: AbortController | undefined;
   #work: Promise<void> = Promise.resolve();
   #backlog = 0;
-  /** The next utterance is meant for the mesh, after the wake phrase or a key press. */
+  /** Whether the next utterance is meant for the mesh, because it follows the wake phrase or a key press. */
   #isAwake = false;
   #misses = 0;
   #isInterrupting = false;
   #isPolling = false;
   #wasUnavailable = false;
-  /** Time limits count from here. */
+  /** The monotonic time of the last prompt or reply, from which the user's time limits count. */
   #promptedAt = -Infinity;
   #polledAt = systemClock.mono();
   #refreshedAt = systemClock.mono();
@@ -160,7 +166,10 @@ export class Listener {
     });
   }
 
-  /** Speech that may be meant for someone else. It leaves no trace unless it begins with the wake phrase. */
+  /**
+   * Handles speech that may be meant for someone else. It leaves no trace unless it begins with the wake phrase, or is
+   * "more" or "repeat" soon after a reply.
+   */
   async #onOverheard(utterance: Utterance): Promise<void> {
     if (utterance.kind === 'too-long') return;
     const { phrasebook, settings } = this.#session.surroundings;
@@ -186,7 +195,10 @@ export class Listener {
       await (text === '' ? this.#wake() : this.#session.accept({ ...heard, text }));
   }
 
-  /** Only control words and choices can interrupt. The challenge words cannot, so the speaker's own sound never confirms a change. */
+  /**
+   * Handles speech that interrupted a reply, and resumes the reply unless it was a control word or a choice. Challenge
+   * words cannot interrupt, so the loudspeaker's own sound never confirms a change.
+   */
   async #onInterruption(utterance: Utterance | undefined): Promise<void> {
     const { phrasebook, settings } = this.#session.surroundings;
     const { pending, pages } = this.#session.state;

@@ -15,9 +15,9 @@ export type Resolution = (
   | Exclude<Outcome<Action>, { type: 'change' }>
   | { readonly type: 'change'; readonly change: Change<Action> }
 ) & {
-  /** The id that `robonet do` gives the same request. */
+  /** The plan ID that `robonet do` gives the same request. */
   readonly plan?: string;
-  /** What the next request may correct. */
+  /** The sentence that was parsed, which the next request may correct. */
   readonly sentence?: string;
 };
 
@@ -108,7 +108,7 @@ async function resolveSentence(
     return { type: 'reply', reply: { kind: 'not-understood', parts: [inEnglish(plan.message)] } };
   if (plan.kind === 'choices')
     return { type: 'choices', choices: plan.choices.map((text) => ({ command: 'sentence', text })) };
-  // An ignored word may be a misheard one.
+  // A word that the plan ignores may have been misheard.
   if (plan.ignored !== undefined) {
     const message = `"${plan.ignored.join(' ')}" has no meaning here`;
     return { type: 'reply', reply: { kind: 'not-understood', parts: [inEnglish(message)] } };
@@ -151,7 +151,7 @@ async function firingAlerts(client: AgentClient, signal: AbortSignal): Promise<A
   return alerts.toSorted((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
 }
 
-/** High-risk requests and workflow steps that wait for a person. */
+/** Returns the high-risk requests and workflow steps that wait for a person's approval. */
 async function waitingItems(client: AgentClient, approves: boolean, signal: AbortSignal): Promise<Item[]> {
   const [{ approvals }, steps] = await Promise.all([
     client.call('status', {}, { signal }),

@@ -8,13 +8,16 @@ import type { Action } from './actions.ts';
 const VERSION = 1;
 
 export interface SavedDialogue {
-  /** A question asked through one agent cannot be answered through another. */
+  /**
+   * The mesh ID or socket path through which the dialogue ran. A question asked through one agent cannot be answered
+   * through another.
+   */
   readonly agent: string;
   readonly expiresAt: number;
   readonly state: State<Action>;
 }
 
-/** A missing or damaged file begins a new dialogue. */
+/** Reads the saved dialogue. Returns undefined, which begins a new dialogue, if the file is missing or damaged. */
 export function loadDialogue(env: Environment, name: string): SavedDialogue | undefined {
   try {
     const saved = JSON.parse(
@@ -35,7 +38,7 @@ export function saveDialogue(env: Environment, name: string, dialogue: SavedDial
   });
 }
 
-/** Called before a change is applied, so that a challenge cannot be answered twice. */
+/** Deletes the saved dialogue. Call this before a change is applied, so that a challenge cannot be answered twice. */
 export function forgetDialogue(env: Environment, name: string): void {
   asInvokingUser(env, (folder) => rmSync(fileOf(folder, name), { force: true }));
 }

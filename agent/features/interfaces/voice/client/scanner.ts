@@ -8,7 +8,7 @@ import { DEBOUNCE_MS, watchButton } from './button.ts';
 import { Session, type Surroundings } from './session.ts';
 import { Speaker } from './speaker.ts';
 
-/** After this many rounds without a press, scanning pauses until the next press. */
+/** The number of passes through a menu without a press, after which scanning pauses until the next press. */
 const ROUNDS_MAX = 3;
 const POLL_MS = 2_000;
 

@@ -32,7 +32,9 @@ import { type Action, applyAction, progressOf } from './actions.ts';
 import { resolve } from './resolve.ts';
 import { type Heard, recognizeSpeech, synthesizeSpeech } from './speech-client.ts';
 
-/** Writes to the store wait this long, so that a mesh without a quorum still answers promptly. */
+/**
+ * The timeout of writes to the key-value store. It is short, so that a mesh without a quorum still replies promptly.
+ */
 const WRITE_MS_MAX = 2_000;
 const WORKING_AFTER_MS = 1_500;
 const CHALLENGE_WORDS = 2;
@@ -47,7 +49,7 @@ export interface FrontEnd {
   readonly usesSwitch?: boolean;
   say(reply: Reply): void;
   mute?(): void;
-  /** The mesh is slow to answer. */
+  /** Called when the mesh is slow to respond, so that the user can be told to wait. */
   working?(): void;
 }
 
@@ -104,13 +106,13 @@ export class Session {
     return MESSAGES[this.surroundings.settings.language];
   }
 
-  /** Picks up renamed nodes and changed settings. While the agent is away, the old ones stay. */
+  /** Reloads the node names and the user's settings. While the agent is unreachable, the previous values stay. */
   async refresh(): Promise<void> {
     const loading = loadSurroundings(this.#client, userOf(this.#invocation), this.#context.signal, this.#unsaved);
     this.surroundings = (await loading.catch(ignoreFault)) ?? this.surroundings;
   }
 
-  /** An utterance that is meant for the mesh. */
+  /** Recognises and handles an utterance that is meant for the mesh. */
   async hear(utterance: Utterance): Promise<void> {
     const { phrasebook } = this.surroundings;
     const kind = this.state.pending?.kind;
@@ -129,7 +131,7 @@ export class Session {
       await this.accept({ ...heard, text: phrasebook.afterWakePhrase(heard.text) || heard.text });
   }
 
-  /** Undefined after a failure, which the user is told about unless `isQuiet`. */
+  /** Transcribes speech. Returns undefined after a failure, which is reported to the user unless `isQuiet`. */
   async recognize(samples: Int16Array, grammar: Grammar, isQuiet = false): Promise<Heard | undefined> {
     try {
       return await recognizeSpeech(
@@ -219,7 +221,7 @@ export class Session {
     await this.#client.call('voice.finish-alert', { claim: claimed.claim }, { signal }).catch(ignoreFault);
   }
 
-  /** Without a synthesiser, this is only the reply's tone. */
+  /** Returns the audio of a reply: its tone, if any, and its speech. Without a synthesiser, returns only a tone. */
   async audioOf(reply: Reply): Promise<Int16Array> {
     const { settings, nodes } = this.surroundings;
     const { output, signal } = this.#context;

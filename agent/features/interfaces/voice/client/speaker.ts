@@ -48,7 +48,7 @@ export class Speaker {
     this.#enqueue({ audio: Promise.resolve(tone(name)), isSpeech: false });
   }
 
-  /** Also drops what is queued. */
+  /** Stops the current sound and drops the queued sounds. `resume` can continue the stopped sound. */
   stop(): void {
     const current = this.#current;
     this.#current = undefined;

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { userName } from './settings.ts';
 
-/** A change that someone asked for by voice or switch. */
+/** An audit entry for a change that someone asked for by voice or switch, with its outcome. */
 export const attempt = z.object({
   user: userName,
   change: z.string().max(500),

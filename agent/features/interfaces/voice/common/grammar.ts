@@ -30,10 +30,13 @@ export const grammar = z.object({
 });
 export type Grammar = z.output<typeof grammar>;
 
-/** Words and choices between sequences. An optional part has an empty sequence among its choices. */
+/**
+ * A parsed template: each item is a word, or a list of alternative sequences. An optional part has an empty sequence
+ * among its alternatives.
+ */
 export type Sequence = readonly (string | readonly Sequence[])[];
 
-/** Lower-case words without accents or punctuation. */
+/** Returns the text as lower-case words without accents or punctuation. */
 export function plainWords(text: string): string {
   const unaccented = text.normalize('NFD').replaceAll(/\p{M}/gu, '').replaceAll('’', "'");
   return (unaccented.toLowerCase().match(/[a-z0-9]+(?:'[a-z]+)?/g) ?? []).join(' ');
@@ -66,14 +69,17 @@ export function accepts({ templates, lists }: Grammar, text: string): boolean {
   return templates.some((template) => matches(parse(template, lists), `${text} `));
 }
 
-/** What may follow `chosen` in the templates. A list entry counts as one word, and '' is the end of a sentence. */
+/**
+ * Returns the words that may follow `chosen` in the templates. A list entry counts as one word, and '' stands for the
+ * end of a sentence.
+ */
 export function nextWords({ templates, lists }: Grammar, chosen: readonly string[]): string[] {
   let rests = templates.flatMap((template) => expand(parse(template, lists)));
   for (const word of chosen) rests = rests.filter(([first]) => first === word).flatMap((rest) => expand(rest.slice(1)));
   return [...new Set(rests.map(([first]) => (typeof first === 'string' ? first : '')))].sort();
 }
 
-/** Equivalent sequences that each begin with a word or are empty. */
+/** Expands a sequence's leading choices into equivalent sequences that each begin with a word or are empty. */
 function expand(sequence: Sequence): Sequence[] {
   const [first, ...rest] = sequence;
   return first === undefined || typeof first === 'string'

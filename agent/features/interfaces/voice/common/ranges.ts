@@ -1,4 +1,7 @@
-/** The smallest and largest value of each numeric user setting. Apart from the schemas, because every command loads them. */
+/**
+ * The smallest and largest value of each numeric user setting. They are kept apart from the schemas, because every
+ * command loads this file.
+ */
 export const RANGES = {
   pauseMs: [300, 15_000],
   rate: [50, 200],

@@ -4,10 +4,13 @@ import type { Language, UserSettings } from '../common/settings.ts';
 
 export type Group = 'mesh' | 'query' | 'change' | 'approval' | 'setting' | 'control';
 
-/** In each language, phrases separated by `|`. The first is the command's label. */
+/**
+ * A short voice command. Each language's field holds its phrases, separated by `|`; the first phrase is the command's
+ * label.
+ */
 export interface Command extends Readonly<Record<Language, string>> {
   readonly group: Group;
-  /** Followed by a node, this is a sentence of `robonet do`. */
+  /** The start of the equivalent `robonet do` sentence. A node's name completes it. */
   readonly sentence?: string;
   readonly adjust?: (settings: UserSettings) => Partial<UserSettings>;
 }
@@ -120,23 +123,23 @@ export type Request =
       readonly node?: string;
       readonly item?: { readonly id: string; readonly label: string };
     }
-  /** Any other sentence of `robonet do`. */
+  /** A request that is not a short command, as a sentence for `robonet do`. */
   | { readonly command: 'sentence'; readonly text: string };
 
 interface Words {
   readonly wake: string;
-  /** Other spellings of the wake phrase, from recognisers without a grammar. */
+  /** Matches the wake phrase, including the other spellings that recognisers without a grammar produce. */
   readonly wakePattern: RegExp;
   readonly show: readonly string[];
   readonly articles: readonly string[];
   readonly prepositions: readonly string[];
   readonly all: readonly string[];
-  /** The only ways to order a change of all nodes. */
+  /** The only phrases that select all nodes for a change. */
   readonly allExplicitly: readonly string[];
   readonly yes: readonly string[];
   readonly no: readonly string[];
   readonly numbers: readonly string[];
-  /** Long words that sound unlike each other. */
+  /** The words from which a confirmation challenge is drawn. They are long, and sound unlike each other. */
   readonly challenge: readonly string[];
 }
 

@@ -1,14 +1,17 @@
-/** Speech that is no request. A grammar forces every sound into one of its sentences, so these give other speech somewhere to go. */
+/**
+ * Decoys: speech that is not a request. A grammar forces every sound into one of its sentences, so it includes these to
+ * absorb other speech.
+ */
 import type { Language } from '../common/settings.ts';
 
 interface Decoys {
-  /** What comes before a verb of change to forbid it, or to ask about it. */
+  /** A template of the words before a verb of change that forbid the change, or ask about it. */
   readonly negations: string;
-  /** Single words before which an order is a question or a report. */
+  /** Single words that turn a following order into a question or a report, separated by `|`. */
   readonly strays: string;
-  /** Templates of everyday talk, above all such as sounds like an order. */
+  /** Templates of everyday talk, especially talk that sounds like an order. */
   readonly talk: readonly string[];
-  /** Common words, for the decoding in free word order. */
+  /** Common words, separated by spaces, for the decoding in free word order. */
   readonly words: string;
 }
 

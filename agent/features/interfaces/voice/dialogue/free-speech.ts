@@ -1,12 +1,21 @@
-/** Chooses between the two decodings of an utterance. Freely decoded speech can be a question, and can rule out an order, but is never one. */
+/**
+ * Chooses between the grammar decoding and the free-word-order decoding of an utterance. The free decoding can supply a
+ * question, and can rule out an order, but never supplies an order.
+ */
 import type { Interpretation } from '#agent/features/interfaces/language/contract.ts';
 import type { Transcript } from '../common/transcript.ts';
 import { COMMANDS, type Request } from './command-table.ts';
 import { CONFIDENCE_LIMITS, type Context } from './machine.ts';
 
-/** Any word order fits a little better than a template. These are the gains in confidence that count. */
+/**
+ * The gains in confidence that the free decoding needs over the grammar decoding to take effect. Free word order always
+ * fits a little better than a template.
+ */
 const GAINS = {
-  /** Of a question over another sentence, and over an order or a short command. */
+  /**
+   * The gain that a freely decoded question needs to replace another sentence. To replace an order or a short command,
+   * it needs `question`.
+   */
   rewording: 0.04,
   question: 0.18,
   unsupported: 0.1,
@@ -15,20 +24,25 @@ const GAINS = {
   doubt: { lenient: 0.14, normal: 0.12, strict: 0.08 },
   nearMiss: { lenient: 0.28, normal: 0.28, strict: 0.08 },
 } as const;
-/** Free word order fits unrelated speech better too, so its confidence is lowered by this much. */
+/**
+ * The amount subtracted from the free decoding's confidence, because free word order also fits unrelated speech better.
+ */
 const PENALTY = 0.1;
-/** Words that won against all others too are more certain than their sound alone says. */
+/** The amount added to the confidence if both decodings give the same words. */
 const AGREEMENT = 0.1;
-/** Above this, a short command gives way only to a common phrasing. */
+/** The confidence above which a short command is replaced only by a common phrasing. */
 const CLEAR = 0.7;
-/** An order among this many next best hypotheses is a near miss. */
+/** The number of the free decoding's next best hypotheses in which an order counts as a near miss. */
 const RUNNERS_UP = 2;
 const QUESTION_OR_REPORT =
   /^(is|are|was|were|has|have|did|does|should|will|who|what|when|why|how|which|where|i(?!( want| need|'d like) to)|we|they|he|she)\b/;
 const NEGATION = /^(\S+ ){0,2}(not|no|never|nothing|nobody|without|avoid|\w+n't)\b/;
 
 export interface Choice extends Pick<Transcript, 'text' | 'confidence'> {
-  /** An order that other words fit better. It is rejected, unless the next utterance is the same order. */
+  /**
+   * The order, as JSON, that was rejected because other words fit better. It is accepted if the next utterance is the
+   * same order.
+   */
   readonly doubted?: string;
 }
 
@@ -36,7 +50,7 @@ export type SentenceKind = 'question' | 'unsupported' | 'other';
 
 interface Dialogue extends Pick<Context, 'phrasebook' | 'settings'> {
   readonly doubted?: string | undefined;
-  /** A `question` has a plan that only reads. An `unsupported` order is refused with advice. */
+  /** Classifies a sentence by its plan. A `question` only reads, and an `unsupported` order is refused with advice. */
   kindOf(sentence: string): Promise<SentenceKind>;
 }
 

@@ -7,7 +7,10 @@ import { CHOICES_MAX } from './node-names.ts';
 import { cleaned, type Phrasebook } from './phrasebook.ts';
 import type { Part, Reply, ReplyKind } from './reply.ts';
 
-/** Confidence below `unclear` is rejected, and below `doubtful` it leads to a question. An order below `order` is rejected, not asked about. The wake phrase must reach `wake`. */
+/**
+ * The confidence thresholds of each strictness. Speech below `unclear` is rejected, and below `doubtful` the user is
+ * asked. An order below `order` is rejected without asking. The wake phrase must reach `wake`.
+ */
 export const CONFIDENCE_LIMITS: Readonly<
   Record<UserSettings['strictness'], Readonly<Record<'unclear' | 'doubtful' | 'order' | 'wake', number>>>
 > = {
@@ -15,14 +18,14 @@ export const CONFIDENCE_LIMITS: Readonly<
   normal: { unclear: 0.4, doubtful: 0.52, order: 0.62, wake: 0.56 },
   strict: { unclear: 0.55, doubtful: 0.7, order: 0.75, wake: 0.7 },
 };
-/** Commands that take effect without a read-back need this much more. */
+/** The additional confidence that a command needs if it takes effect without a read-back. */
 const IMMEDIATE_MARGIN = 0.1;
-/** How often a stammered confirmation is asked for again. */
+/** The most times that the user is asked to repeat a stammered confirmation. */
 const RETRIES_MAX = 2;
 
 export interface Change<Action> {
   readonly readBack: readonly Part[];
-  /** For the audit. */
+  /** The change in words, as the voice audit records it. */
   readonly description: string;
   readonly action: Action;
 }
@@ -30,7 +33,7 @@ export interface Change<Action> {
 export type Pending<Action> =
   | { readonly kind: 'choice'; readonly choices: readonly Request[] }
   | { readonly kind: 'node'; readonly command: CommandName }
-  /** `words` are those still to be heard. */
+  /** A change waits for its confirmation. `words` are the challenge words that the user has yet to say. */
   | {
       readonly kind: 'challenge';
       readonly change: Change<Action>;
@@ -41,11 +44,11 @@ export type Pending<Action> =
 export interface State<Action> {
   readonly pending: Pending<Action> | null;
   readonly last: Reply | null;
-  /** What "more" says next. */
+  /** The remaining pages of the last answer. "More" speaks the first of them. */
   readonly pages: readonly (readonly Part[])[];
-  /** The next challenge shares no word with this one. */
+  /** The words of the last challenge. The next challenge shares no word with it. */
   readonly lastChallenge: readonly string[];
-  /** The sentence that a correction applies to. */
+  /** The last parsed sentence, to which a correction applies. */
   readonly lastSentence?: string | undefined;
   /** The order of the last utterance, if it was rejected as doubtful. */
   readonly doubted?: string | undefined;
@@ -53,7 +56,7 @@ export interface State<Action> {
 
 export const INITIAL_STATE: State<never> = { pending: null, last: null, pages: [], lastChallenge: [] };
 
-/** What the mesh makes of a request. */
+/** The mesh's response to a request: a reply, a list of choices, or a change to confirm. */
 export type Outcome<Action> =
   | { readonly type: 'reply'; readonly reply: Reply; readonly pages?: readonly (readonly Part[])[] }
   | { readonly type: 'choices'; readonly choices: readonly Request[] }

@@ -13,7 +13,7 @@ import {
 import { type Context, type Event, requestLabel, type State } from './machine.ts';
 import { MESSAGES } from './messages.ts';
 
-/** Longer menus are split into ranges. */
+/** The most items in one menu. A longer menu is split into ranges. */
 const ITEMS_MAX = 12;
 const CHALLENGE_ITEMS = 4;
 
@@ -22,7 +22,10 @@ export type MenuItem = { readonly label: string } & (
   | { readonly open: () => readonly MenuItem[] }
 );
 
-/** No item comes or goes with the dialogue or the mesh, and `nodes` are in the order of joining, so a learned number of steps stays right. */
+/**
+ * Returns the switch menu for the dialogue's state. The main menu's items keep their positions as the dialogue and the
+ * mesh change, and `nodes` are in the order of joining, so a learned number of steps stays right.
+ */
 export function menuFor(state: State<unknown>, context: Context, nodes: readonly string[]): readonly MenuItem[] {
   const { settings, phrasebook } = context;
   const { language } = settings;
@@ -48,7 +51,10 @@ export function menuFor(state: State<unknown>, context: Context, nodes: readonly
         ? say(messages.finish, chosen.join(' '))
         : submenu(word, () => continuations(grammar, [...chosen, word])),
     );
-  /** Skips the words that leave no choice. Without names for a slot, the words before it get the mesh's answer. */
+  /**
+   * Builds the menu item of a template, skipping words that leave no choice. If a slot has no names, the words before
+   * it are sent as the sentence, and the mesh answers.
+   */
   const operation = (label: string, template: string, chosen: readonly string[]): MenuItem => {
     const next = nextWords({ templates: [template], lists: phrasebook.sentences.lists }, chosen);
     const [only = ''] = next;

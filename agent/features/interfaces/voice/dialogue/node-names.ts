@@ -4,12 +4,15 @@ import { plainWords } from '../common/grammar.ts';
 
 export const CHOICES_MAX = 3;
 
-/** "pi-attic2" is "pi attic 2". */
+/** Returns a node's name as it is spoken: "pi-attic2" becomes "pi attic 2". */
 export function spokenName(name: string): string {
   return plainWords(name.replaceAll(/(?<=[a-z])(?=[A-Z\d])|(?<=\d)(?=[a-zA-Z])/g, ' '));
 }
 
-/** Each whole name, and each word that is part of at most three names, with the nodes that it may mean. `reserved` words are commands. */
+/**
+ * Maps each spoken form to the nodes that it may mean. The forms are whole names, and words that are part of at most
+ * three names. `reserved` words are commands, and never stand for part of a name.
+ */
 export function spokenForms(names: readonly string[], reserved: ReadonlySet<string>): Map<string, readonly string[]> {
   const spoken = names.map((name) => ({ name, form: spokenName(name) })).filter(({ form }) => form !== '');
   const forms = new Map<string, readonly string[]>();
@@ -28,7 +31,10 @@ export function spokenForms(names: readonly string[], reserved: ReadonlySet<stri
   return forms;
 }
 
-/** The same for most spellings of one sound: "pie" and "pi", "seller" and "cellar". The first vowel counts, so "shade" is not "shed". */
+/**
+ * Returns a phonetic key that is the same for most spellings of one sound: "pie" and "pi", "seller" and "cellar". The
+ * first vowel counts, so "shade" is not "shed".
+ */
 function soundOf(word: string): string {
   const spellings: readonly (readonly [RegExp, string])[] = [
     [/ph/g, 'f'],

@@ -32,7 +32,7 @@ export class Phrasebook {
   readonly menu: NonNullable<SpeechGrammar['menu']>;
   /** The templates of `sentences` that change something. */
   readonly #orders: readonly string[];
-  /** For decoding in free word order. Undefined in languages without sentences. */
+  /** The vocabulary for decoding in free word order. Undefined in languages that have no `robonet do` sentences. */
   readonly #freeWords: readonly string[] | undefined;
   readonly #phrasings: readonly string[] | undefined;
 
@@ -62,7 +62,10 @@ export class Phrasebook {
     this.menu = settings.language === 'en' ? (sentences.menu ?? []) : [];
   }
 
-  /** Every request. A node may come before or after its command, and the small words may be left out. */
+  /**
+   * Returns the grammar of every request. A node may come before or after its command, and articles and prepositions
+   * may be left out.
+   */
   #requestGrammar(): Grammar {
     const { show, articles, prepositions, all, allExplicitly } = this.#words;
     const either = (phrases: readonly string[]): string => phrases.join(' | ');
@@ -92,7 +95,10 @@ export class Phrasebook {
     };
   }
 
-  /** After push-to-talk, the wake phrase is optional. */
+  /**
+   * Returns the grammar for speech that is known to be addressed to the mesh, as after push-to-talk. The wake phrase is
+   * optional.
+   */
   directGrammar(): Grammar {
     const { templates, lists } = this.#requestGrammar();
     return {
@@ -103,7 +109,10 @@ export class Phrasebook {
     };
   }
 
-  /** `followUps` need no wake phrase. */
+  /**
+   * Returns the grammar for overheard speech, in which a request must begin with the wake phrase. The `followUps`
+   * commands need no wake phrase.
+   */
   wakeGrammar(followUps: readonly CommandName[] = []): Grammar {
     return {
       ...this.#requestGrammar(),
@@ -129,7 +138,10 @@ export class Phrasebook {
     };
   }
 
-  /** Has every challenge word, so that a recording of another challenge is heard as what it is. */
+  /**
+   * Returns the grammar for a confirmation. It has every challenge word, so that a recording of another challenge is
+   * recognised as a different challenge.
+   */
   challengeGrammar(): Grammar {
     const { challenge, yes, no } = this.#words;
     return {
@@ -138,7 +150,7 @@ export class Phrasebook {
     };
   }
 
-  /** The rest of a transcript that begins with the wake phrase. */
+  /** Returns the transcript after its leading wake phrase, or undefined if it does not begin with the wake phrase. */
   afterWakePhrase(text: string): string | undefined {
     return this.#words.wakePattern.test(text) ? text.replace(this.#words.wakePattern, '') : undefined;
   }
@@ -152,18 +164,21 @@ export class Phrasebook {
       : ([1, 2, 3] as const).find((number) => said === numbers[number - 1] || said === String(number));
   }
 
-  /** The nodes meant, if the text is only a node's name. */
+  /** Returns the nodes that the text may mean if it is only a node's name, and otherwise an empty list. */
   nodesIn(text: string): readonly string[] {
     const { nodes, rest, form } = this.#splitNode(cleaned(this.#bySound(text)));
     return rest === '' && this.#isExplicit(form, nodes) ? nodes : [];
   }
 
-  /** "Everything" and "all" are too short, and too common, to stand for every node in a change. */
+  /**
+   * Whether the spoken form may select the nodes of a change. "Everything" and "all" are too short and too common to
+   * stand for every node.
+   */
   #isExplicit(form: string | undefined, nodes: readonly string[]): boolean {
     return !nodes.includes(ALL_NODES) || this.#words.allExplicitly.includes(form ?? '');
   }
 
-  /** Whether the text is in the grammar only to give other speech somewhere to go. */
+  /** Whether the text is a decoy: a phrase that is in the grammar only to absorb speech that is not a request. */
   isDecoy(text: string): boolean {
     const { strays, talk } = DECOYS[this.#settings.language];
     const templates = [...talk, ...(this.#orders.length > 0 ? [`(${strays}) (${this.#orders.join(' | ')})`] : [])];
@@ -174,8 +189,8 @@ export class Phrasebook {
   }
 
   /**
-   * Whether `other` is a short order for a node with one word replaced, and neither a request nor everyday talk. Among
-   * the parser's words, which grow with each feature, some sound like any verb or name: "repeat attic".
+   * Whether `other` is the short node order `order` with one word replaced, and is neither a request nor everyday talk.
+   * The parser's vocabulary grows with each feature, so some word in it sounds like any verb or name: "repeat attic".
    */
   isNearMiss(order: string, other: string): boolean {
     const wordsIn = (text: string): readonly string[] => text.replace('shut down', 'shutdown').split(' ');
@@ -231,7 +246,10 @@ export class Phrasebook {
     return withNamesBySound(text, wordsOf({ templates: [], lists }), (word) => known.has(word));
   }
 
-  /** One request for each node that the text may mean. */
+  /**
+   * Returns the requests that a transcript may mean: one for each node that an ambiguous name may stand for, and none
+   * for a decoy.
+   */
   requestsIn(transcript: string): Request[] {
     const text =
       this.#settings.phrases.find(({ phrase }) => cleaned(phrase) === cleaned(transcript))?.meaning ??
@@ -254,7 +272,10 @@ export class Phrasebook {
     );
   }
 
-  /** Replaces each spoken form by its node's name. The first ambiguous one gives the alternatives. */
+  /**
+   * Returns the sentence with each spoken form replaced by its node's name. The first ambiguous form gives one request
+   * for each node that it may mean.
+   */
   #sentencesFor(said: string | undefined): Request[] | undefined {
     if (said === undefined) return undefined;
     const pattern = anyOf([...this.#forms.keys()]);
@@ -298,12 +319,12 @@ export class Phrasebook {
   }
 }
 
-/** Without hesitations, courtesy and repeated words. */
+/** Returns the text as plain words, without hesitations, "please" and repeated words. */
 export function cleaned(text: string): string {
   return plainWords(plainWords(text).replaceAll(HESITATIONS, '')).replaceAll(/\b([a-z]+)(?: \1\b)+/g, '$1');
 }
 
-/** Prefers the longest phrase. */
+/** Returns a pattern that matches any of the phrases as whole words, preferring the longest. */
 function anyOf(phrases: readonly string[]): RegExp {
   return new RegExp(`\\b(?:${phrases.toSorted((a, b) => b.length - a.length).join('|') || '(?!)'})\\b`, 'g');
 }

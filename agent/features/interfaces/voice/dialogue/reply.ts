@@ -3,7 +3,10 @@ import type { Language } from '../common/settings.ts';
 import { MESSAGES } from './messages.ts';
 import { spokenName } from './node-names.ts';
 
-/** A string is in the user's language. Text from other features exists only in English. */
+/**
+ * One part of a reply. A plain string is in the user's language. `english` holds text from other features, which exists
+ * only in English.
+ */
 export type Part = string | { readonly english: string };
 
 export type ReplyKind =
@@ -46,7 +49,10 @@ export function inEnglish(text: string): Part {
   return { english: `${trimmed}${/[.?!]$/.test(trimmed) ? '' : '.'}` };
 }
 
-/** Joins neighbouring parts of one language, and says so if some are not in the user's. */
+/**
+ * Joins a reply's neighbouring parts of one language into passages. Begins with a notice if some parts are not in the
+ * user's language.
+ */
 export function passagesOf({ parts }: Reply, language: Language): Passage[] {
   const notice =
     language !== 'en' && parts.some((part) => typeof part !== 'string') ? [MESSAGES[language].englishOnly] : [];

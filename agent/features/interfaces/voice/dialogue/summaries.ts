@@ -1,4 +1,4 @@
-/** Long answers for the ear: a count and the exceptions first, the rest in short pages. */
+/** Shortens long answers for speech: a count and the exceptions first, and the rest in short pages. */
 import { entriesOf, isWorthSaying, withUnconfirmed } from '#agent/features/cluster/status/public/entries.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { Cell } from '#agent/platform/contract/vocabulary.ts';
@@ -54,7 +54,7 @@ export function summarizeStatus(
   };
 }
 
-/** "attic: used 41 %, free 2 GB". The first column names the row. */
+/** Returns a table row as text, such as "attic: used 41 %, free 2 GB". The first column names the row. */
 export function rowText(row: Readonly<Record<string, Cell>>): string {
   const [[, subject] = [], ...cells] = Object.entries(row).filter(
     ([, value]) => value !== null && value !== '' && value !== '-',

@@ -4,7 +4,7 @@ import { errors } from '../common/errors.ts';
 import { type Grammar, parse, type Sequence } from '../common/grammar.ts';
 
 const STATES_MAX = 50_000;
-/** pocketsphinx raises each probability to this power. */
+/** The power to which pocketsphinx raises each transition probability. */
 const LANGUAGE_WEIGHT = 6.5;
 
 /** A state of the nondeterministic automaton. */

@@ -12,7 +12,10 @@ export function hasModel(): boolean {
   return existsSync(MODEL_FOLDER);
 }
 
-/** espeak-ng supplies the pronunciation of names. */
+/**
+ * Whether this machine can recognise speech. That needs pocketsphinx, its model, and espeak-ng, which supplies the
+ * pronunciation of names.
+ */
 export function hasPocketsphinx(): boolean {
   return hasProgram('pocketsphinx_batch') && hasModel() && hasProgram('espeak-ng');
 }

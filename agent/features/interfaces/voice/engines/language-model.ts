@@ -1,13 +1,22 @@
 /** A trigram model in ARPA format. It prefers the word orders of a grammar's templates and phrasings, and allows any other. Pure. */
 import { type Grammar, parse, type Sequence } from '../common/grammar.ts';
 
-/** The probability that is left to the next shorter history, after one word and after two. */
+/**
+ * The back-off mass: the probability that is left to the next shorter history, after a history of one word (`bigram`)
+ * and of two (`trigram`).
+ */
 const BACKOFF = { bigram: 0.15, trigram: 0.25 } as const;
 /** The share of the unigram probability that all words get equally. */
 const UNIFORM = 0.5;
-/** A choice is as likely as its number of sentences to this power, so a rich template outweighs a single phrase. */
+/**
+ * The exponent that turns a choice's number of sentences into its weight, so that a rich template outweighs a single
+ * phrase.
+ */
 const SIZE_EXPONENT = 0.2;
-/** Rarer trigrams are left to the bigrams. pocketsphinx reads the model for each utterance, so its size costs time. */
+/**
+ * The most trigrams in the model; rarer trigrams are left to the bigrams. pocketsphinx reads the model for each
+ * utterance, so its size costs time.
+ */
 const TRIGRAMS_MAX = 30_000;
 
 type Counts = Map<string, number>;
@@ -50,7 +59,10 @@ export function toArpa(grammar: Grammar): string {
   ].join('\n');
 }
 
-/** How often each trigram occurs in a random sentence of the templates. No sentence is written out, since there are millions. */
+/**
+ * Returns how often each trigram is expected in a random sentence of the templates. No sentence is written out, since
+ * there are millions.
+ */
 function expectedTrigrams({ templates, phrasings = [], lists, prefix }: Grammar): Counts {
   const trigrams: Counts = new Map();
   // `before` and the result hold the probability of each history of two words.
@@ -82,7 +94,7 @@ function expectedTrigrams({ templates, phrasings = [], lists, prefix }: Grammar)
   return trigrams;
 }
 
-/** The number of sentences. */
+/** Returns the number of sentences that a sequence can produce. */
 function sizeOf(sequence: Sequence): number {
   const sizes = sequence.map((part) =>
     typeof part === 'string' ? 1 : part.reduce((sum, choice) => sum + sizeOf(choice), 0),

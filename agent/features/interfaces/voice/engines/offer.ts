@@ -6,10 +6,10 @@ import { hasPocketsphinx, hasProgram } from './installed.ts';
 
 export type Skill = 'speech-recognition' | 'speech-synthesis';
 
-/** A node with a Wyoming server for a skill also announces this one. */
+/** For each speech skill, the additional skill that a node announces if it uses a Wyoming server for it. */
 export const WYOMING_SKILLS = { 'speech-recognition': 'wyoming-stt', 'speech-synthesis': 'wyoming-tts' } as const;
 
-/** Created by `voice setup`. */
+/** The marker file, created by `voice setup`, that makes this node offer its speech engines. */
 export const OFFER_FILE = 'offered';
 
 export function localSkills({ config }: Pick<Platform, 'config'>): string[] {

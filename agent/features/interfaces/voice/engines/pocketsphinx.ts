@@ -13,48 +13,63 @@ import { toArpa } from './language-model.ts';
 import { runProgram } from './program.ts';
 import { dictionaryOf } from './pronunciation.ts';
 
-/** Sounds that may come between any two words. pocketsphinx leaves out the last entry. */
+/** The filler dictionary: sounds that may come between any two words. pocketsphinx leaves out the last entry. */
 const FILLERS = '<s> SIL\n</s> SIL\n<sil> SIL\n[NOISE] +NSN+\n[UM] AH M\n[UH] AH\n[SPEECH] +SPN+\n';
 const [AUDIO, CONTROL, DICTIONARY, FILLER_DICTIONARY, GRAMMAR] = [0, 1, 2, 3, 4].map(inputPath);
 
 const DECODER = ['pocketsphinx_batch', '-cepext', '', '-nbestext', ''];
-/** With `compallsen`, the scores of both decodings share one scale. */
+/** The options of every decoding. `-compallsen` puts the scores of the word and phone decodings on one scale. */
 const COMMON_OPTIONS =
   `-hmm ${MODEL_FOLDER}/en-us -adcin yes -cepdir / -ctl ${CONTROL} -dict ${DICTIONARY} -fdict ${FILLER_DICTIONARY} -hypseg ${OUTPUT} ` +
   '-remove_silence no -compallsen yes';
-/** Fluent sentences lose their short sounds to a low frame rate and to a second removal of noise. Slow speech gains words at a high rate. */
+/**
+ * The front-end options for each kind of speech. Fluent sentences lose their short sounds to a low frame rate and to a
+ * second removal of noise. Slow speech gains words at a high rate.
+ */
 const FRONT_ENDS = { robust: '-frate 85', fluent: '-frate 100 -remove_noise no', slow: '-frate 60' } as const;
-/** Clean speech is this many times louder than its background (25 dB). */
+/** The factor by which clean speech is louder than its background (25 dB). */
 const CLEAN_RATIO = 18;
 /** The mean length of a phone, in frames, beyond which speech is slow. */
 const PHONE_FRAMES_MAX = 13;
 const GRAMMAR_OPTIONS = `-fsg ${GRAMMAR} -bestpath no -beam 1e-80 -pbeam 1e-80 -wbeam 1e-60 -fillprob 1e-3 -silprob 0.1`;
-/** The second pass applies the trigrams exactly. The N-best list goes to the file that the utterance's id names. */
+/**
+ * The options of the decoding in free word order. The second pass applies the trigrams exactly. The N-best list goes to
+ * the file that the utterance's ID names.
+ */
 const FREE_OPTIONS =
   `-lm ${GRAMMAR} -bestpath no -lw 9 -beam 1e-60 -pbeam 1e-60 -wbeam 1e-40 -lpbeam 1e-45 -lponlybeam 1e-35 -fillprob 1e-5 -silprob 0.1 ` +
   `-fwdflat yes -fwdflatlw 11 -fwdflatbeam 1e-90 -fwdflatwbeam 1e-50 -nbest 30 -nbestdir ${dirname(OUTPUT)} -build_outdirs no`;
-/** The output is opened twice, and the second time would truncate a file. */
+/**
+ * A command prefix that passes the decoder's output through a pipe. The decoder opens its output twice, and the second
+ * time would truncate a file.
+ */
 const THROUGH_PIPE = ['sh', '-c', '"$@" 3>&1 | cat', 'sh'];
 const PHONE_OPTIONS = `-allphone ${MODEL_FOLDER}/en-us-phone.lm.bin -allphone_ci yes -lw 2`;
 
 const PEAK = 16_000;
-/** The decoder fails on digital silence. */
+/** The range of the noise that is added to the samples, because the decoder fails on digital silence. */
 const DITHER = 20;
 /** The loss of score per frame at which the confidence reaches 0. Spanish fits the English acoustic model less well. */
 const LOSS_MAX: Readonly<Record<Language, number>> = { en: 60, es: 80 };
-/** A path may end this early, in the silence after the speech. */
+/** The most frames by which a decoding may end early, in the silence after the speech, and still count as complete. */
 const MISSING_FRAMES_MAX = 10;
 const SCORED_FRAMES_MIN = 20;
-/** Below this, speech that needs a prefix is meant for someone else, and is not decoded further. */
+/**
+ * The lowest confidence in the wake phrase at which speech is decoded further. Speech below it is meant for someone
+ * else.
+ */
 const PREFIX_CONFIDENCE_MIN = 0.45;
-/** From here on, a sentence of the grammar needs no second decoding. */
+/** The confidence at or above which a sentence of the grammar needs no free decoding. */
 const CERTAIN = 0.9;
-/** A listener alternates between a few grammars. */
+/** The most compiled grammars that are cached. A listener alternates between a few grammars. */
 const CACHED_GRAMMARS_MAX = 4;
 
-/** Of the free decoding. The parser tries them in turn. */
+/** The most alternative transcripts that the free decoding returns. The parser tries them in turn. */
 const ALTERNATIVES_MAX = 4;
-/** If the free decoding fails, nothing can rule an order out. This is too low for one at any strictness. */
+/**
+ * The highest confidence of a transcript whose free decoding failed, so that nothing could rule out an order. It is too
+ * low for an order at any strictness.
+ */
 const UNCHECKED = 0.55;
 
 const compiled = new Map<string, { readonly fsg: string; arpa?: string }>();
@@ -139,7 +154,7 @@ function transcriptOf(
   };
 }
 
-/** An utterance begins and ends with its background. */
+/** Whether the speech is much louder than its background, which is measured at the utterance's two ends. */
 function isClean(samples: Int16Array): boolean {
   const margin = 3 * FRAME_SAMPLES;
   const background = Math.min(levelOf(samples.subarray(0, margin)), levelOf(samples.subarray(-margin)));
@@ -161,7 +176,10 @@ function prepare(samples: Int16Array): Int16Array {
   });
 }
 
-/** The line has nine fields, then `START ACOUSTIC LANGUAGE WORD` for each segment, then the last frame. */
+/**
+ * Parses a line of pocketsphinx's `-hypseg` output: nine fields, then `START ACOUSTIC LANGUAGE WORD` for each segment,
+ * then the last frame.
+ */
 function segmentsOf(line: string): Segment[] {
   const fields = line.trim().split(' ').slice(9);
   return Array.from({ length: Math.floor(fields.length / 4) }, (_, index) => {
@@ -176,12 +194,18 @@ function isWord({ word }: Segment): boolean {
   return /^[a-z0-9]/.test(word);
 }
 
-/** In frames, at about a third of the normal speed. Music stretches words further. */
+/**
+ * Returns the longest plausible duration of a word in frames, at about a third of the normal speed. Music stretches
+ * words further.
+ */
 function longestDuration(word: string): number {
   return 20 + 14 * word.replaceAll(/\d/g, 'digit').length;
 }
 
-/** The log-likelihood ratio of the two decodings over a span, per frame that words explain, scaled to between 0 and 1. */
+/**
+ * Returns the confidence, from 0 to 1, of the frames between `from` and `to`: the log-likelihood ratio of the word and
+ * phone decodings, per frame that words explain.
+ */
 function confidenceOf(
   path: readonly Segment[],
   phones: readonly Segment[],

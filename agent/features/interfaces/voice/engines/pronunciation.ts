@@ -18,7 +18,10 @@ const COMMON =
   'aɪ AY, aʊ AW, eɪ EY, oʊ OW, ɔɪ OY, oɪ OY, tʃ CH, dʒ JH, b B, d D, f F, ɡ G, h HH, j Y, k K, l L, m M, n N, ŋ NG, p P, r R, s S, ʃ SH, t T, θ TH, ð DH, ' +
   'v V, w W, z Z, ʒ ZH, i IY, ɪ IH, ɛ EH, e EH, u UW, ʊ UH, o OW, ɔ AO';
 
-/** IPA to the phones of the English acoustic model. Spanish sounds lie between English ones, so each word gets several variants. */
+/**
+ * Maps IPA symbols to the phones of the English acoustic model. Spanish sounds lie between English sounds, so Spanish
+ * has several maps, each of which gives a variant of a word.
+ */
 const PHONES: Readonly<Record<Language, readonly ReadonlyMap<string, string>[]>> = {
   en: [table(`${COMMON}, ɹ R, ɾ T, ʔ T, x K, æ AE, a AE, ɑ AA, ɒ AA, ʌ AH, ə AH, ɐ AH, ᵻ IH, ɚ ER, ɜ ER`)],
   es: ['a AA, ɾ R', 'a AA, ɾ D, e EY, ð D', 'a AH, ɾ R, e IH, β V', 'a AE, ɾ R, e EY, ð D, o AO'].map((variant) =>
@@ -26,7 +29,7 @@ const PHONES: Readonly<Record<Language, readonly ReadonlyMap<string, string>[]>>
   ),
 };
 
-/** Words that neither source says as people do. */
+/** Pronunciations, keyed by language and word, of words that neither CMUdict nor espeak-ng pronounces as people do. */
 const OVERRIDES: Readonly<Record<string, readonly string[]>> = {
   'en robo': ['R OW B OW'],
   'en robonet': ['R OW B OW N EH T', 'R OW B AH N EH T', 'R OW B AH N AH T'],
@@ -76,7 +79,10 @@ export async function dictionaryOf(words: readonly string[], language: Language,
     .join('');
 }
 
-/** CMUdict often has only one of the ways to say an unstressed vowel, as in "reboot" and "kitchen". */
+/**
+ * Returns a pronunciation together with its variants for unstressed vowels. CMUdict often has only one of them, as in
+ * "reboot" and "kitchen".
+ */
 function withWeakVowels(word: string, phones: string): readonly string[] {
   const prefixed = /^re[^ae]/.test(word) ? phones.replace(/^R IY /, 'R IH ') : phones;
   const suffixed = /..e[nt]$/.test(word) ? phones.replace(/ AH ([NT])$/, ' IH $1') : phones;

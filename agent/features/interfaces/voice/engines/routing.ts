@@ -5,7 +5,11 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { type Skill, WYOMING_SKILLS } from './offer.ts';
 import { errors } from '../common/errors.ts';
 
-/** In the order to try: nodes with a Wyoming server, then this node, then by trust; ineligible ones, such as a draining node, come last. Another node must have the right to receive audio. */
+/**
+ * Returns the nodes that offer a speech skill, in the order to try: nodes with a Wyoming server, then this node, then
+ * by trust. Ineligible nodes, such as a draining node, come last. Any other node than this must have the right to
+ * receive audio.
+ */
 export function nodesFor(skill: Skill, members: readonly NodeView[], ownSkills: readonly string[]): NodeView[] {
   const has = (node: NodeView, name: string): boolean =>
     (node.self ? ownSkills : (node.capabilities?.skills ?? [])).includes(name);

@@ -13,11 +13,14 @@ const ESPEAK_WORDS_PER_MINUTE = 155;
 export interface Speech {
   readonly text: string;
   readonly language: Language;
-  /** In percent of the normal speed. */
+  /** The speaking rate, in percent of the normal speed. */
   readonly rate: number;
 }
 
-/** flite is easier to understand, but speaks only English. */
+/**
+ * Converts text to speech. Uses flite for English if it is installed, because it is easier to understand, and espeak-ng
+ * otherwise.
+ */
 export async function synthesize({ text, language, rate }: Speech, signal: AbortSignal): Promise<Int16Array> {
   const [program, ...args] =
     language === 'en' && hasProgram('flite')

@@ -81,7 +81,7 @@ export async function transcribe(
   return text.trim().slice(0, 500);
 }
 
-/** The protocol has no speech rate. */
+/** Converts text to speech on a Wyoming server. It takes no rate, because the protocol has none. */
 export async function synthesizeRemotely(server: string, text: string, signal: AbortSignal): Promise<Int16Array> {
   const chunks = (await exchange(server, [{ type: 'synthesize', data: { text } }], 'audio-stop', signal)).filter(
     ({ type }) => type === 'audio-chunk',
