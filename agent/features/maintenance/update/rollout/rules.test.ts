@@ -117,3 +117,10 @@ test('a trial fails for an app or a feature that worked before', () => {
   expect(verdict(['notes'], [])).toEqual({ bad: 'notes is no longer healthy' });
   expect(verdict([], ['no ui'])).toEqual({ bad: 'no ui' });
 });
+
+test('a trial fails for a release that repairs one feature and breaks another', () => {
+  const before = { services: [], failedFeatures: ['the ui feature did not start: no port'] };
+  const missing = (failure) => whatIsMissing(before, { unhealthy: [], failedFeatures: [failure] });
+  expect(missing('the ui feature did not start: the port is in use')).toBeNull();
+  expect(missing('the kv feature did not start: no port')).toBe('the kv feature did not start: no port');
+});

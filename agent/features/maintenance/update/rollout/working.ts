@@ -29,9 +29,13 @@ export async function workingNow(platform: Platform): Promise<Observed> {
   };
 }
 
+/** A failure reads "the NAME feature did not start: CAUSE". Two releases may word the same cause differently. */
+const withoutCause = (failure: string): string => failure.replace(/: .*/s, '');
+
 export function whatIsMissing(before: Working, now: Observed): string | null {
-  const hasNewFailure = now.failedFeatures.length > before.failedFeatures.length;
-  if (hasNewFailure) return now.failedFeatures.join('; ');
+  const failedBefore = new Set(before.failedFeatures.map(withoutCause));
+  const newFailures = now.failedFeatures.filter((failure) => !failedBefore.has(withoutCause(failure)));
+  if (newFailures.length > 0) return newFailures.join('; ');
   const broken = now.unhealthy.find((name) => before.services.includes(name));
   return broken === undefined ? null : `${broken} is no longer healthy`;
 }
