@@ -55,7 +55,7 @@ test(
     const recover = () =>
       until(pi, 'the recovery reports', async () => {
         await recovery.check();
-        return reported.pop();
+        return reported.length > 0 && reported.splice(0).join(', ');
       });
 
     await pi.waitForWifi();
