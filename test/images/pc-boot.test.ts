@@ -15,13 +15,13 @@ const FIRMWARE_STARTS = /BdsDxe: starting Boot\w+ "([^"]+)" from (\S+)/g;
 
 /** A disk that is installed from the image gets these arguments too. */
 const KERNEL_ARGUMENTS = `loglevel=5 systemd.mask=robonet.service systemd.mask=robonet-seed.service ${FOR_EMULATION}`;
+/** The serial login hangs up every other user of its line, so the job writes through the journal. */
 const UNIT = `[Unit]
 RequiresMountsFor=/boot/firmware
 [Service]
 Type=oneshot
 ExecStart=/bin/bash -c 'bash -e /boot/firmware/job.sh; echo the job ended with $$?'
-StandardOutput=tty
-TTYPath=/dev/ttyS0`;
+StandardOutput=journal+console`;
 
 /** The PC image with a job, and the machine that has it as its disk or as its stick. */
 async function pcWith(place: 'disk' | 'stick', script: string, job: string) {
@@ -76,7 +76,7 @@ install_with_seed vda "$(describe vda | cut -f 5)" </dev/null; sync`;
     pc.removeStick();
 
     // The first boot changes the disk's identifier, and renews the entry.
-    const first = await pc.bootUntil(/login: /);
+    const first = await pc.bootUntil(/Welcome to .*Debian/);
     expect(first).toMatchObject({ entry: 'roboNet', path: expect.stringContaining('HD(1,MBR,0x726F626E') });
     const second = await pc.bootUntil(/login: /);
     expect(second).toMatchObject({ entry: 'roboNet', path: expect.stringMatching(/HD\(1,MBR,0x(?!726F626E)/) });
@@ -86,11 +86,12 @@ install_with_seed vda "$(describe vda | cut -f 5)" </dev/null; sync`;
     // Each boot does one step. An altered byte spoils the signature of the first new shim.
     const steps = `card() { sh -eu /boot/firmware/script.sh '' pc "$@"; }
 shim=/usr/lib/shim/shimx64.efi.signed; present=/boot/firmware/EFI/BOOT/BOOTX64.EFI
+refusal=/var/lib/robonet-system/refused-loaders
 echo >>/var/boots; card end_fallback
 case $(wc -l </var/boots) in
   1) cp $shim /var/shim; printf x | dd of=$shim bs=1 seek=100000 conv=notrunc; card try_uefi_loaders ;;
-  2) cmp /var/shim $present; cp /var/shim $shim; echo outdated >>$present; card try_uefi_loaders ;;
-  3) cmp /var/shim $present; echo "entries: $(efibootmgr | grep -c roboNet)" ;;
+  2) test -e $refusal; cmp /var/shim $present; cp /var/shim $shim; echo outdated >>$present; card try_uefi_loaders ;;
+  3) test ! -e $refusal; cmp /var/shim $present; echo "entries: $(efibootmgr | grep -c roboNet)" ;;
 esac; sync`;
     const pc = await pcWith('disk', SYSTEM_SCRIPT, steps);
     expect((await pc.bootUntil()).output).toContain('the job ended with 0');
