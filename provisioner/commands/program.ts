@@ -38,7 +38,10 @@ export const program: ProgramSpec = {
   ],
   examples: [
     ['provision --scan', 'list the machines on the LAN and choose which ones join'],
-    ['provision pi@192.168.1.20 pi@192.168.1.21 --ask-password', 'provision two machines with one password'],
+    [
+      'provision --podman pi@192.168.1.20 pi@192.168.1.21 --ask-password',
+      'add two machines with one password, and install Podman, which apps need',
+    ],
     ['provision --inventory hosts.yaml --dry-run', 'show what would be done on each host'],
     ['provision --found home kitchen garage', 'create a mesh on the first host and join the second'],
     [

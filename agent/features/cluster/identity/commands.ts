@@ -150,7 +150,7 @@ export const commands: readonly CommandGroup[] = [
         name: 'bar',
         summary: 'ban a stolen or untrusted node, so that every member refuses it',
         description:
-          '`robonet node unbar` lifts the ban. To remove a node that you still trust, use `robonet node retire`, or `robonet node forget` if it is dead.',
+          '`robonet node unbar` lifts the ban. To remove a node that you still trust, use `robonet node retire`, or `robonet node forget` if it is dead. To lock out a stolen laptop or phone that has an operator key, use `robonet operator revoke`.',
         arguments: [nodeArgument],
         options: [{ flags: '--reason <text>', text: 'shown wherever it is refused' }, dryRunOption],
         examples: [

@@ -341,6 +341,13 @@ const verbs: readonly VerbSpec[] = [
 export const commands: readonly CommandGroup[] = [
   {
     topic: 'Run work',
-    commands: [{ name: 'app', summary: 'install, update and manage apps, which are Docker Compose projects', verbs }],
+    commands: [
+      {
+        name: 'app',
+        summary: 'install, update and manage apps, which are Docker Compose projects',
+        description: 'To move an app with its data to a node of your choice, use `robonet volume move`.',
+        verbs,
+      },
+    ],
   },
 ];

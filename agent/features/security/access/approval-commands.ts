@@ -39,6 +39,8 @@ const add: VerbSpec = {
 const revoke: VerbSpec = {
   name: 'revoke',
   summary: 'revoke an operator on every node',
+  description:
+    'Use this for a person who has left, or for a lost laptop or phone. If a stolen machine is a node, also run `robonet node bar`.',
   arguments: [{ form: '<name>', text: "the operator's name or public key" }],
   options: [
     { flags: '--keep', text: "keep the operator's apps, backups, alerts and workflows running, with your rights" },

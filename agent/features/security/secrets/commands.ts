@@ -19,7 +19,7 @@ export const commands: readonly CommandGroup[] = [
             name: 'set',
             summary: 'store or replace a secret',
             description:
-              'The value comes from a prompt, standard input or a file, and is encrypted before it leaves this command. A replaced secret keeps its nodes unless you name others.',
+              'The value comes from a prompt, standard input or a file, and is encrypted before it leaves this command. A replaced secret keeps its nodes unless you name others. Secrets are for services and tasks. Give an app its passwords in the `.env` file beside its Compose file, and run `robonet app up`.',
             arguments: [
               nameArgument,
               { form: '[refused...]', text: 'never give the value here: other users can see arguments' },
