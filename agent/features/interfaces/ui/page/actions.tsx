@@ -9,10 +9,10 @@ import { NoticeView } from './notice.tsx';
 import { hrefOf } from './route.ts';
 
 const MESSAGE_MS = 8_000;
-/** A longer message stays until it is dismissed. */
+/** The longest message that disappears by itself. A longer message stays until it is dismissed. */
 const BRIEF_CHARACTERS_MAX = 80;
 
-/** Shows the progress and the outcome of some work. False if it failed. */
+/** Runs `work`, and shows its progress and outcome. Resolves to false if the work failed. */
 type Track = (text: string, work: (progress: (text: string) => void) => Promise<Outcome>) => Promise<boolean>;
 
 export const Controls = createContext<{ press: (button: Button) => void; track: Track }>({
@@ -20,7 +20,7 @@ export const Controls = createContext<{ press: (button: Button) => void; track: 
   track: () => Promise.resolve(false),
 });
 
-/** `subject` tells a screen reader which row a button belongs to. */
+/** Renders buttons for actions. `subject` names their table row for screen readers. */
 export function Buttons({
   buttons = [],
   subject,
@@ -48,7 +48,7 @@ export function Buttons({
 interface Props {
   route: Route;
   onDone: () => void;
-  /** The pressed button has disappeared. */
+  /** Called when the pressed button has disappeared, so that the focus can move elsewhere. */
   onFocusLost: () => void;
   children: ComponentChildren;
 }

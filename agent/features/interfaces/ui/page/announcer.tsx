@@ -1,4 +1,4 @@
-/** Tells a screen reader of each problem that appears while the page is open. */
+/** Announces to screen readers each problem that appears while the page is open. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Page } from '../panels/protocol.ts';

@@ -11,7 +11,7 @@ import { hrefOf } from './route.ts';
 
 const CARDS_AT_ONCE = 18;
 const icons = new Map<string, string | null>();
-/** One at a time, because a node without internet answers slowly, and the page needs the other connections. */
+/** Loads icons one at a time: a node without internet is slow, and the page needs the other connections. */
 let iconQueue = Promise.resolve();
 
 function EntriesView({ entries = [] }: { entries: Entries | undefined }): JSX.Element | null {

@@ -7,7 +7,7 @@ import { formatValue } from './format.ts';
 
 const HEIGHT = 170;
 const DAY_S = 86_400;
-/** These work on both themes, so a change of theme needs no redraw. */
+/** The colours of the series. They work on both themes, so a change of theme needs no redraw. */
 const COLOURS = ['#6366f1', '#10b981', '#f59e0b', '#0ea5e9', '#ec4899'];
 const FIRST_COLOUR: Partial<Record<Unit, number>> = { 'bytes/s': 3, celsius: 2, watts: 2, bytes: 1, count: 4 };
 const AXIS = {

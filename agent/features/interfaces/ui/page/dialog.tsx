@@ -10,7 +10,7 @@ import { Folded, NoticeView } from './notice.tsx';
 
 interface Props {
   route: Route;
-  /** The browser shows another page by now. */
+  /** Whether the browser has moved to another page since the dialog opened. */
   hasLeft: boolean;
   button: Button;
   draft: Values | undefined;

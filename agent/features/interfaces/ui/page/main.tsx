@@ -142,7 +142,7 @@ function Search({ label, route }: { label: string; route: Route }): JSX.Element 
   );
 }
 
-/** Switching back to the system's theme follows the system again. */
+/** Toggles between light and dark. Switching back to the system's theme makes the page follow the system again. */
 function switchTheme(): void {
   const opposite = matchMedia('(prefers-color-scheme: dark)').matches ? 'light' : 'dark';
   writeSetting(THEME_KEY, readSetting(THEME_KEY) === opposite ? '' : opposite);

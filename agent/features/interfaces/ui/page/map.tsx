@@ -1,4 +1,4 @@
-/** The mesh as the answering node sees it. A large mesh becomes a field of dots; the table below it serves keyboards and screen readers. */
+/** The mesh as the serving node sees it. A large mesh is drawn as dots; keyboards and screen readers use the table. */
 import type { JSX } from 'preact';
 import type { MapNode } from '../panels/protocol.ts';
 import { formatValue } from './format.ts';

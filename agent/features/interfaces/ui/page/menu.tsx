@@ -20,7 +20,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   Automation: ['workflows', 'tasks', 'voice', 'forge'],
 };
 
-/** A panel that no group names is under Advanced. */
+/** Groups the menu entries by `GROUPS`. A panel that no group names goes under Advanced. */
 function grouped(entries: readonly Entry[]): readonly (readonly [string, readonly Entry[]])[] {
   const named = Object.entries(GROUPS).map(
     ([title, ids]) => [title, ids.flatMap((id) => entries.filter((entry) => entry.id === id))] as const,

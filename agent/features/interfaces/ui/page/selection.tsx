@@ -8,7 +8,7 @@ import { Buttons } from './actions.tsx';
 interface Selection {
   /** The ids of the rows that match the filters, on all pages. */
   readonly offered: readonly string[];
-  /** A part of `offered`, so that no button acts on a row that a filter hides. */
+  /** The selected IDs: always a subset of `offered`, so that no button acts on a row that a filter hides. */
   readonly chosen: readonly string[];
   readonly choose: (ids: readonly string[]) => void;
 }

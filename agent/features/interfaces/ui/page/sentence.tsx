@@ -25,7 +25,7 @@ export function Sentence({ onRun }: { onRun: () => void }): JSX.Element {
   const card = useRef<HTMLElement>(null);
   useEffect(() => card.current?.focus(), [state?.plan, state?.error]);
 
-  /** An answer is dropped if the user has moved on meanwhile. */
+  /** Sends a request and shows its result, unless the user has moved on meanwhile. */
   const request = async (before: State, load: () => Promise<Partial<State>>): Promise<void> => {
     const waiting = { ...before, isBusy: true };
     setState(waiting);

@@ -14,7 +14,7 @@ const USED_CODE_KEY = 'robonet-used-code';
 const POLLS_PER_OFFER = 5;
 const STORAGE_ADVICE =
   'Your code is still unused. Leave private browsing, allow website data, or open this address in another browser.';
-/** Safari on iOS deletes the key of a site that was not visited for a while, but not that of a Home Screen app. */
+/** Whether this is Safari on iOS, which deletes the key of a site left unvisited, unless it is a Home Screen app. */
 const losesKey = 'standalone' in navigator && navigator.standalone === false && navigator.maxTouchPoints > 0;
 
 function Card({ title, children }: { title: string; children: ComponentChildren }): JSX.Element {
@@ -57,7 +57,7 @@ export function SignIn({ onSaved }: { onSaved: () => void }): JSX.Element {
   );
 }
 
-/** `code` is from a link. Without one, it is typed. */
+/** The pairing form. `code` is the pairing code from a link; if it is empty, the user types the code. */
 export function Pairing({ code }: { code: string }): JSX.Element {
   const [typed, setTyped] = useState(code);
   const [message, setMessage] = useState<Message>();
@@ -113,7 +113,7 @@ export function Pairing({ code }: { code: string }): JSX.Element {
   );
 }
 
-/** The code's key pairs the browser's own. Where it cannot, as without a quorum, the browser keeps using it. */
+/** Pairs the browser's `own` key with a sign-in code. If that fails, as without a quorum, keeps the code's key. */
 async function recover(code: string, own: CryptoKeyPair): Promise<void> {
   const printed = await keyOfCode(code, await post<string[]>('recovery-keys', {}));
   if (printed === undefined) throw new Error('This code is wrong, or was revoked.');

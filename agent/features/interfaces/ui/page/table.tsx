@@ -16,7 +16,7 @@ function sortKey(cell: Cell | undefined = null): string | number | null {
   return cell === null || typeof cell !== 'object' ? cell : 'text' in cell ? cell.text : cell.value;
 }
 
-/** Missing values come last in both directions. */
+/** Compares two cells for sorting. Missing values come last in both directions. */
 function compare(a: Cell | undefined, b: Cell | undefined, direction: number): number {
   const left = sortKey(a);
   const right = sortKey(b);

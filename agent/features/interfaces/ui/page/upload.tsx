@@ -8,7 +8,7 @@ import { pause } from './connection.ts';
 
 const PART_BYTES_MIN = 8 * 2 ** 20;
 const PARTS_MAX = 5_000;
-/** Enough for another node to take over the page. */
+/** The most attempts of one upload request: enough for another node to take over the page. */
 const ATTEMPTS = 12;
 const NAMES_SHOWN_MAX = 5;
 
