@@ -21,7 +21,7 @@ import type { CommandView } from '#mesh/ledger/command-view.ts';
 import { requesterText } from '#mesh/approvals/requester.ts';
 
 const LOG_BYTES_MAX = 64 * 1024 * 1024;
-/** In the table; `robonet audit REQUEST` shows all of it. */
+/** The most characters of a command that the table shows. `robonet audit REQUEST` shows the whole command. */
 const WHAT_CHARACTERS_MAX = 96;
 const exportedLog = z.looseObject({ type: z.literal('robonet-log'), v: z.literal(1), entries: z.array(z.string()) });
 
@@ -108,7 +108,7 @@ function shortened(text: string): string {
   return text.length > WHAT_CHARACTERS_MAX ? `${text.slice(0, WHAT_CHARACTERS_MAX - 1)}…` : text;
 }
 
-/** One command's history: request, approvals and outcomes. */
+/** Returns the lines that show one command in detail: its request, approvals and outcomes. */
 function closeUp(view: CommandView): readonly string[] {
   const { reason, decisions, outcomes, entries, phase } = view;
   const said = decisions.map(({ name, approves, person, why }) => [

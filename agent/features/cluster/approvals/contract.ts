@@ -28,7 +28,7 @@ const operation = z.strictObject({
 
 export type OperatorView = z.infer<typeof operator>;
 
-/** A command to check. New features use `operation`. */
+/** The input of `approvals.preview`: the high-risk command to check. New features use the kind `operation`. */
 const previewed = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('operation'), operation }),
   z.strictObject({ kind: z.enum(['operator-add', 'operator-revoke']), operator }),

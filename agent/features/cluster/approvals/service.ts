@@ -55,7 +55,8 @@ async function allDependants({ features, api }: Platform, holder: Holder): Promi
     (api.call as (name: string, input: Holder) => Promise<Dependant[]>)(method, holder);
   const lists: Promise<Dependant[]>[] = [];
   for (const { name, contract } of features) {
-    // Loading all features in one turn blocks the event loop for so long that the other members suspect this node.
+    // Loading all features in one event-loop turn would block for so long that other nodes suspect this node has
+    // failed.
     await nextTurn();
     const method = `${name}.dependants`;
     if ((await contract?.())?.contract.api?.[method] === undefined) continue;

@@ -10,7 +10,7 @@ const OPERATIONS = {
   update: 'updated, upgraded',
 };
 
-/** Verifies the log as `robonet audit` does. */
+/** Answers a question about past high-risk commands, after verifying the mesh log as `robonet audit` does. */
 async function auditAnswer(
   entries: readonly string[],
   asked: {

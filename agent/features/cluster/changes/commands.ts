@@ -1,4 +1,7 @@
-/** The commands that change something for `status` and `operations`, which cannot import the drivers. */
+/**
+ * The subcommands of `status` and `operations` that make changes. They are declared here because those two features
+ * cannot import this feature, which depends on them.
+ */
 import { agentSilent, notApproved } from '#agent/cli/options.ts';
 import { operationId, waitExits } from '#agent/features/cluster/operations/public/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';

@@ -1,4 +1,7 @@
-/** Plans the changes that features declare. The drivers of the clients are in `public/` (docs/internals/changes.md). */
+/**
+ * Plans the changes that features declare. The code with which each kind of client runs a change is in `public/`
+ * (docs/internals/changes.md).
+ */
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
 

@@ -1,4 +1,7 @@
-/** Operations on the web page. Their own feature comes before this one, and cannot import its drivers. */
+/**
+ * The Operations panel of the web page. It is here because its buttons run changes, and the operations feature cannot
+ * import this feature, which depends on it.
+ */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Panel, Row, Tone } from '#agent/platform/contract/panel.ts';
 import { isOpen, type OperationView } from '#agent/platform/operations/view.ts';

@@ -11,7 +11,10 @@ const saved = z.object({
   label: z.string().optional(),
 });
 
-/** What the mesh adds to an edit when it plans the change. A rollout's `check` runs a command, so it is not among them. */
+/**
+ * The fields that the mesh adds to a change when it plans it, which the signature of a restore does not cover. A
+ * rollout's `check` runs a command, so it is not among them.
+ */
 const PLANNED_FIELDS = [
   'version',
   'id',

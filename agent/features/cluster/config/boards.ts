@@ -1,6 +1,6 @@
 /**
- * Remembers each member's board, to recognise it when it returns with a new identity. Any machine can claim a MAC
- * address, so a match only leads to an offer.
+ * Records each node's hardware, to recognise a machine that returns with a new identity. Any machine can claim a MAC
+ * address, so a match only leads to an offer to restore it.
  */
 import { ignoreFault } from '#core/errors/fault.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -13,9 +13,15 @@ import { CONFIG_LIMITS } from './public/limits.ts';
 import type { Entry } from './public/records.ts';
 
 const FILE = { name: 'boards.json', isCache: true };
-/** A new member's capabilities arrive shortly after it. */
+/**
+ * The delay before the hardware is recorded after a change, because a new node's capabilities arrive shortly after it
+ * joins.
+ */
 const SETTLE_MS = 2_000;
-/** The page asks whenever it lists a waiting machine. */
+/**
+ * The timeout for asking a voter for its hardware records. It is short because the page asks whenever it lists a
+ * waiting machine.
+ */
 const ASK_MS = 3_000;
 
 interface Board {
@@ -23,11 +29,14 @@ interface Board {
   readonly name: string;
   readonly joinedAt: number;
   readonly labels: Readonly<Record<string, string>>;
-  /** Empty if two members that were online together had the same address, as agents on one machine do. */
+  /**
+   * The machine's MAC addresses. Empty if two nodes that were online together had the same address, as agents on one
+   * machine do.
+   */
   readonly macs: readonly string[];
-  /** When it was last online. Release 0.3 records neither this nor the disk. */
+  /** Whether the node was a voter when it was last online. Release 0.3 records neither this nor `dataDisk`. */
   readonly wasVoter?: boolean | undefined;
-  /** See `DATA_DISK_SKILL`. */
+  /** The ID of the node's data disk, as its `DATA_DISK_SKILL` skill announces it. */
   readonly dataDisk?: string | undefined;
 }
 
@@ -42,7 +51,10 @@ export interface Reflashed {
 const hasMac = ({ capabilities }: Machine, macs: readonly string[]): boolean =>
   capabilities?.macs.some((mac) => macs.includes(mac)) === true;
 
-/** Writes only when a member has changed. Returns the function that stops it. */
+/**
+ * Keeps the record of each node's hardware current, and calls `onReflashed` if a machine seems to have been re-flashed.
+ * Writes only when a node has changed. Returns a function that stops the recording.
+ */
 export function rememberBoards(platform: Platform, onReflashed: () => void): () => void {
   let timer: NodeJS.Timeout | undefined;
   const update = (): void => {
@@ -70,7 +82,10 @@ export function rememberBoards(platform: Platform, onReflashed: () => void): () 
   };
 }
 
-/** Another board counts if it is the successor of a closed identity, or has the name of a removed one. */
+/**
+ * Returns the online nodes and waiting machines that seem to replace an absent identity, mainly by their MAC addresses.
+ * Other hardware counts too if it is the successor of a closed identity, or has the name of a removed node.
+ */
 export function findReflashed({ state, members, node }: Platform, boards = readBoards(state)): readonly Reflashed[] {
   const online = members.online();
   const onlineAids = new Set(online.map(({ aid }) => aid));
@@ -96,8 +111,8 @@ export function findReflashed({ state, members, node }: Platform, boards = readB
 }
 
 /**
- * Like `findReflashed`, but also with the boards that the voters remember. A node that joined later, such as the
- * re-flashed board itself, has never seen the former identity.
+ * Like `findReflashed`, but also uses the voters' hardware records. A node that joined later, such as the re-flashed
+ * machine itself, has never seen the former identity.
  */
 export async function findReflashedInMesh(platform: Platform): Promise<readonly Reflashed[]> {
   const { members, rpc, state } = platform;
@@ -113,13 +128,13 @@ export async function findReflashedInMesh(platform: Platform): Promise<readonly 
   return findReflashed(platform, best);
 }
 
-/** The boards of the identities that are not online. */
+/** Returns this node's hardware records of the identities that are not online. */
 export function absentBoards({ state, members }: Platform): readonly Board[] {
   const online = new Set(members.online().map(({ aid }) => aid));
   return readBoards(state).filter(({ aid }) => !online.has(aid));
 }
 
-/** By key, the settings that a board gets back. */
+/** Returns the name, labels and node settings that a re-flashed machine gets back, by key. */
 export function settingsOf(former: Board, entries: readonly Entry[]): Record<string, unknown> {
   const own = entries.filter(({ scope }) => scope === `node:${former.aid}`);
   return Object.fromEntries([
@@ -129,7 +144,10 @@ export function settingsOf(former: Board, entries: readonly Entry[]): Record<str
   ]);
 }
 
-/** A pinned app outlives its agent, so any other machine at the former address may still run it. */
+/**
+ * Whether the former node may still be running its apps. A pinned app outlives its agent, so any other machine that
+ * responds at the former address counts.
+ */
 export async function mayBeRunning({ members, node }: Platform, { member, former }: Reflashed): Promise<boolean> {
   const { liveness = 'left', address = null } = members.get(former.aid) ?? {};
   if (liveness === 'left') return false;

@@ -150,7 +150,10 @@ declare module '#agent/platform/contract/contract.ts' {
   }
   interface Provided {
     config: {
-      /** By key, the labels that approved changes give the node. Null hides one of its own. */
+      /**
+       * Returns the labels that approved changes give the node, by key. A null value hides a label of the node's own
+       * config.yaml.
+       */
       labelsOf(node: string): ReadonlyMap<string, unknown>;
     };
   }

@@ -11,7 +11,10 @@ import type { Change } from './public/records.ts';
 const RETRY_MS = 1_000;
 const PEERS_PER_ATTEMPT = 3;
 
-/** The warnings of this node's features, by code. */
+/**
+ * Returns the texts of this node's warnings and critical problems, by code. Problems about the configuration are left
+ * out.
+ */
 export function currentProblems({ problems }: Platform): ReadonlyMap<string, string> {
   return new Map(
     problems().flatMap(({ code, severity, text }) =>
@@ -20,7 +23,10 @@ export function currentProblems({ problems }: Platform): ReadonlyMap<string, str
   );
 }
 
-/** Why the settings must be reverted, or null. Problems in `known` predate them. */
+/**
+ * Checks the settings on trial. Returns why they must be reverted, or null if they work. The problems in `known`
+ * predate the trial and are ignored.
+ */
 export async function findFailure(
   platform: Platform,
   rollout: Change['rollout'],
@@ -38,7 +44,10 @@ export async function findFailure(
   return rollout?.check === undefined ? null : runCheck(platform, rollout.check, signal);
 }
 
-/** Open links survive a change of port, so only a new inbound connection proves anything. Nobody dials a remote device. */
+/**
+ * Whether another node can open a new connection to this node. Open links survive a change of port, so they prove
+ * nothing. A remote device always passes, because no node dials it.
+ */
 async function isReachable({ members, rpc, node }: Platform, signal: AbortSignal): Promise<boolean> {
   if (isRemote(members.self()) || members.list().every((member) => member.self || isRemote(member))) return true;
   for (

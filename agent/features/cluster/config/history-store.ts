@@ -1,4 +1,4 @@
-/** Reads and writes the configuration history in the replicated store. */
+/** Reads and writes the configuration history in the key-value store. */
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { Write } from '#mesh/store/types.ts';
 import { progressOf, slotOf } from './history.ts';
@@ -17,7 +17,7 @@ export class HistoryStore {
     this.#store = store;
   }
 
-  /** This node's copy; works without a quorum. */
+  /** Returns the history from this node's copy of the store. Works without a quorum. */
   local(): History & { readonly revision: number } {
     const { entries, revision } = this.#store.at(CHANGES, changeSchema).local.list('');
     const baseline = this.#store.at(BASELINE, entrySchema).local.list('').entries;
@@ -43,7 +43,10 @@ export class HistoryStore {
     await this.#store.put(reportKey(aid, version), outcome);
   }
 
-  /** Returns the id of the approval request. Of two changes with the same version, only the first takes effect. */
+  /**
+   * Requests approval for a change, and returns the request's ID. If two changes have the same version, only the first
+   * takes effect.
+   */
   async propose(history: History, change: Change, summary: string): Promise<string> {
     const key = changeKey(change.version);
     const writes: Write<unknown>[] = [{ kind: 'put', key, value: change }, ...compaction(history)];
@@ -52,7 +55,7 @@ export class HistoryStore {
   }
 }
 
-/** Merges the oldest change into the baseline once the history is full. */
+/** Returns the writes that merge the oldest change into the baseline, or none until the history is full. */
 function compaction(history: History): readonly Write<unknown>[] {
   const [oldest] = history.changes;
   if (oldest === undefined || history.changes.length < CONFIG_LIMITS.historyMax) return [];

@@ -8,7 +8,9 @@ export function latestVersion({ changes }: History): number {
   return changes.at(-1)?.version ?? 0;
 }
 
-/** `waitingFor` lists the nodes of the current stage that have not reported. */
+/**
+ * Returns the state of a change's rollout. `waitingFor` lists the nodes of the current stage that have not reported.
+ */
 export function progressOf(
   { changes, reports }: History,
   { version, rollout }: Change,
@@ -41,7 +43,7 @@ export function fold(
   return [...entries.values()];
 }
 
-/** The layers after all completed changes up to a version. */
+/** Returns the entries of all layers after the completed changes up to and including `version`. */
 export function entriesAt(history: History, version = Infinity): readonly Entry[] {
   return fold(
     history.baseline,

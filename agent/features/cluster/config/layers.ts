@@ -13,9 +13,9 @@ export interface Target {
 
 export interface Resolution {
   readonly key: string;
-  /** Lowest precedence first; the last one wins. */
+  /** The entries that set this key, lowest precedence first. The last entry wins. */
   readonly layers: readonly Entry[];
-  /** The mesh's value, if a different local one keeps it from taking effect. */
+  /** The mesh's entry for this key, if a different value in config.yaml or a flag keeps it from taking effect. */
   readonly blocked: Entry | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** How far this node has come in the history, kept across restarts. */
+/** This node's progress through the configuration history, kept across restarts. */
 import * as z from 'zod';
 import type { FeatureState } from '#agent/platform/state/state.ts';
 import { outcomeSchema } from './public/records.ts';
@@ -19,7 +19,10 @@ export function emptyState(mesh: string | null): NodeState {
   return { mesh, revision: 0, version: 0, outcomes: {} };
 }
 
-/** With a missing or damaged file, the node goes through the history again. */
+/**
+ * Reads this node's saved progress. A missing or damaged file gives the empty state, so the node goes through the
+ * history again.
+ */
 export function readState(files: FeatureState): NodeState {
   return files.file(FILE).readJson((json) => stateSchema.parse(json)).value ?? emptyState(null);
 }

@@ -18,10 +18,10 @@ import { showValue } from './public/diff-lines.ts';
 import { viewSettings } from './views.ts';
 import { stagesOf } from '#agent/platform/control/stages.ts';
 
-/** These can cut a node off, so they are always staged. */
+/** The settings that can cut a node off the network. Changes to them are always staged. */
 const NETWORK_KEYS: readonly string[] = ['port', 'interfaces', 'discovery', 'peers'];
 
-/** Null if nothing would change. */
+/** Validates a request, and returns the change that it amounts to, or null if nothing would change. */
 export async function planChange(platform: Platform, history: History, request: ChangeRequest): Promise<Change | null> {
   const version = latestVersion(history) + 1;
   if ((request.ifVersion ?? version) !== version)
@@ -89,7 +89,10 @@ function refuseOverlap(running: Change | undefined, edits: readonly Assignment[]
   });
 }
 
-/** The last assignment to a slot counts. Repeating a value that a node reverted is a change, so that the node tries again. */
+/**
+ * Returns the edits that `wanted` makes to the present entries; the last assignment to a scope and key counts.
+ * Repeating a value that a node reverted is an edit, so that the node tries again.
+ */
 function difference({ reports }: History, entries: readonly Entry[], wanted: readonly Assignment[]): Edit[] {
   const current = new Map(entries.map((entry) => [slotOf(entry), entry]));
   return [...new Map(wanted.map((each) => [slotOf(each), each]))].flatMap(
@@ -103,7 +106,10 @@ function difference({ reports }: History, entries: readonly Entry[], wanted: rea
   );
 }
 
-/** What config.yaml sets on each of these nodes, for those that answer. */
+/**
+ * Returns what config.yaml sets on each of these nodes, keyed by the scope `node:ID`. Nodes that do not respond are
+ * left out.
+ */
 async function localValues({ rpc }: Platform, nodes: readonly NodeView[]): Promise<ReadonlyMap<string, Values>> {
   const values = new Map<string, Values>();
   await Promise.all(
@@ -118,7 +124,10 @@ async function localValues({ rpc }: Platform, nodes: readonly NodeView[]): Promi
   return values;
 }
 
-/** A node's layer replaces the value that its config.yaml has now, but no later edit of that file. */
+/**
+ * Records in each node assignment the config.yaml value that it overrides. A node's layer replaces the value that the
+ * file has now, but not a later edit of the file.
+ */
 async function overrideLocal(
   platform: Platform,
   entries: readonly Entry[],
@@ -167,7 +176,7 @@ function checkNames(members: readonly NodeView[], edits: readonly Edit[], after:
   }
 }
 
-/** Rules about a whole map, such as its size, hold for each layer. */
+/** Throws if an edited map setting breaks a rule about the whole map, such as its size, in any edited layer. */
 async function checkMaps({ features }: Platform, edits: readonly Edit[], after: readonly Entry[]): Promise<void> {
   const within = (name: string): readonly Edit[] =>
     edits.filter(({ key, value }) => key.startsWith(`${name}.`) && value !== undefined);

@@ -1,4 +1,4 @@
-/** What `robonet status` says about the configuration. */
+/** The problems that `robonet status` reports about the configuration. */
 import { fact } from '#agent/platform/health/obligation.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { isDeepStrictEqual } from 'node:util';

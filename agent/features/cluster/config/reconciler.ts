@@ -32,7 +32,7 @@ export class Reconciler {
     this.#savedOverlay = platform.liveSettings.overlay;
   }
 
-  /** This node's layers, including a change on trial. */
+  /** Returns, for each key, the layers that set it on this node, including a change on trial. */
   resolutions(history: History = this.#store.local()): readonly Resolution[] {
     const { outcomes } = this.#state;
     const baseline = history.baseline.filter(({ version }) => outcomes[version]?.failure == null);
@@ -46,7 +46,10 @@ export class Reconciler {
     });
   }
 
-  /** Resolves after a pass that started after this call. A failed pass is logged and retried. */
+  /**
+   * Schedules a reconciliation pass, and resolves after a pass that started after this call. A failed pass is logged
+   * and retried.
+   */
   run(): Promise<void> {
     if (
       this.#trial !== undefined &&
@@ -147,7 +150,10 @@ export class Reconciler {
     this.#record(change, failure);
   }
 
-  /** Successes matter only to the rollout; failures are reported by every node. */
+  /**
+   * Writes this node's trial results to the store. A node in the rollout's stages reports every result; any other node
+   * reports only failures.
+   */
   async #report({ changes, reports }: History, aid: string): Promise<void> {
     for (const { version, rollout } of changes) {
       const outcome = this.#state.outcomes[version];

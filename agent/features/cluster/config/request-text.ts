@@ -21,7 +21,10 @@ function effectOf({ scope, key, value }: Assignment, { nameOf }: WriteContext): 
   return change(value == null ? `unset ${key} for ${target}` : `set ${key} to ${showValue(value)} for ${target}`);
 }
 
-/** A full history moves the edits of its oldest change into the baseline, which changes no setting. */
+/**
+ * Returns the edits of the changes that this transaction deletes. A full history moves the edits of its oldest change
+ * into the baseline, which changes no setting.
+ */
 function compactedEdits({ names, current, after }: WriteContext): readonly Edit[] {
   return names(CHANGES)
     .filter((name) => after(CHANGES + name) === undefined)

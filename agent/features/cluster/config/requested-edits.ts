@@ -45,7 +45,10 @@ function scopeOf({ members }: Platform, { node, label }: Requested): string {
   return `label:${label}`;
 }
 
-/** Moves the name, labels and node layer of a board's former identity to its new one. */
+/**
+ * Returns the assignments that give a re-flashed node the name, labels and node settings of its former identity. Throws
+ * if it has no known former identity.
+ */
 export async function restoration(
   platform: Platform,
   node: string,

@@ -15,7 +15,10 @@ import { conflictText, summarize, viewChange, viewSettings } from './views.ts';
 
 const DEADLINE = { timeoutMs: CONFIG_LIMITS.answerMsMax };
 
-/** The catalog and the planner bring a YAML parser, which a node that only follows changes does not load. */
+/**
+ * Starts the config feature. The catalog and the planner are imported lazily, because they bring a YAML parser that a
+ * node that only follows changes does not need.
+ */
 export function start(platform: Platform): Service<'config'> {
   const { node, members, rpc, features, liveSettings } = platform;
   const store = new HistoryStore(platform.store);
@@ -149,7 +152,10 @@ async function describe(
   return matching.length > 0 ? matching : viewSettings({ [key]: null }, [], []);
 }
 
-/** Asks the online nodes at once; the results are in name order. */
+/**
+ * Calls `ask` for all online nodes in parallel. Returns the responses in name order, and in `silent` the names of nodes
+ * that are offline or failed.
+ */
 async function gather<Answer>(
   nodes: readonly NodeView[],
   ask: (aid: string) => Promise<Answer>,

@@ -14,11 +14,14 @@ import {
 } from '#agent/platform/contract/vocabulary.ts';
 import type { ChangeView } from './public/schemas.ts';
 
-/** Listed here, because the catalogue of settings loads the contract of every feature. `vocabulary.test.ts` of the language feature compares the two. */
+/**
+ * The keys of the settings that sentences can name. They are listed here because the catalogue of settings loads the
+ * contract of every feature. `vocabulary.test.ts` of the language feature compares the two.
+ */
 const KEYS = `discovery labels tasks_per_user log_level metrics.enabled logs.enabled objects.copies objects.nodes objects.grace objects.keep objects.purge_grace objects.capacity objects.daily_writes volumes.disk
   holds.limit holds.window images.insecure images.mirrors images.proxy
   ingress.proxy ingress.dns plugins.scripts plugins.on_violation forge.daily_tokens voice.language voice.alertNodes voice.quietHours voice.sttServer voice.ttsServer`;
-/** Everyday words, which name a setting only beside the word "setting". */
+/** The setting keys that are also everyday words. They name a setting only beside the word "setting". */
 const PLAIN_KEYS = 'name class port interfaces peers skills folders tasks';
 const ALIASES: Readonly<Record<string, readonly string[]>> = {
   log_level: [
@@ -48,7 +51,9 @@ const ALIASES: Readonly<Record<string, readonly string[]>> = {
   'forge.daily_tokens': ['token limit', 'daily token limit'],
   'voice.quietHours': ['quiet hours'],
 };
-/** The parser keeps its index as long as it gets the same list. */
+/**
+ * The names of all settings. It is one constant because the parser keeps its index only while it gets the same array.
+ */
 const SETTING_NAMES = [...KEYS.split(/\s+/), ...PLAIN_KEYS.split(' ').map((plain) => `${plain} setting`)];
 const SETTING: NameType = {
   nouns: 'setting, option, config, configuration, value, parameter, config key, config option, config value',
@@ -145,7 +150,7 @@ const toggle = (verbs: string, isOn: boolean): AnyFrame =>
     answer: changed,
   });
 
-/** The new names of a node that can be spoken. */
+/** The new node names that a speech recogniser is offered for a rename. */
 const PLACES = `attic, balcony, barn, basement, bathroom, bedroom, cabin, cellar, closet, den, downstairs, garage, garden, greenhouse, hall, hallway,
   kitchen, loft, lounge, office, pantry, porch, shed, studio, study, upstairs, workshop`;
 

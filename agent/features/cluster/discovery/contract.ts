@@ -7,11 +7,11 @@ import type { Presence } from './presence.ts';
 
 export interface DiscoveryInterface {
   readonly presence: Presence;
-  /** Discovered boards that belong to no mesh and are not among these requests. */
+  /** Returns the discovered machines that belong to no mesh and are not among these admission requests. */
   pendingBoards(requests: readonly AdmissionRequest[]): readonly PendingBoard[];
   /** Sets what is advertised about this node until it is a member. */
   describePending(describe: () => PendingProperties | null): void;
-  /** Addresses or membership may have changed. */
+  /** Registers a listener that is called when addresses or membership may have changed. */
   onChange(listener: () => void): void;
 }
 

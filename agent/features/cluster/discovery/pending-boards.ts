@@ -1,11 +1,14 @@
-/** Boards that advertise themselves but have not joined. */
+/** Machines that advertise themselves but have not joined. */
 import type { AdmissionRequest } from '#mesh/node/state/views.ts';
 import type { PendingBoard } from './public/pending-board.ts';
 import type { AgentSighting } from './public/discovery.ts';
 
 const MEBIBYTE = 1024 ** 2;
 
-/** Discovered boards that are in no mesh and not in this node's lobby. */
+/**
+ * Returns the discovered machines that advertise that they cannot join, except those that have an admission request at
+ * this node.
+ */
 export function boardsThatWait(
   agents: readonly AgentSighting[],
   requests: readonly AdmissionRequest[],

@@ -18,18 +18,23 @@ import type { InterfaceVerdict } from '#provisioner/network/interfaces.ts';
 import type { AdvertisedState, PendingProperties } from '#provisioner/discover/mdns/txt.ts';
 
 const PROTOCOL_VERSION = 1;
-/** While a member is missing, known addresses are hinted again at this interval, and one of the members queries the LAN. */
+/**
+ * The interval at which, while a node is missing, known addresses are hinted again and one node of the mesh queries the
+ * LAN.
+ */
 const SEEK_MS = 5 * SECOND;
-/** The addresses of a large LAN are hinted less often. */
+/**
+ * The interval between repeated hints for each discovered agent, so that a large LAN's addresses are hinted less often.
+ */
 const SEEK_MS_PER_AGENT = SECOND / 2;
 
 export interface PresenceOptions {
   readonly node: MeshNode;
   readonly settings: EffectiveSettings;
-  /** The extra properties that a joining machine advertises; null for others. */
+  /** Returns the extra properties that a joining machine advertises, or null if this machine has none. */
   readonly pending: () => PendingProperties | null;
   readonly onEvent: (event: OwnEvent) => void;
-  /** Addresses or the mesh's state may have changed. */
+  /** Called when addresses or the mesh's state may have changed. */
   readonly onChange: () => void;
   readonly log: Log;
   readonly health: Health;
@@ -42,7 +47,7 @@ export class Presence {
   #seeks = 0;
   #unsubscribe: () => void = () => undefined;
   #timer: Timer | undefined;
-  /** Coalesces the events of one event-loop turn. */
+  /** The scheduled refresh of the advertisement, which coalesces the events of one event-loop turn. */
   #refresh: NodeJS.Immediate | undefined;
 
   constructor(options: PresenceOptions) {
@@ -86,7 +91,7 @@ export class Presence {
     await this.discovery.stop();
   }
 
-  /** Sends nothing if the advertisement is unchanged. */
+  /** Updates this node's mDNS advertisement from its mesh state. Sends nothing if the advertisement is unchanged. */
   refreshAdvertisement(): void {
     const { node, settings, onChange } = this.#options;
     onChange();
@@ -141,7 +146,10 @@ export class Presence {
     this.discovery.askUnlessAsked(SEEK_MS);
   }
 
-  /** Remote devices are not sought on the LAN, and need only one member themselves. */
+  /**
+   * Whether this node has no other node to search the LAN for. Remote devices are not searched for, and need to reach
+   * only one node themselves.
+   */
   #missesNobody(): boolean {
     const { state, nodes, self } = this.#options.node.status();
     const local = nodes.filter((node) => !node.self && !isRemote(node));

@@ -10,7 +10,7 @@ export type { HardwareWatch, OwnEvent };
 export interface HardwareInterface {
   readonly facts: FactsRoot;
   readonly watch: HardwareWatch;
-  /** Calls back with every sensor poll, which saves an idle agent another timer. */
+  /** Registers a listener that is called at every sensor poll, which saves an idle agent another timer. */
   onPoll(listener: () => void): void;
 }
 

@@ -9,7 +9,7 @@ const UNITS = '/sys/fs/cgroup/system.slice';
 const APP_UNIT = /^robonet-(?:container|service)-([a-z0-9-]+)\./;
 const SECTOR_BYTES = 512;
 
-/** Without `app`, of the whole disk. */
+/** The bytes written to a disk by one app, or by everything if `app` is unset. */
 interface Count {
   readonly disk: string;
   readonly app?: string;
@@ -18,14 +18,14 @@ interface Count {
 
 interface Reading {
   readonly at: number;
-  /** By their source. */
+  /** The write counters, keyed by their source: a disk, a systemd unit on a disk, or an app's copies. */
   readonly counters: ReadonlyMap<string, Count>;
 }
 
 export class DiskWriteHistory {
   readonly #facts: FactsRoot;
   readonly #metrics: () => readonly Sample[];
-  /** One for each hour of the last day, oldest first. */
+  /** One reading of the counters for each hour of the last day, oldest first. */
   #readings: readonly Reading[] = [];
 
   constructor(facts: FactsRoot, metrics: () => readonly Sample[]) {
@@ -33,13 +33,16 @@ export class DiskWriteHistory {
     this.#metrics = metrics;
   }
 
-  /** Call often. */
+  /** Takes a reading if the last reading is at least an hour old. Call it often; `now` is monotonic time. */
   poll(now: number): void {
     if (now - (this.#readings.at(-1)?.at ?? -Infinity) < HOUR) return;
     this.#readings = [...this.#readings, this.#read(now)].slice(-(DAY / HOUR));
   }
 
-  /** `dataFolder` adds its disk if that is a loop device. */
+  /**
+   * Returns each disk's writes per day, in total and by app. The disk under `dataFolder` is included even if it is a
+   * loop device.
+   */
   perDay(now: number, dataFolder: string | undefined): DiskWrites[] {
     const readings = [...this.#readings, this.#read(now)];
     const increases = readings.slice(1).flatMap((reading, index) => increasesBetween(readings[index], reading));
@@ -89,14 +92,20 @@ export class DiskWriteHistory {
   }
 }
 
-/** The cost of copies is an estimate, which must not exceed what the kernel has counted for the disk. */
+/**
+ * Scales the apps' writes down so that their sum is at most `bytesMax`. The writes of copies are an estimate, which
+ * must not exceed what the kernel has counted for the disk.
+ */
 function scaledTo(bytesMax: number, apps: DiskWrites['apps']): DiskWrites['apps'] {
   const total = apps.reduce((sum, { bytesPerDay }) => sum + bytesPerDay, 0);
   if (total <= bytesMax) return apps;
   return apps.map(({ name, bytesPerDay }) => ({ name, bytesPerDay: Math.floor((bytesPerDay * bytesMax) / total) }));
 }
 
-/** A counter starts again at 0 when its app restarts, or its disk is plugged in. */
+/**
+ * Returns how much each counter grew between two readings. A counter restarts at 0 when its app restarts or its disk is
+ * plugged in.
+ */
 function increasesBetween(earlier: Reading | undefined, later: Reading): readonly Count[] {
   return [...later.counters].map(([source, count]) => {
     const before = earlier?.counters.get(source)?.bytes ?? 0;

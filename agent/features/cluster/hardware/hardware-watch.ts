@@ -24,15 +24,18 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { DAY, HOUR, MINUTE, SECOND, type Millis } from '#core/time/time.ts';
 import type { Capabilities, Condition, Device, EventRecord } from '#mesh/node/state/views.ts';
 
-/** Well below the 10 s within which the whole mesh must know. One check takes under a millisecond (PHYS-09). */
+/**
+ * The interval between checks of the health conditions. It is well below the 10 s within which the whole mesh must
+ * learn of a condition. One check takes under a millisecond (PHYS-09).
+ */
 const CONDITIONS_MS: Millis = 2 * SECOND;
 const CAPABILITIES_MS: Millis = HOUR;
 /** How long a hardware change is shown as a condition. */
 const CHANGE_SHOWN_MS: Millis = DAY;
-/** A smaller change of the wall clock between two polls is ignored. */
+/** The smallest step of the wall clock between two polls that counts as the clock being set. */
 const CLOCK_STEP_MS_MIN: Millis = 60 * SECOND;
 const RECORD_NAME = 'hardware.json';
-/** Exists on a node whose first start was after release 0.5. */
+/** The marker file that exists on a node whose first start was after release 0.5. */
 const INSTALLED_NAME = 'installed.json';
 
 /** An event of the agent itself, before the mesh stamps it. */
@@ -66,7 +69,7 @@ export class HardwareWatch {
   #conditions: readonly Condition[];
   /** The wall clock minus the monotonic one, at the last poll. */
   #wallOffset = systemClock.wall() - systemClock.mono();
-  /** As of the last reading of the devices. */
+  /** The device files that were present when the hardware devices were last read. */
   #deviceFiles: readonly string[] | undefined;
   #deviceSkills: readonly string[];
 
@@ -113,7 +116,7 @@ export class HardwareWatch {
     return identifyProfile(this.#record).reason;
   }
 
-  /** As they are now. It announces a change. */
+  /** Returns the attached hardware devices as they are now, and calls `onChange` if they have changed. */
   devices(): readonly Device[] {
     const { facts, onChange } = this.#options;
     const { devices: known = [], skills } = this.#capabilities;
@@ -213,7 +216,11 @@ export class HardwareWatch {
   }
 }
 
-/** Call before the hardware record is written, which earlier releases have left too. In doubt the node counts as upgraded, which moves no vote. */
+/**
+ * Returns whether this node was installed after release 0.5 or upgraded from an earlier release. Call it before the
+ * hardware record is written, because that record is the sign of an earlier release. In doubt the node counts as
+ * upgraded, which moves no vote.
+ */
 function originOf({ stateDirectory, state, log }: HardwareWatchOptions): NonNullable<Capabilities['origin']> {
   const marker = state.file({ name: INSTALLED_NAME, isCache: true });
   try {
@@ -227,7 +234,10 @@ function originOf({ stateDirectory, state, log }: HardwareWatchOptions): NonNull
   }
 }
 
-/** The status needs this feature, so a disk that cannot be written must not stop it. */
+/**
+ * Stores the hardware record, and returns how it differs from the last start's, or null. A disk error is only logged,
+ * because the status needs this feature.
+ */
 function compareWithLast(
   { stateDirectory, state, log, bindingKind }: HardwareWatchOptions,
   record: HardwareRecord,

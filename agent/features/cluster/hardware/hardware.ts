@@ -9,7 +9,10 @@ import { limits } from '#agent/lib/facts/limits.ts';
 import { judgeConditions } from './judge/conditions.ts';
 import type { HardwareProfile } from './public/profiles/profile.ts';
 
-/** All static facts. They are JSON-safe, so they can be stored and compared after the next boot (`judge/compare-hardware.ts`). */
+/**
+ * Reads all static hardware facts. They are JSON-safe, so they can be stored and compared after the next boot
+ * (`judge/compare-hardware.ts`).
+ */
 export function readHardware(root: FactsRoot): HardwareRecord {
   return readRecord(root);
 }

@@ -22,21 +22,27 @@ interface WaitOptions {
 
 export interface Holds {
   /**
-   * Returns null if the node with this identity may be interrupted now. Otherwise `status` lists the change as waiting,
-   * for as long as the caller keeps asking. An agent without holds permits everything. Throws if the node does not
-   * respond. A failover, a ban and the replacement of a failed version must not ask.
+   * Returns why the node with this ID must not be interrupted now, or null if it may be. `status` lists a postponed
+   * change as waiting for as long as the caller keeps checking. An agent without holds permits everything. Throws if
+   * the node does not respond. A failover, a ban and the replacement of a failed version must not call this.
    */
   check(node: string, interruption: Interruption, signal?: AbortSignal): Promise<Postponement | null>;
   /** Repeats `check` until the node may be interrupted. Rejects when `signal` aborts. */
   wait(node: string, interruption: Interruption, options: WaitOptions): Promise<void>;
-  /** Runs `work` for one node after another, each as soon as it may be interrupted. A held node keeps no other waiting. */
+  /**
+   * Runs `work` for one node after another, each as soon as it may be interrupted. A node with a hold does not delay
+   * the other nodes.
+   */
   forEachFree(
     nodes: readonly string[],
     interruption: Interruption,
     signal: AbortSignal,
     work: (node: string) => Promise<void>,
   ): Promise<void>;
-  /** A sentence about the change that waits for this app on this node, without its full stop. */
+  /**
+   * Returns a sentence, without its full stop, about the change of this app that is postponed on this node, or
+   * undefined if there is none.
+   */
   waitingChangeOf(app: string): string | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** Decides whether a change may interrupt this node now, and remembers who waits for whom. Pure. */
+/** Decides whether a change may interrupt this node now, and records which changes wait for which holds. Pure. */
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { Instant, Millis } from '#core/time/time.ts';
 import { describeHold } from './describe.ts';
@@ -21,26 +21,31 @@ export interface WaitingChange {
   readonly postponement: Postponement;
   /** Monotonic time at which the limit ends the last of the holds that the change waits for. */
   readonly endsAt: Millis;
-  /** Monotonic time after which the change counts as given up, unless it has asked again. */
+  /** The monotonic time after which the change counts as abandoned, unless it has been checked again. */
   readonly expiresAt: Millis;
   readonly isOverridden: boolean;
 }
 
 const NAMED_HOLDS_MAX = 3;
 
-/** A program of the host may use any app, so its hold postpones every change of the node. */
+/**
+ * Whether a hold postpones a change of `app`, or of the whole node if `app` is undefined. A program on the host may use
+ * any app, so its hold postpones every change.
+ */
 function concerns(hold: Hold, app: string | undefined): boolean {
   return app === undefined || hold.app === null || hold.app === app;
 }
 
 export class Gate {
-  /** By hold, the monotonic time at which a change first waited for it. The limit counts from then. */
+  /** For each hold's ID, the monotonic time at which a change first waited for it. The limit counts from then. */
   readonly #firstWaits = new Map<string, Millis>();
   readonly #overriddenHolds = new Set<string>();
-  /** By `Interruption.what`. */
+  /** The postponed changes, keyed by `Interruption.what`. */
   readonly #waiting = new Map<string, WaitingChange>();
 
-  /** Returns null if the change may proceed. */
+  /**
+   * Returns why a change must wait, or null if it may proceed. Records the change as waiting, unless it is a preview.
+   */
   check({ what, app, isUnattended, isPreview }: Interruption, situation: Situation): Postponement | null {
     const { now, limitMs } = situation;
     this.#forgetEnded(situation);

@@ -1,9 +1,9 @@
 /** A lock that a program keeps while it must not be interrupted. */
 export interface Hold {
-  /** Stays the same while one lock is kept, and differs when it is taken again. */
+  /** The hold's ID. It stays the same while a lock is kept, and differs when the lock is taken again. */
   readonly id: string;
-  /** Null for a program of the host. */
+  /** The app that keeps the hold, or null for a program on the host. */
   readonly app: string | null;
-  /** Such as "container driver", or a program's name and its reason. */
+  /** A description of who keeps the hold, such as "container driver", or a program's name and its reason. */
   readonly holder: string;
 }

@@ -6,13 +6,16 @@ import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { Hold } from './hold.ts';
 
-/** logind keeps a file here for each lock. Without one there is no need to start a process, or logind itself. */
+/**
+ * The folder in which logind keeps a file for each lock. If it is empty, there is no need to start `busctl`, or logind
+ * itself.
+ */
 const STATE_FOLDER = '/run/systemd/inhibit';
 const LOGIND = ['org.freedesktop.login1', '/org/freedesktop/login1', 'org.freedesktop.login1.Manager'];
 const TIMEOUT_MS = 10 * SECOND;
 const TEXT_LENGTH_MAX = 80;
 
-/** What, who, why, mode, user id and process id. */
+/** One entry of `ListInhibitors`: what, who, why, mode, user ID and process ID. */
 const inhibitor = z.tuple([z.string(), z.string(), z.string(), z.string(), z.number(), z.number()]);
 const response = z.object({ data: z.tuple([z.array(inhibitor)]) });
 
@@ -24,7 +27,10 @@ export async function readInhibitors(): Promise<readonly Hold[]> {
   return parseInhibitors(stdout);
 }
 
-/** A lock in the mode `delay` only asks for a moment's notice, and one on sleep alone permits a shutdown. */
+/**
+ * Parses the response of `ListInhibitors` into holds. Only locks that block a shutdown count: a lock in the mode
+ * `delay` asks for a moment's notice, and a lock on sleep alone permits a shutdown.
+ */
 export function parseInhibitors(json: string): readonly Hold[] {
   const [inhibitors] = response.parse(JSON.parse(json)).data;
   return inhibitors

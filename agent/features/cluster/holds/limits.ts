@@ -6,10 +6,12 @@ export const HOLD_LIMITS = {
   retryMs: 2 * SECOND,
   /** Longest time between two checks of a change that waits for the weekly window. */
   windowRetryMs: MINUTE,
-  /** A waiting change leaves `status` when its next check is overdue by this much. */
+  /** The time by which a postponed change's next check may be overdue before `status` stops listing the change. */
   overdueMs: 20 * SECOND,
-  /** Time between two readings of the containers' lock files, which tell a `flock` from a plain file. */
+  /**
+   * The time between two readings of the containers' lock files. The readings distinguish a `flock` from a plain file.
+   */
   scanMs: 2 * SECOND,
-  /** Waiting changes that one node lists. Further changes wait too. */
+  /** The most postponed changes that one node lists. Further changes still wait, but are not listed. */
   waitingMax: 100,
 } as const;

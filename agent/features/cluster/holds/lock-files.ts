@@ -9,7 +9,7 @@ import type { Hold } from './hold.ts';
 const LOCK_NAMES = ['updates.lock', 'resin-updates.lock'];
 
 interface LockFile {
-  /** Differs for a file that was deleted and created again. */
+  /** The lock file's ID, which differs for a file that was deleted and created again. */
   readonly id: string;
   readonly folder: string;
   readonly stats: BigIntStats;
@@ -24,7 +24,10 @@ export class LockFiles {
     this.#root = root;
   }
 
-  /** A file is a hold while it exists. Once a program has locked it in the kernel, it is one only while it is locked. */
+  /**
+   * Returns the holds of all containers. A lock file is a hold while it exists; but once a program has locked it in the
+   * kernel, it is a hold only while it is locked.
+   */
   read(): readonly Hold[] {
     const files = this.#list();
     const owners = files.length === 0 ? undefined : parseKernelLocks(readFileSync('/proc/locks', 'latin1'));
@@ -61,7 +64,10 @@ function inodeKey({ dev, ino }: BigIntStats): string {
   return [major.toString(16).padStart(2, '0'), minor.toString(16).padStart(2, '0'), String(ino)].join(':');
 }
 
-/** By file, the id of a process that has locked it. Lines with an arrow are processes that still wait for a lock. */
+/**
+ * Parses /proc/locks into a map from each locked file to the ID of a process that holds the lock. Lines with an arrow,
+ * for processes that still wait, are skipped.
+ */
 function parseKernelLocks(text: string): ReadonlyMap<string, string> {
   const lines = text.matchAll(/^\d+: (?:FLOCK|POSIX|OFDLCK) +\S+ +\S+ +(\S+) (\S+)/gm);
   return new Map(Array.from(lines, ([, pid = '', file = '']) => [file, pid]));

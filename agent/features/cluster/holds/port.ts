@@ -7,7 +7,7 @@ import { readInhibitors } from './inhibitors.ts';
 import { LockFiles } from './lock-files.ts';
 
 export interface Locks {
-  /** balena's lock files in the apps' containers. Starts no process. */
+  /** Returns the holds from balena-style lock files in the apps' containers. Starts no process. */
   ofContainers(): readonly Hold[];
   /** The inhibitor locks of systemd-logind that block a shutdown. */
   ofHost(): Promise<readonly Hold[]>;

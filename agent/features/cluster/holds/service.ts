@@ -102,7 +102,10 @@ export function start(platform: Platform): Service<'holds'> {
   };
 }
 
-/** Locks that cannot be read count as one hold, which the limit and an override end like any other. */
+/**
+ * Returns the holds that `read` finds. If the locks cannot be read, returns a single hold instead, which the limit and
+ * an override end like any other.
+ */
 async function readOrAssumeHeld(
   kind: string,
   read: () => Promise<readonly Hold[]> | readonly Hold[],
@@ -118,7 +121,7 @@ function describeChange({ what, postponement }: WaitingChange): string {
   return printable(`${what} waits for ${postponement.text}`);
 }
 
-/** Tells `node drain` why an app is still there. */
+/** Returns, for `node drain`, the reason why an app is still on the node, if the waiting change is that app's move. */
 function holdingOf(change: WaitingChange): readonly Holding[] {
   const { what, app } = change;
   const isMove = app !== undefined && what === interruptionByMove(app).what;

@@ -6,11 +6,14 @@ import { DAY, HOUR, type Millis, MINUTE } from '#core/time/time.ts';
 export interface WeeklyWindow {
   /** The days on which the window opens. Sunday is 0. */
   readonly days: ReadonlySet<number>;
-  /** Since local midnight. */
+  /** The opening time, in milliseconds since local midnight. */
   readonly opensMs: Millis;
-  /** Since the same midnight, so it exceeds a day if the window closes on the next one. Always above `opensMs`. */
+  /**
+   * The closing time, in milliseconds since the same midnight as `opensMs`, and always above it. It exceeds a day if
+   * the window closes on the next day.
+   */
   readonly closesMs: Millis;
-  /** Undefined for the node's own time zone. */
+  /** The window's time zone, or undefined for the node's own time zone. */
   readonly zone: string | undefined;
 }
 
@@ -63,7 +66,10 @@ function parseDays(text: string): ReadonlySet<number> | undefined {
   return days;
 }
 
-/** Accepts a name, its plural, or at least its first three letters. Returns -1 for anything else. */
+/**
+ * Returns a weekday's number, with Sunday as 0, from its name, its plural, or at least its first three letters. Returns
+ * -1 for anything else.
+ */
 function dayOf(word: string): number {
   return DAY_NAMES.findIndex((name) => word.length >= 3 && `${name}s`.startsWith(word));
 }

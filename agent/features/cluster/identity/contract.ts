@@ -30,10 +30,10 @@ export interface IdentityView {
 
 /** The input of `rotate`: raw file contents, which the agent validates. */
 export interface RotateRequest {
-  /** `rnk1.…`; null for the key on the device. */
+  /** The next key as text (`rnk1.…`), or null to use the next key that is stored on this machine. */
   readonly nextKey: string | null;
   readonly recovery: boolean;
-  /** An identity document as JSON; null for this device's own identity. */
+  /** An identity document as JSON, or null for this machine's own identity. */
   readonly document: string | null;
   readonly dryRun: boolean;
 }

@@ -17,7 +17,10 @@ import { NEXT_KEY_PREFIX } from '#mesh/hcth/next-key.ts';
 import type { IdentityView } from './contract.ts';
 import { readSecretText, writeSecretFile } from './secret-file.ts';
 
-/** The socket's folder outlasts a stopped agent, so a computer without it is most likely an operator's laptop. */
+/**
+ * Returns a client for this machine's agent, and throws if the machine seems not to be a node. The socket's folder
+ * outlasts a stopped agent, so a computer without it is most likely an operator's laptop.
+ */
 function nodeClient(invocation: Invocation): AgentClient {
   const client = localClient(invocation);
   if (existsSync(dirname(socketPath(invocation)))) return client;
@@ -73,7 +76,10 @@ export async function recoverIdentity(invocation: Invocation, context: VerbConte
   return runChange(rotateKey, request, invocation, context, ROTATION);
 }
 
-/** For `identity settle`. Null with `--restored`. */
+/**
+ * Returns the machine that `identity settle --copy` names, or null with `--restored`. Throws unless exactly one of the
+ * two options is given.
+ */
 export function namedCopy(invocation: Invocation): string | null {
   const copy = invocation.text('copy') ?? null;
   if ((copy === null) === !invocation.flag('restored'))
@@ -83,7 +89,10 @@ export function namedCopy(invocation: Invocation): string | null {
   return copy;
 }
 
-/** Selects the key log to continue: this device's own, a member's copy, or as a last resort the one in the escrow file. */
+/**
+ * Returns the identity document whose key log a recovery continues: null for this machine's own, a node's copy from
+ * `--identity`, or as a last resort the escrow file's.
+ */
 function documentFor(invocation: Invocation, given: GivenKey, ownAid: string): string | null {
   const file = invocation.text('identity');
   if (file !== undefined) return readSecretText(file, 'the identity document');
@@ -102,12 +111,15 @@ function documentFor(invocation: Invocation, given: GivenKey, ownAid: string): s
 
 interface GivenKey {
   readonly text: string;
-  /** The escrow file, if the key came from one. */
+  /** The parsed escrow file, or null if the key came as plain text. */
   readonly document: IdentityDocument | null;
   readonly json: string;
 }
 
-/** The next key in a file or on standard input: the short text, or an escrow file that holds it. */
+/**
+ * Reads the next key from the `--next-key` file or standard input, as plain text or inside an escrow file. Returns null
+ * without that option.
+ */
 function givenKey(invocation: Invocation): GivenKey | null {
   const file = invocation.text('nextKey');
   if (file === undefined) return null;

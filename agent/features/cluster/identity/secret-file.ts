@@ -6,7 +6,7 @@ import { IDENTITY_DOCUMENT_CHARACTERS_MAX } from '#mesh/hcth/identity-document.t
 
 const SECRET_MODE = 0o600;
 
-/** The text of a file, `-` for standard input. */
+/** Reads a secret file's text, or standard input if `file` is `-`. `what` names the secret in errors. */
 export function readSecretText(file: string, what: string): string {
   const place = file === '-' ? 'standard input' : file;
   let text: string;

@@ -4,7 +4,7 @@ import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
 import { STORE_LIMITS } from '#mesh/store/limits.ts';
 import { errors } from './errors.ts';
 
-/** Leaves room for the feature's prefix within the store's limit. */
+/** The longest key, in bytes. It leaves room for the feature's prefix within the store's limit. */
 const KEY_BYTES_MAX = 500;
 
 const prefix = z

@@ -13,7 +13,10 @@ import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { putKey } from './changes.ts';
 import { preview, toJsonValue } from './values.ts';
 
-/** Longer than the store waits for a leader, so that its error arrives first. */
+/**
+ * The timeout of the kv calls. It is longer than the store waits for a leader, so that the store's own error arrives
+ * first.
+ */
 const timeoutMs = 90_000;
 
 export async function put(invocation: Invocation, context: VerbContext): Promise<ExitCode> {

@@ -25,9 +25,12 @@ export interface Answered {
   readonly hint?: string | undefined;
 }
 
-/** The client plans an answer, because its key decides whether that is a signature or this node's vote. */
+/**
+ * An approval, denial or cancellation that is ready to submit. The client plans it, because the user's key decides
+ * whether it is an admin's signature or this node's vote.
+ */
 export interface PlannedAnswer {
-  /** Completes "would". Throws what the agent would refuse. */
+  /** Returns the step as a phrase that follows "would". Throws if the agent would refuse the step. */
   describe(): Promise<string>;
   submit(): Promise<Answered>;
 }

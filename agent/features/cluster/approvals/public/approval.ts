@@ -20,22 +20,28 @@ import { type Admin, currentAdmin, predatesOperators, sign } from './signing.ts'
 import { requesterText } from '#mesh/approvals/requester.ts';
 
 const POLL_MS = 100;
-/** Most requests finish within this time and need no progress message. */
+/** The time before the first progress message. Most requests finish sooner and need none. */
 const QUIET_MS = 700;
 const QUORUM_POLL_MS = 2_000;
-/** The program has two seconds to clean up after Ctrl-C. */
+/** How long to wait for a cancellation after Ctrl-C. The program has only two seconds to clean up. */
 const INTERRUPT_WAIT_MS = 1_000;
 
 export type Previewed = InputOf<Api['approvals.preview']>;
 
-/** Runs the checks of the real command, and says what it would need and wait for. */
+/**
+ * Runs the checks of a high-risk command without requesting it, and returns a sentence on the approval that it needs
+ * and what it would wait for.
+ */
 export async function outlook(client: AgentClient, command: Previewed, context: ClientContext): Promise<string> {
   // Every role may preview, but only an admin may make a high-risk request.
   await client.checkRole('approvals.request', context.signal);
   return approvalText(client, await client.call('approvals.preview', command, { signal: context.signal }), context);
 }
 
-/** Says who must still approve a previewed request, given the user's key, and what it would wait for. */
+/**
+ * Returns a sentence on who must still approve a previewed request, given the user's key, and what the request would
+ * wait for.
+ */
 export async function approvalText(
   client: AgentClient,
   { needsPerson, waitingFor, admins = 1 }: Preview,
@@ -91,7 +97,8 @@ export async function approved<Value>(
       const text = printable(
         `gave up after ${formatDuration(patienceMs)} waiting for ${view.waitingFor ?? `${nextOf(view) ?? 'a node'} to finish`}`,
       );
-      // A slow step may finish on its own. A blocked one must not start when nobody is watching.
+      // A slow step may finish on its own. A blocked step is cancelled, because it must not start when nobody is
+      // watching.
       throw new Fault(
         'RN-ACT-004',
         text,
@@ -133,7 +140,10 @@ export function failureOf(view: CommandView): Fault {
   );
 }
 
-/** Signs if the user is an admin whose key is available, and the request is the one that the command asked for. */
+/**
+ * Signs a request if the user is an admin whose key is available, and returns that admin, or else null. Throws if the
+ * request differs from what the command asked for.
+ */
 export async function signIfAdmin(client: AgentClient, request: string, context: ClientContext): Promise<Admin | null> {
   const origin = client.originOf(request);
   const admin = await currentAdmin(client, context);
@@ -167,7 +177,10 @@ async function withdraw(
   return result;
 }
 
-/** Cancels as the admin, or else as the issuing node, and describes the result. */
+/**
+ * Cancels a request as `admin`, or as the issuing node if `admin` is null. Waits up to `waitMs`, and returns a sentence
+ * on the result.
+ */
 export async function cancel(
   client: AgentClient,
   request: string,

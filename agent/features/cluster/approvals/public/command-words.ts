@@ -2,17 +2,20 @@
 import { printable } from '#core/terminal/table.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 
-/** The requester chooses the reason, so it is labelled and quoted. It is left out if it only repeats the command. */
+/**
+ * Returns a command's description with the requester's reason. The requester chooses that text, so it is labelled and
+ * quoted; it is left out if it only repeats the command.
+ */
 export function commandText({ what, reason }: CommandView): string {
   return printable(what.includes(reason) ? what : `${what} (requester's reason: ${JSON.stringify(reason)})`);
 }
 
-/** The node that acts next. */
+/** Returns the name of the first target node that has no outcome yet, or undefined if all have one. */
 export function nextOf({ targets, outcomes }: CommandView): string | undefined {
   return targets.find(({ aid }) => !outcomes.some((outcome) => outcome.aid === aid))?.name;
 }
 
-/** Why the command failed or only partly succeeded. */
+/** Returns a phrase that explains why the command failed or only partly succeeded. */
 export function failureWords(view: CommandView): string {
   if (view.cancelledBy != null) {
     const done = view.outcomes.length === 0 ? '' : `; done on ${view.outcomes.map(({ name }) => name).join(', ')}`;

@@ -5,10 +5,13 @@ import { isFault } from '#core/errors/fault.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 
-/** The agent may have to start several features first. */
+/** The timeout for listing dependants. It is long because the agent may have to start several features first. */
 const LIST_MS_MAX = 60_000;
 
-/** Ask before the right ends. A failure is listed, because it must not keep the owner from ending the right. */
+/**
+ * Lists what depends on an operator's or a node's rights. Call it before those rights end. A failure is returned as an
+ * entry of the list, because it must not keep the owner from ending the rights.
+ */
 export async function dependantsOf(
   client: ApiCaller<ClientOptions>,
   holder: Partial<Holder>,

@@ -1,4 +1,7 @@
-/** The agent builds a request, so the client compares it with the call that asked for it before it signs. */
+/**
+ * Checks that a high-risk request matches the call that asked for it. The agent builds the request, so the client
+ * checks before it signs.
+ */
 import type { SentCall } from '#agent/api/client.ts';
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
@@ -19,7 +22,7 @@ import { describeWrite, stagedWrites } from '#mesh/store/approved.ts';
 type Input = Readonly<Record<string, unknown>>;
 type Check = (order: Order, input: Input) => boolean;
 
-/** Actions whose operation has another name. */
+/** Maps an action's name to its operation's name, for the actions whose two names differ. */
 const ACTIONS: Readonly<Record<string, OperationName>> = {
   'restart-service': 'service-restart',
   'update-packages': 'package-update',
@@ -81,9 +84,12 @@ const CHECKS: Readonly<Record<string, Check>> = {
   'federation-remove': is('federation-delete'),
 };
 
-/** `unverified`: a feature's own method built the content, so the user is shown it. */
+/**
+ * Compares a request's order with the call that caused it. `unverified` means that a feature's own method built the
+ * content, which cannot be compared and so is shown to the user.
+ */
 export function compareOrder(order: Order, call: SentCall | undefined): 'same' | 'different' | 'unverified' {
-  // The request of such an invitation is the transaction that marks it.
+  // An invitation for a remote device is requested as a store transaction that marks it as remote.
   const invitesDevice = call?.method === 'invite' && (call.input as Input)['remote'] === true;
   const check = invitesDevice ? undefined : CHECKS[call?.method ?? ''];
   if (call === undefined || check === undefined)
@@ -92,14 +98,20 @@ export function compareOrder(order: Order, call: SentCall | undefined): 'same' |
   return check(order, input) && hasOnlyNamedTargets(order, input) ? 'same' : 'different';
 }
 
-/** For a voter, which cannot trust the requester to resolve a name. */
+/**
+ * Whether an order matches a call that names every target by its node ID. A voter uses this, because it cannot trust
+ * the requester to resolve a name.
+ */
 export function isExactOrderOf(order: Order, call: SentCall): boolean {
   const { on, nodes, node } = call.input as Input;
   const named: readonly unknown[] = [on ?? nodes ?? node].flat();
   return compareOrder(order, call) === 'same' && order.targets.every((target) => named.includes(aidText(target)));
 }
 
-/** Only the agent can resolve a name, so each name accounts for one target. Naming none means the agent's own node. */
+/**
+ * Whether the order has no more targets than the call names. Only the agent can resolve a name, so each name accounts
+ * for any one target. A call that names none targets the agent's own node.
+ */
 function hasOnlyNamedTargets({ targets }: Order, { on, nodes, node }: Input): boolean {
   const named = [on ?? nodes ?? node ?? ''].flat().map(String);
   return (

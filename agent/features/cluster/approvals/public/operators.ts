@@ -14,7 +14,10 @@ export interface Operator {
   readonly key: string;
 }
 
-/** The first admin of a new mesh: `NAME:KEY` if given, else the invoking user, whose key is created if needed. */
+/**
+ * Returns the first admin of a new mesh: `given` as `NAME:KEY`, or else the invoking user, whose key is created if
+ * needed. `path` is that user's key file, and null with `given`.
+ */
 export function firstAdmin(
   given: string | undefined,
   { env }: ClientContext,

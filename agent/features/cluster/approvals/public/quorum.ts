@@ -1,4 +1,4 @@
-/** Says why the voters cannot approve a request. Pure. */
+/** Explains why the voters cannot approve a request. Pure. */
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
@@ -8,7 +8,10 @@ type Status = Pick<StatusView, 'mesh' | 'nodes'>;
 const isOffline = ({ self, liveness }: NodeView): boolean => !self && liveness !== 'up';
 const isQuarantined = ({ access }: NodeView): boolean => access?.suspended === 'quarantine';
 
-/** Such as `1 of 3 voters can approve, and 2 must: laptop is offline, shed is quarantined`. Undefined if enough can. */
+/**
+ * Explains a missing quorum, as in `1 of 3 voters can approve, and 2 must: laptop is offline, shed is quarantined`.
+ * Returns undefined if enough voters can approve.
+ */
 export function missingQuorum(
   { mesh, nodes }: Status,
   needed: number,
@@ -27,7 +30,10 @@ export function quorumAdvice({ nodes }: Status): string {
   return `Bring a voter online${quarantined === undefined ? '' : printable(`, or run \`robonet sentinel release ${quarantined.name} --local\` on each other node`)}.`;
 }
 
-/** For a command whose first steps would wait for the replicated store. */
+/**
+ * Throws if too few voters are online. Call it before a command whose first steps would otherwise wait for the
+ * key-value store.
+ */
 export function requireQuorum(status: Status, next = quorumAdvice(status)): void {
   const missing = missingQuorum(status, status.mesh?.quorum ?? 0, isOffline);
   if (missing !== undefined) throw new Fault('RN-MESH-019', `the mesh has no quorum: ${missing}`, { next });

@@ -14,11 +14,14 @@ import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 export interface Admin {
   readonly name: string;
-  /** May ask for the key's passphrase. */
+  /** Returns a signer for the admin's key. May prompt for the key's passphrase. */
   unlock(): Promise<Signer>;
 }
 
-/** The user, if their key is an admin's in this mesh. An unusable key file is reported, and approval at the voters still works. */
+/**
+ * Returns the invoking user if their key belongs to an admin of this mesh, and otherwise null. An unusable key file is
+ * reported and gives null; approval at the voters still works.
+ */
 export async function currentAdmin(client: AgentClient, { output, env }: ClientContext): Promise<Admin | null> {
   try {
     const key = loadOperatorKey(env)?.key;
@@ -34,19 +37,25 @@ export async function currentAdmin(client: AgentClient, { output, env }: ClientC
   }
 }
 
-/** The name that a change is recorded under. */
+/** Returns the name under which a change is recorded: the admin's operator name, or else the local user's. */
 export async function nameOfCaller(client: AgentClient, context: ClientContext): Promise<string> {
   return (
     (await currentAdmin(client, context))?.name ?? (context.env['SUDO_USER'] || context.env['USER'] || 'a local user')
   );
 }
 
-/** The running agent lacks the method, or the mesh is still at version 1. */
+/**
+ * Whether an error means that operators are not supported: the running agent lacks the method, or the mesh is still at
+ * version 1.
+ */
 export function predatesOperators(error: unknown): boolean {
   return isUnsupportedByPeer(error) || isFault(error, ERROR_CODE.meshVersionTooOld);
 }
 
-/** `isIntended` sees the order that the signature would cover, and a summary that does not rely on the agent. */
+/**
+ * Signs the confirmation or cancellation of a request as `admin`. Throws unless `isIntended` accepts the order that the
+ * signature would cover; it also gets a summary that does not rely on the agent.
+ */
 export async function sign(
   client: Pick<AgentClient, 'call' | 'remote'>,
   admin: Admin,

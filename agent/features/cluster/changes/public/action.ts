@@ -1,4 +1,6 @@
-/** The page's driver: a button that shows the plan of a change, and runs only the plan that the person has read. */
+/**
+ * Runs a change from the web page: a button shows the change's plan, and runs only the plan that the person has read.
+ */
 import type { Change, Outcome, Runner } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type {
@@ -15,17 +17,20 @@ import { idOf } from './plan-id.ts';
 import { planChange, withoutTimeLimit } from './plan.ts';
 import { cautionsOf, outcomeText, shortfallsOf, stepSentences } from './wording.ts';
 
-/** The page has stopped waiting for a request, which stays open. */
+/** The error code for a request that the page has stopped waiting for, and that stays open. */
 const STILL_PENDING = 'RN-ACT-004';
 
 interface Button<Result> extends ActionLook, Pick<ActionSteps, 'form'> {
-  /** Warnings that follow those of the plan, from what only the page knows. */
+  /** Further warnings, shown after the plan's own, from information that only the page has. */
   readonly warnings?: readonly string[];
   /** Adds to the message of a finished change, for example a link. */
   readonly after?: (outcome: Outcome<Result>) => Partial<ActionResult>;
 }
 
-/** The label and a fixed input identify the button. An input that is a function gets the values of its fields. */
+/**
+ * Returns a button that previews and runs a change. Its label and a fixed `input` identify the button. If `input` is a
+ * function, it gets the values of the dialog's fields.
+ */
 export function changeAction<Given, Input, Resolved, Result>(
   api: ApiCaller,
   change: Change<Given, Input, Resolved, Result>,
@@ -36,7 +41,7 @@ export function changeAction<Given, Input, Resolved, Result>(
     subject,
     ...look
   }: Button<Result> & {
-    /** Tells apart buttons with the same label whose input is a function. */
+    /** Distinguishes buttons that have the same label and whose input is a function. */
     readonly subject?: string;
   },
 ): Action {

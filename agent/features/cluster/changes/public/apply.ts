@@ -4,7 +4,10 @@ import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Call } from '#agent/platform/contract/operation.ts';
 import { parseInput } from './plan.ts';
 
-/** `runnerWith` gets a signal that is aborted when the change has ended, which stops whatever still reports its progress. */
+/**
+ * Runs a confirmed plan, and returns its outcome. `runnerWith` gets a signal that is aborted when the change has ended,
+ * which stops any remaining progress reports.
+ */
 export async function applyChange<Given, Input, Resolved, Result>(
   change: Change<Given, Input, Resolved, Result>,
   given: Given,

@@ -1,4 +1,7 @@
-/** The changes of `status` and `operations`, which come before this feature and cannot import its drivers. */
+/**
+ * The changes of `status` and `operations`. They are declared here because those two features cannot import this
+ * feature, which depends on them.
+ */
 import * as z from 'zod';
 import { findOperation } from '#agent/features/cluster/operations/public/client.ts';
 import { contract as status } from '#agent/features/cluster/status/contract.ts';

@@ -4,7 +4,10 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext, VerbSpec } from '#core/node/command-line/verb.ts';
 import type { TerminalOptions } from './terminal.ts';
 
-/** The `run` of a command that has the option `--dry-run`. `inputOf` reads its arguments and other options. */
+/**
+ * Returns the `run` handler of a command that makes a change. The command must have the option `--dry-run`. `inputOf`
+ * reads its arguments and other options.
+ */
 export function changeCommand<Given, Input, Resolved, Result>(
   load: () => Promise<Change<Given, Input, Resolved, Result>>,
   inputOf: (invocation: Invocation, context: VerbContext) => Promise<NoInfer<Given>> | NoInfer<Given>,

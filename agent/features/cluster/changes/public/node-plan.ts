@@ -10,12 +10,15 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 
 const NO_SUCH_NODE = 'RN-AGENT-019';
 
-/** The member with this name, identity or fingerprint. */
+/** Returns the node with this name, ID or fingerprint. Throws if there is none. */
 export async function findMember(api: ApiCaller, reference: string): Promise<NodeView> {
   return findNode(await api.call('status', {}), reference);
 }
 
-/** What depends on the node. Every plan that stops, drains, removes, bans or readdresses a node includes it. */
+/**
+ * Returns the consequences of a change for whatever depends on the node. Every plan that stops, drains, removes, bans
+ * or readdresses a node includes them.
+ */
 export function consequencesOf(
   api: ApiCaller,
   { aid, name }: Pick<NodeView, 'aid' | 'name'>,
@@ -31,8 +34,8 @@ export function consequencesOf(
 }
 
 /**
- * A sentence for each definition that ends with the rights of a node or an operator, and for each key to replace.
- * A backup or an added name is left out if one of the plan's `consequences` already names it.
+ * Returns a warning for each definition that ends with the rights of a node or an operator, and for each key to
+ * replace. A backup or an added name is left out if the plan's `consequences` already name it.
  */
 export function dependantWarnings(
   dependants: readonly Dependant[],
@@ -46,7 +49,10 @@ export function dependantWarnings(
     });
 }
 
-/** Dependants are released API and have no kind, so their `what` is compared with the facts that become false. */
+/**
+ * Whether a consequence already names a dependant. Dependants are released API and have no kind, so their `what` text
+ * is compared with the consequence's facts.
+ */
 function isNamedBy({ what }: Dependant, { kind, text, facts = [] }: Consequence): boolean {
   if (kind === 'backup') return facts.includes(fact('on-schedule', what));
   const name = /^name (.+)$/.exec(what)?.[1];

@@ -1,4 +1,4 @@
-/** For a local change that first needs a high-risk operation, such as the grant of a shell. */
+/** Plans and requests a high-risk operation that a client-side change needs first, such as the grant of a shell. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import type { OperationRequest } from '#agent/platform/calls/operations.ts';
@@ -15,11 +15,14 @@ export interface NeededOperation<Name extends OperationName> {
   readonly name: Name;
   readonly input: InputOf<Operations[Name]>;
   readonly nodes: readonly string[];
-  /** Completes "would". */
+  /** The operation as a phrase that follows "would" in a plan. */
   readonly step: string;
 }
 
-/** Runs the checks of the request. `laterSteps` describe the work that follows the approval. */
+/**
+ * Runs the checks of the operation's request, and returns the plan to show. `laterSteps` describe the work that follows
+ * the approval.
+ */
 export async function planOperation<Name extends OperationName>(
   needed: NeededOperation<Name>,
   invocation: Invocation,
@@ -34,7 +37,10 @@ export async function planOperation<Name extends OperationName>(
   return { steps: [needed.step, ...laterSteps], approval };
 }
 
-/** Asks, signs, and waits until the operation is done. Call it only from the `run` of a change, which a dry run skips. */
+/**
+ * Asks the user to confirm the operation, requests and signs it, and waits until it is done. Call this only from the
+ * `run` of a change, which a dry run skips.
+ */
 export async function approveOperation<Name extends OperationName>(
   needed: NeededOperation<Name>,
   invocation: Invocation,

@@ -1,7 +1,10 @@
 import { hash } from 'node:crypto';
 import type { Plan } from '#agent/platform/changes/change.ts';
 
-/** Equal for two plans that read the same. */
+/**
+ * Returns a plan's ID: a hash that is equal for two plans that show the user the same steps, warnings, losses and
+ * consequences.
+ */
 export function idOf(plan: Plan): string {
   const texts = plan.comparedBy ?? [plan.steps, plan.warnings ?? [], plan.skipped ?? []];
   const losses = (plan.losses ?? []).map(({ id }) => id);

@@ -8,7 +8,10 @@ import { Fault } from '#core/errors/fault.ts';
 
 export type Client = ApiCaller<ClientOptions> & Partial<Pick<AgentClient, 'checkRole'>>;
 
-/** Loads only the feature that the name begins with. A name without a prefix is that of a method of release 0.1. */
+/**
+ * Returns the declared change with this name, loading only the feature that the name begins with. A name without a
+ * feature prefix is the name of a method of release 0.1.
+ */
 export async function findChange(features: readonly Feature[], name: string): Promise<Change> {
   for (const feature of features) {
     if (name.includes('.') && !name.startsWith(`${feature.name}.`)) continue;
@@ -21,7 +24,10 @@ export async function findChange(features: readonly Feature[], name: string): Pr
   });
 }
 
-/** Asks the agent. If that is too old to know the change, the same code runs here, against its API. */
+/**
+ * Gets a change's plan from the agent. If the agent is too old to have the change, the same planning code runs in this
+ * client, against the agent's API.
+ */
 export async function planChange<Given, Input, Resolved>(
   client: Client,
   change: Change<Given, Input, Resolved>,
@@ -48,7 +54,10 @@ export async function computePlan<Given, Input, Resolved>(
   return change.plan(await parseInput(change, given), { api: withoutTimeLimit(client, signal) });
 }
 
-/** Applies the defaults. The validator loads only for a change that has a schema, so that short commands stay quick. */
+/**
+ * Validates a change's input, and applies its defaults. The validator loads only for a change that has a schema, so
+ * that short commands stay quick.
+ */
 export async function parseInput<Given, Input>({ input }: Change<Given, Input>, given: Given): Promise<Input> {
   if (input === undefined) return given as unknown as Input;
   const { validate } = await import('#agent/platform/codec/validate.ts');

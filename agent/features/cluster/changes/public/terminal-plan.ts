@@ -10,9 +10,10 @@ import { printable } from '#core/terminal/table.ts';
 import { dryRunLines, lossTextOf, type ShownPlan, warningsOf } from './wording.ts';
 
 /**
+ * When a command asks for confirmation:
  * - `always`: a script must pass `--yes`.
  * - `if-warned`: asks a person at a terminal if the plan has warnings. A script needs no `--yes`.
- * - A function replaces the question, also with `--yes`, and throws to refuse.
+ * - A function replaces the question, even with `--yes`, and throws to refuse.
  */
 export type Asking<Plan> =
   | 'always'
@@ -23,7 +24,7 @@ interface Question<Plan> {
   readonly client: AgentClient;
   readonly asks: Asking<Plan> | undefined;
   readonly lossError?: DeclaredError | undefined;
-  /** Printed in place of the steps and the warnings. */
+  /** Lines to print in place of the plan's steps and warnings. */
   readonly lines?: readonly string[] | undefined;
 }
 
@@ -50,7 +51,10 @@ function dryRunFields(plan: ShownPlan): object {
   return { would, ...(warnings.length > 0 && { warnings }), ...(losses.length > 0 && { losses }) };
 }
 
-/** Throws unless the plan may run. A plan without a question, a warning or a loss is not printed. */
+/**
+ * Prints a plan and asks for confirmation where that is needed. Throws unless the plan may run. A plan without a
+ * question, a warning or a loss is not printed.
+ */
 export async function confirmPlan<Plan extends ShownPlan>(
   plan: Plan,
   { client, asks, lossError, lines }: Question<Plan>,
@@ -80,7 +84,7 @@ export async function confirmPlan<Plan extends ShownPlan>(
   if (needsAnswer && !isConfirmed) await confirm(signal);
 }
 
-/** A loss is named even with `--quiet` or `--json`. */
+/** Prints the data that a plan loses, even with `--quiet` or `--json`. */
 function printLosses(plan: ShownPlan, { output }: VerbContext): void {
   const lossText = lossTextOf(plan);
   if (lossText === undefined) return;

@@ -1,4 +1,7 @@
-/** The terminal's driver: the dry run, the confirmation, the signature, the progress, `--json` and the exit code. */
+/**
+ * Runs a change from the terminal: the dry run, the confirmation, the signature, the progress, `--json` and the exit
+ * code.
+ */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import type { Change, Outcome, Plan, Runner } from '#agent/platform/changes/change.ts';
@@ -14,21 +17,24 @@ import type { Asking } from './terminal-plan.ts';
 import { shortfallsOf, type ShownPlan } from './wording.ts';
 
 export interface TerminalOptions<Resolved, Result> {
-  /** Without it, the command asks only before a loss. */
+  /** When to ask for confirmation. If this is unset, the command asks only before it loses data. */
   readonly asks?: Asking<Plan<Resolved>>;
   /** The type of the JSON document that holds the outcome's `result`. The default is the document `change`. */
   readonly document?: string;
-  /** For a released command whose dry run prints another document than `dry-run`. */
+  /** Builds the JSON document of a dry run, for a released command that prints another document than `dry-run`. */
   readonly dryRunDocument?: (plan: Plan<Resolved>) => readonly [type: string, fields: object];
-  /** For a released command whose dry run lists this one step when there is nothing to do. */
+  /** The step that a dry run lists when there is nothing to do, for a released command that always listed a step. */
   readonly stepIfEmpty?: string;
-  /** For a released command whose plan has a layout that scripts read. The lines replace the steps and the warnings. */
+  /** Returns lines that replace the plan's steps and warnings, for a released command whose layout scripts read. */
   readonly planLines?: (plan: Plan<Resolved>) => readonly string[];
-  /** Prints what text cannot hold, such as a table, after the outcome's message. */
+  /** Prints further output, such as a table, after the outcome's message. */
   readonly print?: (outcome: Outcome<Result>, context: VerbContext) => void;
-  /** The same for a dry run, after the plan. */
+  /** Prints further output after the plan of a dry run. */
   readonly printPlan?: (plan: Plan<Resolved>, context: VerbContext) => void;
-  /** For a released command with an exit code of its own. The outcome is undefined in a dry run. */
+  /**
+   * Chooses the exit code of a released command that has its own, or returns undefined for the default. `outcome` is
+   * undefined in a dry run.
+   */
   readonly exitCode?: (outcome: Outcome<Result> | undefined, plan: Plan<Resolved>) => ExitCode | undefined;
   /** Harmless work that the plan depends on, such as taking a snapshot. A dry run skips it. */
   readonly prepare?: (client: AgentClient) => Promise<void>;
@@ -36,7 +42,10 @@ export interface TerminalOptions<Resolved, Result> {
   readonly connect?: (invocation: Invocation, signal: AbortSignal) => AgentClient | Promise<AgentClient>;
 }
 
-/** For a command that must do something itself first, such as reading a file. Others use `changeCommand`. */
+/**
+ * Plans, confirms and runs a change in the terminal, and returns the exit code. Use it in a command that must do
+ * something itself first, such as reading a file; other commands use `changeCommand`.
+ */
 export async function runChange<Given, Input, Resolved, Result>(
   change: Change<Given, Input, Resolved, Result>,
   given: NoInfer<Given>,
@@ -80,7 +89,7 @@ export async function runChange<Given, Input, Resolved, Result>(
 export interface LocalPlan extends ShownPlan {
   /** The exit code of the dry run, if the plan already shows that a part of the work would fail. */
   readonly exitCode?: ExitCode;
-  /** For a released command whose dry run prints another document than `dry-run`. */
+  /** The JSON document of the dry run, for a released command that prints another document than `dry-run`. */
   readonly document?: readonly [type: string, fields: object];
 }
 
@@ -88,12 +97,15 @@ export interface LocalPlan extends ShownPlan {
 export interface LocalChange {
   /** The API method that the work needs, if any. A dry run fails unless the user's role allows it. */
   readonly method?: ApiMethod;
-  /** A function is called only for a dry run. Use one if the real run asks nothing, and makes the same checks itself. */
+  /**
+   * The plan to show and confirm. A function is called only for a dry run: use a function if the real run asks nothing
+   * and makes the same checks itself.
+   */
   readonly plan: LocalPlan | (() => Promise<LocalPlan>);
   readonly asks?: Asking<ShownPlan> | undefined;
   /** The error for losses that nobody has accepted, in place of RN-AGENT-043. */
   readonly lossError?: DeclaredError;
-  /** Prints its own result, and returns the exit code unless that is 0. */
+  /** Does the work and prints its result. Returns the exit code, or undefined for the default. */
   run(): Promise<number | undefined> | number | undefined;
 }
 
@@ -118,13 +130,19 @@ export async function runLocalChange(
   return (await change.run()) ?? exitCodeOf({ message: '', skipped: plan.skipped });
 }
 
-/** A loss that the plan announced was accepted, so it is no shortfall. */
+/**
+ * Returns the exit code of a change's outcome. A loss that the plan announced was accepted, so it does not count as a
+ * partial failure.
+ */
 export function exitCodeOf(outcome: Outcome): ExitCode {
   if (outcome.hasFailed === true) return EXIT.failed;
   return shortfallsOf(outcome).length > 0 ? EXIT.partlyFailed : EXIT.ok;
 }
 
-/** The signing code loads only when it is needed, so that a short command such as `kv put` stays quick. */
+/**
+ * Returns the `Runner` with which a change runs in a terminal. The signing code loads only when it is needed, so that a
+ * short command such as `kv put` stays quick.
+ */
 export function runnerOf(client: AgentClient, context: VerbContext): Runner {
   const { output, signal } = context;
   return {

@@ -13,7 +13,7 @@ const IMPACT_LABELS: Readonly<Record<string, string>> = {
   moves: 'Moves',
 } satisfies Record<Consequence['impact'], string>;
 
-/** The sentences that a person reads before confirming, apart from those about losses. */
+/** Returns the warnings that a person reads before confirming a plan, except those about lost data. */
 export function warningsOf({ consequences = [], warnings = [], skipped = [], losses = [] }: ShownPlan): string[] {
   const isListedAsLoss = ({ loss }: Consequence): boolean => losses.some(({ id }) => id === loss);
   return [...consequences.filter((each) => !isListedAsLoss(each)).map(consequenceText), ...warnings, ...skipped];
@@ -25,13 +25,16 @@ function consequenceText({ impact, text, next }: Consequence): string {
   return next === undefined ? sentence : `${sentence} ${next}`;
 }
 
-/** Without a full stop. Undefined if the plan loses nothing. */
+/** Returns the sentence about the data that a plan loses, without a full stop, or undefined if it loses nothing. */
 export function lossTextOf({ losses = [], lossText }: ShownPlan): string | undefined {
   if (losses.length === 0) return undefined;
   return lossText ?? `This loses data that may exist nowhere else: ${losses.map(({ text }) => text).join('; ')}`;
 }
 
-/** All that follows the steps, for the page, sentences and voice. */
+/**
+ * Returns the sentences that follow a plan's steps on the page, in sentences and in voice: losses, warnings and
+ * approval needs.
+ */
 export function cautionsOf(plan: ShownPlan): string[] {
   const lossText = lossTextOf(plan);
   const { admins = 1, waitingFor = null } = plan.approval ?? {};
@@ -43,7 +46,7 @@ export function cautionsOf(plan: ShownPlan): string[] {
   ];
 }
 
-/** The steps as a dry run prints them. */
+/** Returns a plan's steps as a dry run prints them. */
 export const dryRunLines = ({ steps }: ShownPlan): string[] =>
   steps.length === 0 ? ['nothing to do'] : steps.map((step) => `would ${step}`);
 
@@ -51,7 +54,7 @@ export const stepSentences = ({ steps }: ShownPlan): string[] => steps.map((step
 
 export const shortfallsOf = ({ skipped = [], lost = [] }: Outcome): string[] => [...lost, ...skipped];
 
-/** The whole outcome as one paragraph. */
+/** Returns the whole outcome of a change as one paragraph. */
 export function outcomeText(outcome: Outcome): string {
   const details = (outcome.details ?? []).map((line) => line.trim());
   return [outcome.message, ...details, ...shortfallsOf(outcome)].join(' ').trim();

@@ -10,9 +10,12 @@ import { CONFIG_LIMITS } from './limits.ts';
 import type { ChangeView, Delivery } from './schemas.ts';
 
 const POLL_MS = 100;
-/** The leader records a new name a moment after the node announces it. */
+/**
+ * The longest wait for new names to appear in the node list. The leader records a new name a moment after the node
+ * announces it.
+ */
 const RENAME_MS_MAX = 10_000;
-/** Longer than the agent caches its member list. */
+/** The interval between checks for new names. It is longer than the agent caches its node list. */
 const RENAME_POLL_MS = 300;
 export const TIMEOUT_MS = 4 * CONFIG_LIMITS.answerMsMax;
 
@@ -22,7 +25,9 @@ export type Result = Delivery & { readonly change: ChangeView | null };
 
 export const UNCHANGED: Result = { change: null, current: [], pending: [], conflicts: [] };
 
-/** Throws if the change is reverted. */
+/**
+ * Follows an approved change until the online nodes have processed it. Throws if the change is reverted or cancelled.
+ */
 export async function awaitChange(client: Client, planned: ChangeView, context: Context): Promise<Result> {
   const { state, reverts, version } = await followRollout(client, planned, context);
   if (state !== 'applied') {
@@ -64,7 +69,7 @@ async function followRollout(
   throw new Fault('RN-CLI-003', 'interrupted', { effect });
 }
 
-/** Waits so that the next command can use the new names. */
+/** Waits until the node list shows the change's new names, so that the next command can use them. */
 async function awaitNames(
   client: Client,
   { edits }: ChangeView,

@@ -10,13 +10,13 @@ import { nearest } from '#core/terminal/suggest.ts';
 import { printable } from '#core/terminal/table.ts';
 import { errors } from './errors.ts';
 
-/** Read once at start, from config.yaml only. */
+/** The settings that the agent reads once at start, from config.yaml only. The mesh cannot change them. */
 const LOCAL_ONLY: readonly string[] = ['hardware_binding', 'facts', 'clock_rate'];
 
 export interface Setting {
   readonly name: string;
   readonly schema: z.ZodType;
-  /** Of a map's entries; null for other settings. */
+  /** The schema of each entry if the setting is a map, and otherwise null. */
   readonly entrySchema: z.ZodType | null;
 }
 
@@ -44,7 +44,10 @@ function settingsOf(group: z.ZodObject | undefined, prefix: string): readonly Se
   });
 }
 
-/** The setting that a typed key belongs to, and the key's proper spelling. Loads only the contract that the key names. */
+/**
+ * Returns the setting that a typed key belongs to, with the key's proper spelling. Throws for an unknown key. Loads
+ * only the contract that the key names.
+ */
 export async function findSetting(
   features: readonly Feature[],
   typed: string,
@@ -100,7 +103,7 @@ export function parseValue({ key, schema, entrySchema }: Setting & { readonly ke
   return (isMap(typed) ? typed[key] : undefined) ?? text;
 }
 
-/** Returns the value to store. */
+/** Checks a value against its setting's schema, and returns the value to store. Throws if it is not allowed. */
 export function checkValue(
   { name, key, schema, entrySchema }: Setting & { readonly key: string },
   value: unknown,

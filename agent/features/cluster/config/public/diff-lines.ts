@@ -14,7 +14,10 @@ export function diffLines({ edits, cancels }: Pick<ChangeView, 'edits' | 'cancel
   ];
 }
 
-/** The differences, and the order in which a staged change reaches the nodes. */
+/**
+ * Returns the lines that show a planned change: its differences, and the order in which a staged change reaches the
+ * nodes.
+ */
 export function plannedLines(change: ChangeView): readonly string[] {
   const stages = change.stages.map((stage) => stage.join(', ')).join('; then ');
   return [...diffLines(change), ...(stages === '' ? [] : [`stages: ${stages}`])];

@@ -1,22 +1,25 @@
 import { HOUR, SECOND } from '#core/time/time.ts';
 
 export const CONFIG_LIMITS = {
-  /** Changes kept for history and rollback; older ones are merged into the baseline. */
+  /** The most configuration changes kept for history and rollback. Older changes are merged into the baseline. */
   historyMax: 100,
-  /** Bytes of one change as JSON; a larger one is refused. */
+  /** The largest configuration change, as JSON. A larger change is refused. */
   changeBytesMax: 20 * 1024,
-  /** A node reverts a staged change if no member has connected to it within this time. */
+  /**
+   * The time within which another node must connect to a node that tries a staged change. Otherwise that node reverts
+   * the change.
+   */
   contactMsMax: 20 * SECOND,
-  /** How long each stage must stay healthy with `--staged`, unless `--soak` says otherwise. */
+  /** The time for which each stage must stay healthy with `--staged`, unless `--soak` sets another. */
   soakMsDefault: 10 * SECOND,
   /** The longest `--soak`. */
   soakMsMax: HOUR,
-  /** A health check that runs longer has failed. */
+  /** The longest run of a staged change's health check. A check that runs longer has failed. */
   checkMsMax: 30 * SECOND,
-  /** A node that takes longer to answer is listed as pending or unreachable. */
+  /** The longest wait for a node's response about its settings. A slower node is listed as pending or unreachable. */
   answerMsMax: 8 * SECOND,
-  /** How long after joining a re-flashed board is offered its old name and labels. */
+  /** The time after joining during which a re-flashed machine is offered its former name and labels. */
   offerMsMax: 7 * 24 * HOUR,
-  /** Boards that a node remembers; the oldest are forgotten. */
+  /** The most machines whose hardware a node records. The oldest records are dropped. */
   boardsMax: 256,
 } as const;

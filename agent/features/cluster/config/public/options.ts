@@ -2,7 +2,7 @@ import { nodeNames } from '#agent/cli/connection.ts';
 import type { OptionSpec } from '#core/node/command-line/verb.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 
-/** Each of them makes a change a staged one. */
+/** The command-line options of a staged rollout. Any one of them makes a change staged. */
 export const rolloutOptions: readonly OptionSpec[] = [
   {
     flags: '--staged',

@@ -1,11 +1,11 @@
-/** What the store holds (docs/internals/config.md). */
+/** The configuration's records in the key-value store (docs/internals/config.md). */
 import * as z from 'zod';
 
 const assignment = z.object({
-  /** `mesh`, `label:KEY=VALUE` or `node:IDENTITY`. */
+  /** The layer that the assignment belongs to: `mesh`, `label:KEY=VALUE` or `node:IDENTITY`. */
   scope: z.string(),
   key: z.string(),
-  /** Absent to unset. Null hides a map entry of config.yaml. */
+  /** The value to set, or absent to unset the key. Null hides a map entry of config.yaml. */
   value: z.unknown().optional(),
   /** The value in the node's config.yaml that the operator was shown and replaced. */
   overrides: z.unknown().optional(),
@@ -27,7 +27,7 @@ export const changeSchema = z.object({
     .optional(),
   /** The version of a rollout that this change stops. */
   cancels: z.int().optional(),
-  /** The former identity of a re-flashed board. */
+  /** The ID of the former node whose settings this change gives to a re-flashed machine. */
   restores: z.string().optional(),
 });
 export type Change = z.infer<typeof changeSchema>;
@@ -39,7 +39,7 @@ export type Outcome = z.infer<typeof outcomeSchema>;
 
 export interface History {
   readonly baseline: readonly Entry[];
-  /** Oldest first. */
+  /** The changes since the baseline, oldest first. */
   readonly changes: readonly Change[];
   readonly reports: readonly (Outcome & { readonly aid: string; readonly version: number })[];
 }

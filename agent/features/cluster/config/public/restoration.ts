@@ -10,7 +10,10 @@ interface Restoration {
   readonly settings: Readonly<Record<string, unknown>>;
 }
 
-/** The change itself cannot be signed, since it can be planned only once the board is a member. */
+/**
+ * Whether a request does nothing but give a re-flashed machine its former settings. The admin cannot sign the change
+ * itself, because it can be planned only once the machine has joined.
+ */
 export function onlyRestoresSettings({ aid, formerAid, settings }: Restoration, request: RequestedWrites): boolean {
   const [first] = request.writes;
   const change = first?.kind === 'put' ? changeSchema.safeParse(first.value).data : undefined;

@@ -38,7 +38,10 @@ export const delivery = z.object({
 export type Delivery = z.infer<typeof delivery>;
 
 export const changeRequest = z.strictObject({
-  /** `text` is parsed as on the command line. With neither `text` nor `value`, the key is unset. */
+  /**
+   * The settings to change. An edit's `text` is parsed as on the command line. With neither `text` nor `value`, the key
+   * is unset.
+   */
   edits: z
     .array(
       z.strictObject({
@@ -52,10 +55,10 @@ export const changeRequest = z.strictObject({
     .max(1_000)
     .readonly()
     .default([]),
-  /** Also unset everything else, except node names. */
+  /** Whether to also unset every setting that `edits` does not name, except node names. */
   prune: z.boolean().default(false),
   rollBackTo: z.union([z.int().min(0), z.literal('previous')]).optional(),
-  /** A re-flashed board that gets its former name, labels and settings. */
+  /** The re-flashed node that is to get its former name, labels and settings. */
   restore: nodeReference.optional(),
   staged: z
     .strictObject({
@@ -64,7 +67,7 @@ export const changeRequest = z.strictObject({
       soakMs: z.number().min(0).max(CONFIG_LIMITS.soakMsMax).default(CONFIG_LIMITS.soakMsDefault),
     })
     .optional(),
-  /** Refuse unless the change would get this version. */
+  /** The version that the change is expected to get. The change is refused if it would get another. */
   ifVersion: z.int().optional(),
   by: z.string().min(1).max(100).default('a local user'),
   reason: z.string().max(160).default(''),

@@ -4,13 +4,13 @@ import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 import type { RequestedWrites } from '#agent/platform/contract/operation.ts';
 import { type Change, changeSchema } from './records.ts';
 
-/** Covers all that the change does, and not its time, id or reason. */
+/** Returns a digest of everything that a change does. It does not cover the change's time, ID or reason. */
 export function digestOf({ version, edits, rollout, cancels, restores }: Change): string {
   const assignments = edits.map(({ scope, key, value }) => [scope, key, value ?? null]);
   return hash('sha256', canonicalJson([version, assignments, rollout?.check, cancels, restores]), 'base64url');
 }
 
-/** Whether the transaction makes this change, and has no other effect. */
+/** Whether the requested transaction makes the change with this digest, and has no other effect. */
 export function makesChange(digest: string, { writes, effects }: RequestedWrites): boolean {
   const changes = writes.flatMap((write) =>
     write.kind === 'put' && write.key.startsWith('config/approved/changes/')

@@ -38,7 +38,10 @@ async function propose(
   return clientFor(invocation).call('config.change', request, { signal: context.signal, timeoutMs: TIMEOUT_MS });
 }
 
-/** Validates the change and describes it; no lines if nothing would change. */
+/**
+ * Validates a change without making it, and returns its version, digest and description. `lines` is empty if nothing
+ * would change.
+ */
 export async function previewChange(
   invocation: Invocation,
   context: VerbContext,
@@ -49,7 +52,10 @@ export async function previewChange(
   return { version: change.version, digest, lines: plannedLines(change).map(printable) };
 }
 
-/** Throws if the change is refused or reverted. */
+/**
+ * Submits a change, has it approved, and waits until the nodes have processed it. Throws if the change is refused or
+ * reverted.
+ */
 export async function submitChange(invocation: Invocation, context: VerbContext, wanted: Wanted): Promise<Result> {
   const client = clientFor(invocation);
   const { change: planned, request } = await propose(invocation, context, wanted);

@@ -23,21 +23,24 @@ import {
 
 /** The polling interval for interfaces, since Node.js has no netlink. */
 const INTERFACE_WATCH_MS: Millis = 2_000;
-/** Every container adds an interface, so their files are read only this often while no address changes. */
+/**
+ * The interval at which the interfaces' files are read while no address changes. It is long because every container
+ * adds an interface.
+ */
 const INTERFACE_FACTS_MS: Millis = 30_000;
 
 export interface DiscoveryOptions {
-  /** Interfaces the configuration names; empty for all that face a LAN. */
+  /** The interfaces that the configuration names. Empty means all interfaces that face a LAN. */
   readonly chosen: readonly string[];
   /** If false, interfaces are watched, but mDNS is off. */
   readonly multicast: boolean;
-  /** This node is neither joining a mesh nor missing a member. */
+  /** Returns true if this node is neither joining a mesh nor missing another node. */
   readonly missesNobody: () => boolean;
   readonly onHint: (hint: AddressHint) => void;
-  /** Usable interfaces or their addresses have changed. */
+  /** Called when the usable interfaces or their addresses have changed. */
   readonly onInterfaces: (verdicts: readonly InterfaceVerdict[]) => void;
   readonly log: Log;
-  /** Where a running agent reports failures; without it they are logged. */
+  /** The health loop to which a running agent reports failures. Without it, failures are logged. */
   readonly loop?: Loop;
 }
 
@@ -45,7 +48,7 @@ export interface DiscoveryOptions {
 export interface AgentSighting {
   readonly properties: AgentProperties;
   readonly address: string;
-  /** Every address that it advertises, unverified. */
+  /** Every address that the agent advertises, unverified. */
   readonly addresses: readonly string[];
   readonly port: number;
   readonly interface: string;
@@ -56,14 +59,17 @@ export interface AgentSighting {
 export interface MulticastProbe {
   /** For each interface in use: whether this node's query looped back, and how many other hosts were heard. */
   readonly interfaces: readonly { readonly name: string; readonly looped: boolean; readonly heard: number }[];
-  /** Agents that answered this question. */
+  /** The agents that responded to the probe's query. */
   readonly answered: readonly AgentSighting[];
 }
 
 export class Discovery {
   #options: DiscoveryOptions;
   readonly #browser: MdnsBrowser;
-  /** Since the probe began: the interfaces on which this node's query looped back, and the other hosts heard on each. */
+  /**
+   * The addresses of this node on which its query has looped back since the probe began. `#heard` holds the other hosts
+   * heard on each interface.
+   */
   readonly #looped = new Set<string>();
   readonly #heard = new Map<string, Set<string>>();
   #verdicts: readonly InterfaceVerdict[] = [];
@@ -132,7 +138,7 @@ export class Discovery {
     });
   }
 
-  /** The verdict on each interface at the last poll. */
+  /** Returns, for each interface, whether it was usable at the last poll, and why. */
   verdicts(): readonly InterfaceVerdict[] {
     return this.#verdicts;
   }
@@ -157,7 +163,7 @@ export class Discovery {
     for (const agent of this.agents()) this.#hint(agent);
   }
 
-  /** Sends a query, waits, and reports who answered and whether the query looped back. */
+  /** Sends a query, waits `waitMs`, and returns which agents responded and whether the query looped back. */
   async probe(waitMs: Millis): Promise<MulticastProbe> {
     this.#looped.clear();
     this.#heard.clear();
@@ -204,7 +210,8 @@ export class Discovery {
     if (sighting !== undefined) this.#hint(sighting);
   }
 
-  // An agent without a mesh is not dialled; it dials when it joins. Besides the packet's source address, advertised addresses on a local subnet are tried.
+  // Reports an agent's addresses as hints: the packet's source address, and advertised addresses on a local subnet. An
+  // agent without a mesh is not dialled; it dials when it joins.
   #hint({ properties, address, addresses, port }: AgentSighting): void {
     if (properties.meshTag === null) return;
     const used = this.#verdicts.filter((verdict) => verdict.used);

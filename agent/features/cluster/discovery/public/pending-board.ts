@@ -1,4 +1,4 @@
-/** A board that advertises by mDNS that it cannot join, or was refused. The data is unauthenticated. */
+/** A machine that advertises by mDNS that it cannot join, or was refused. The data is unauthenticated. */
 export interface PendingBoard {
   readonly fingerprint: string;
   readonly name: string;

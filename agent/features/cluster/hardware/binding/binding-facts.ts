@@ -15,7 +15,10 @@ import type { HardwareRecord } from '#agent/lib/facts/facts.ts';
 
 export type Anchor = readonly [name: string, value: string];
 
-/** All anchors that an identity on this machine may be bound to. A new identity takes the first. */
+/**
+ * Returns all hardware identifiers (anchors) that an identity on this machine may be bound to. A new identity takes the
+ * first.
+ */
 export function anchorsOf(record: HardwareRecord): readonly Anchor[] {
   if (record.virtualisation === 'container') return lanAnchors(record);
   const board = boardAnchor(record);
@@ -24,7 +27,9 @@ export function anchorsOf(record: HardwareRecord): readonly Anchor[] {
   return [...networkAnchors(record), ...(disk === undefined ? [] : [disk]), ...lanAnchors(record)];
 }
 
-/** Name and value of a new identity's anchor; empty where the machine has none. */
+/**
+ * Returns the name and value of the hardware identifier that a new identity is bound to. Empty if the machine has none.
+ */
 export function bindingFacts(record: HardwareRecord): ReadonlyMap<string, string> {
   return new Map(anchorsOf(record).slice(0, 1));
 }

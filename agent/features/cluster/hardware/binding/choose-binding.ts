@@ -25,7 +25,10 @@ export interface BindingChoice {
 export interface BindingSources {
   readonly root: FactsRoot;
   readonly crypto: CryptoPort;
-  /** TPM device or socket; the machine's own when absent, none when facts are staged. */
+  /**
+   * The path of the TPM device or socket. If absent, the machine's own TPM is used, or none if the hardware facts come
+   * from a staged folder.
+   */
   readonly tpmPath?: string;
   /** The digest of an existing identity's binding. */
   readonly digest?: Uint8Array | undefined;
@@ -33,7 +36,10 @@ export interface BindingSources {
 
 const TPM_PATH = '/dev/tpmrm0';
 
-/** Throws RN-AGENT-060 if the named kind is unavailable. `auto` always succeeds. */
+/**
+ * Returns the hardware binding for a policy, with the reason. Throws RN-AGENT-060 if the named kind is unavailable;
+ * `auto` always succeeds.
+ */
 export async function chooseBinding(policy: BindingPolicy, sources: BindingSources): Promise<BindingChoice> {
   if (policy !== 'auto') return named(policy, sources);
   const record = readRecord(sources.root);

@@ -12,11 +12,17 @@ import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import { limits } from '#agent/lib/facts/limits.ts';
 import type { Unavailable } from './unavailable.ts';
 
-/** Rows (32-bit words) of the key; later boards have more rows, the first eight are the key on all of them. */
+/**
+ * The number of OTP rows (32-bit words) in the key. Later boards have more rows, but the first eight are the key on all
+ * of them.
+ */
 const ROWS = 8;
 const NVMEM_NAMES = /^(nvmem_priv|rpi-otp-private)\d*$/;
 const MAILBOX_PATHS = ['/usr/bin/vcmailbox', '/opt/vc/bin/vcmailbox'];
-/** GET_PRIVATE_OTP: tag, request and response space of 40 bytes, first row 0, eight rows. The tag that writes is another one. */
+/**
+ * The `vcmailbox` arguments that read the key: the tag GET_PRIVATE_OTP, request and response space of 40 bytes, first
+ * row 0, eight rows. Writing needs a different tag.
+ */
 const MAILBOX_ARGUMENTS = ['0x00030081', '40', '40', '0', '8', '0', '0', '0', '0', '0', '0', '0', '0'];
 
 /** The binding to this board's OTP key, or why there is none. */
@@ -38,7 +44,10 @@ export async function otpBinding(crypto: CryptoPort, root: FactsRoot): Promise<H
   };
 }
 
-/** Words as the firmware counts them, most significant byte first, so that both routes give the same key. */
+/**
+ * Reads the key from the kernel's nvmem file, or returns null. Each word is stored most significant byte first, so that
+ * the key equals the key from the firmware mailbox.
+ */
 function nvmemKey(root: FactsRoot): Uint8Array | null {
   const folder = '/sys/bus/nvmem/devices';
   const name = root.list(folder).find((candidate) => NVMEM_NAMES.test(candidate));
@@ -59,7 +68,10 @@ async function mailboxKey(): Promise<Uint8Array | null> {
   return parseMailbox(output);
 }
 
-/** The key in what `vcmailbox` prints: seven words of envelope (the second says success), then the rows. */
+/**
+ * Parses the key from the output of `vcmailbox`, or returns null. The output has seven words of envelope, of which the
+ * second reports success, and then the rows.
+ */
 export function parseMailbox(output: string): Uint8Array | null {
   const words = output.trim().split(/\s+/).map(Number);
   if (words.length < 7 + ROWS || words[1] !== 0x8000_0000 || words.some((word) => !Number.isInteger(word))) return null;

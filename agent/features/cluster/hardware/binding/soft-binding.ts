@@ -17,7 +17,10 @@ export const noBinding: HardwareBinding = {
   facts: new Map(),
 };
 
-/** HB1: bound to the machine's anchor, or why there is none. `digest` is that of an existing identity's binding. */
+/**
+ * Returns the soft binding (HB1) to one of the machine's hardware identifiers, or why there is none. `digest` is the
+ * digest of an existing identity's binding, whose identifier is preferred.
+ */
 export function softBinding(
   crypto: CryptoPort,
   record: HardwareRecord,

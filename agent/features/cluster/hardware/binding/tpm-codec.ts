@@ -14,18 +14,19 @@ const HANDLE_PASSWORD = 0x4000_0009;
 const ALGORITHM_HMAC = 0x0005;
 const ALGORITHM_KEYED_HASH = 0x0008;
 const ALGORITHM_SHA256 = 0x000b;
-/** fixedTPM · fixedParent · sensitiveDataOrigin · userWithAuth · noDA · sign. */
+/** The key's TPMA_OBJECT attributes: fixedTPM, fixedParent, sensitiveDataOrigin, userWithAuth, noDA and sign. */
 const ATTRIBUTES = 0x2 | 0x10 | 0x20 | 0x40 | 0x400 | 0x4_0000;
 
-/** A TPM's answer: its return code and what follows the header. */
+/** A TPM's response: its return code, and the bytes after the header. */
 export interface TpmResponse {
   readonly code: number;
   readonly body: Uint8Array;
 }
 
 /**
- * An HMAC key in the owner hierarchy, derived from the TPM's own seed and `unique`: the same template gives the same key every
- * time on the same TPM, another key on every other TPM, and no key at all once the TPM has been cleared. Nothing is stored.
+ * Encodes the command that creates an HMAC key in the owner hierarchy, derived from the TPM's own seed and `unique`.
+ * The same template gives the same key every time on the same TPM, and another key on every other TPM; once the TPM has
+ * been cleared, the key is gone. Nothing is stored.
  */
 export function createHmacPrimary(unique: Uint8Array): Uint8Array {
   const template = concat(
@@ -45,24 +46,27 @@ export function createHmacPrimary(unique: Uint8Array): Uint8Array {
   );
 }
 
-/** HMAC-SHA-256 of `data` by a loaded key. */
+/** Encodes the command that computes the HMAC-SHA-256 of `data` with a loaded key. */
 export function hmacWith(handle: number, data: Uint8Array): Uint8Array {
   return command(TAG_SESSIONS, COMMAND_HMAC, concat(u32(handle), emptyPassword(), sized(data), u16(ALGORITHM_SHA256)));
 }
 
-/** Unloads a key; TPMs have room for only three. */
+/** Encodes the command that unloads a key. A TPM has room for only three loaded keys. */
 export function flush(handle: number): Uint8Array {
   return command(TAG_PLAIN, COMMAND_FLUSH, u32(handle));
 }
 
-/** Split an answer into code and body; `undefined` for a length that does not fit. */
+/** Splits a TPM response into its code and body. Returns undefined if its declared length is wrong. */
 export function parseResponse(bytes: Uint8Array): TpmResponse | undefined {
   if (bytes.length < 10) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   return view.getUint32(2) === bytes.length ? { code: view.getUint32(6), body: bytes.subarray(10) } : undefined;
 }
 
-/** Handle and public area of a created key. */
+/**
+ * Parses the handle and public area of a created key from a response's body. Returns undefined if the body is
+ * malformed.
+ */
 export function parsePrimary(
   body: Uint8Array,
 ): { readonly handle: number; readonly publicArea: Uint8Array } | undefined {
@@ -73,7 +77,7 @@ export function parsePrimary(
     : { handle: new DataView(body.buffer, body.byteOffset).getUint32(0), publicArea };
 }
 
-/** The digest of an HMAC answer. */
+/** Parses the digest from the body of an HMAC response. Returns undefined if the body is malformed. */
 export function parseDigest(body: Uint8Array): Uint8Array | undefined {
   return sizedAt(body, 4);
 }

@@ -7,14 +7,17 @@ import { limits } from '#agent/lib/facts/limits.ts';
 
 export interface HardwareChange {
   readonly what: string;
-  /** `null` for "was not there". */
+  /** The earlier value, or null if the part was not there. */
   readonly before: string | null;
-  /** `null` for "is gone". */
+  /** The present value, or null if the part is gone. */
   readonly after: string | null;
   readonly meaning: string;
 }
 
-/** All differences; `identityChanged` means that the binding anchor is another one. */
+/**
+ * All differences between two hardware records. `identityChanged` means that the identifier to which the identity is
+ * bound has changed.
+ */
 export interface HardwareDifference {
   readonly changes: readonly HardwareChange[];
   readonly identityChanged: boolean;
@@ -22,10 +25,16 @@ export interface HardwareDifference {
   readonly text: string;
 }
 
-/** Smaller differences are ignored, because kernels reserve varying amounts of memory. */
+/**
+ * The share by which the memory size must differ to count as a change, because kernels reserve varying amounts of
+ * memory.
+ */
 const MEMORY_TOLERANCE = 0.02;
 
-/** What changed between two readings of one node. `bindingKind` is that of its identity. */
+/**
+ * Returns what changed between two hardware records of one node. `bindingKind` is the kind of its identity's hardware
+ * binding.
+ */
 export function compareHardware(
   before: HardwareRecord,
   after: HardwareRecord,
@@ -93,7 +102,10 @@ export function compareHardware(
   return { changes, identityChanged, text: changes.map(line).join('\n') };
 }
 
-/** A machine without a serial number stays the same while it has one of its anchors, or if its identity uses none of them. */
+/**
+ * Whether a machine without a serial number is still the same machine with other parts: it still has one of its
+ * identifiers, or its identity is bound to none of them.
+ */
 function hasOnlyOtherParts(before: HardwareRecord, after: HardwareRecord, bindingKind: string): boolean {
   if (!lacksBoardAnchor(before)) return false;
   if (bindingKind !== 'soft') return true;

@@ -17,7 +17,10 @@ export interface ConditionInput {
   readonly now: Millis;
 }
 
-/** Open conditions first (in the order of `judges`, then those no sensor sees), then cleared ones, newest first, bounded. */
+/**
+ * Returns the node's conditions from live facts and the previous result. Open conditions come first (in the order of
+ * `judges`, then those that no sensor reports), then a limited number of cleared conditions, newest first.
+ */
 export function judgeConditions(input: ConditionInput): readonly Condition[] {
   const { facts, profile, previous, now } = input;
   const open: Condition[] = [];
@@ -62,7 +65,7 @@ function going(
   };
 }
 
-/** A cleared condition from the board's since-boot flag. */
+/** Returns an already cleared condition for a fault that the board reports as having occurred since boot. */
 function past(kind: ConditionKind, signal: Signal, facts: LiveFacts, now: Millis): Condition {
   const since = now - (facts.uptimeSeconds ?? 0) * 1_000;
   return {

@@ -6,7 +6,10 @@ import { formatBytes } from '#core/terminal/size.ts';
 const FULL_PERCENT = 95;
 const CRITICAL_PERCENT = 99;
 
-/** The space and the writability of the state's file system are conditions of the node, and are left out. */
+/**
+ * Returns the problems of one file system. For the file system with the agent's state, free space and writability are
+ * left out, because they are reported as conditions of the node.
+ */
 export function diskProblems({ mount, holdsState, turnedReadOnly, usage }: Filesystem): readonly Problem[] {
   const problem = (code: string, severity: Problem['severity'], text: string, next: string): Problem[] => [
     { code, severity, subject: mount, text, next },

@@ -13,7 +13,7 @@ export interface Signal {
   readonly text: string;
   readonly value: number | null;
   readonly unit: string | null;
-  /** Not now, but at some time since boot. */
+  /** True if the condition is not present now, but occurred at some time since boot. */
   readonly past: boolean;
 }
 
@@ -22,7 +22,7 @@ type Judge = (facts: LiveFacts, profile: HardwareProfile, open: boolean) => Sign
 const MEBIBYTE = 1024 * 1024;
 /** Percent added to a free-space or free-memory threshold before an open condition clears. */
 const CLEARING_PERCENT = 3;
-/** Share of the threshold below which it is critical. */
+/** The share of a free-space or free-memory threshold below which the condition is critical. */
 const CRITICAL_SHARE = 0.3;
 const MEMORY_STALL_PERCENT = 20;
 
@@ -164,7 +164,10 @@ const clockUnsynchronised: Judge = (facts) =>
       )
     : null;
 
-/** All judgements in the order they are shown; `worse` picks the worse of two values. */
+/**
+ * The check for each kind of condition, in the order in which conditions are shown. `worse` picks the worse of two
+ * values.
+ */
 export const judges: readonly {
   readonly kind: ConditionKind;
   readonly judge: Judge;

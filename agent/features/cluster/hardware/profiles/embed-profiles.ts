@@ -3,7 +3,9 @@
  * Used by the profile test (`REWRITE=1` renews the file); the agent never imports it.
  */
 
-/** The module that embeds these profiles; `names` are file names without `.json`, sorted. */
+/**
+ * Returns the source of the module that embeds these profiles. `names` are their file names without `.json`, sorted.
+ */
 export function embeddedModule(names: readonly string[]): string {
   const variable = (name: string): string =>
     name.replaceAll(/-([a-z0-9])/g, (_, letter: string) => letter.toUpperCase());

@@ -6,14 +6,14 @@ import type { Space } from '#agent/lib/facts/facts-root.ts';
 
 /** Memory and cores from which a node counts as fit to process data for others. */
 const DATA_PROCESSING = { cores: 2, memoryBytes: 900 * 1024 * 1024 };
-/** Makers whose graphics processors run inference with the usual software. */
+/** The makers whose GPUs run inference with the usual software. */
 const COMPUTE_GPUS = new Set(['NVIDIA', 'AMD']);
 
 /** Inputs besides the hardware record. */
 export interface CapabilityInputs {
   readonly profile: string;
   readonly agentVersion: string;
-  /** Where the agent keeps its state. */
+  /** The size and free space of the file system that holds the agent's state, or null if unknown. */
   readonly space: Space | null;
   /** The cgroup limits. */
   readonly allowance: Allowance;
@@ -52,7 +52,10 @@ function within(record: HardwareRecord, { memoryBytes, cores }: Allowance): Hard
   };
 }
 
-/** Named skills, sorted (docs/reference/hardware.md lists each with its condition). */
+/**
+ * Returns the skills that the hardware supports, sorted. docs/reference/hardware.md lists each skill with its
+ * condition.
+ */
 export function judgeSkills(record: HardwareRecord): readonly string[] {
   const skills = new Set<string>(['code-execution']);
   if (record.cpu.cores >= DATA_PROCESSING.cores && record.memoryBytes >= DATA_PROCESSING.memoryBytes)

@@ -9,7 +9,10 @@ import { hasBattery, sleeps } from '#agent/lib/facts/sleep.ts';
 import { judgeCapabilities } from './capabilities.ts';
 import { identifyProfile } from './profiles/identify-profile.ts';
 
-/** What this node can do, read afresh. Call at start and when the hardware may have changed, not in the poll. */
+/**
+ * Reads this node's capabilities from the hardware, without a cache. Call it at start and when the hardware may have
+ * changed, not at every poll.
+ */
 export async function readCapabilities(root: FactsRoot, agentVersion: string): Promise<Capabilities> {
   const record = await describeMachine(root, readRecord(root));
   const space = root.space(root.exists(root.statePath) ? root.statePath : '/');

@@ -1,4 +1,6 @@
-/** Interruptions that several features cause. Equal words make them one waiting change in `status`. */
+/**
+ * Interruptions that several features cause. Interruptions with the same text count as one waiting change in `status`.
+ */
 import type { Interruption } from './schemas.ts';
 
 export function interruptionByMove(app: string): Interruption {

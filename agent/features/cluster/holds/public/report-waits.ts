@@ -1,4 +1,4 @@
-/** Tells the user of a command why its call takes long. */
+/** Explains to the user of a command that its call is waiting for a hold. */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Reporter } from '#agent/platform/contract/work-context.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -9,7 +9,7 @@ import { describeWait } from './describe-wait.ts';
 
 const FIRST_DELAY_MS = 2 * SECOND;
 
-/** Prints each waiting change of this app, or without one of a whole node, until `work` settles. */
+/** Awaits `work`, and meanwhile prints each postponed change of `app`, or of whole nodes if `app` is undefined. */
 export async function reportingWaits<Result>(
   client: ApiCaller,
   app: string | undefined,

@@ -1,4 +1,4 @@
-/** What a feature asks before it interrupts a node or an app, and the response. */
+/** The request that a feature makes before it interrupts a node or an app, and the response. */
 import * as z from 'zod';
 
 export const interruption = z.object({

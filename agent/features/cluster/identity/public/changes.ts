@@ -141,14 +141,20 @@ export const forgetKey = defineChange({
 
 export const changes = [barNode, unbarNode, settleIdentity, rotateKey, forgetKey];
 
-/** The agent has already validated the document. */
+/**
+ * Returns the name and fingerprint in an identity document, or "this node" without a document. The agent has already
+ * validated the document.
+ */
 function ownerOf(document: string | null | undefined): string {
   if (document == null) return 'this node';
   const { name, fingerprint } = JSON.parse(document) as IdentityDocument;
   return `${name} (${fingerprint})`;
 }
 
-/** Settling the only voter's identity also decides which of the mesh's two histories counts. */
+/**
+ * Returns the plan's step that discards the other mesh log, if any. Resolving the only voter's identity conflict also
+ * decides which of two diverged logs counts.
+ */
 function historyEffect({ mesh }: StatusView, node: NodeView): readonly string[] {
   if (mesh === null || mesh.parting === null || mesh.voters !== 1 || !node.voter) return [];
   const { entry, theirs, differences, with: holder } = mesh.parting;

@@ -8,7 +8,7 @@ import type { HardwareProfile, MatchRule } from './profile.ts';
 export interface IdentifiedProfile {
   readonly profile: HardwareProfile;
   readonly known: boolean;
-  /** One sentence for people, e.g. in `robonet doctor`. */
+  /** One sentence that explains the choice, as `robonet doctor` shows it. */
   readonly reason: string;
 }
 

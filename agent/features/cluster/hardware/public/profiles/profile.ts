@@ -17,7 +17,7 @@ export interface MatchRule {
   readonly deviceTree?: boolean;
 }
 
-/** One board, or one family that needs no finer distinction. */
+/** The description of one board model, or of a hardware family that needs no finer distinction. */
 export interface HardwareProfile {
   readonly id: string;
   readonly name: string;
@@ -33,13 +33,13 @@ export interface HardwareProfile {
   readonly pageBytes: readonly number[];
   readonly storage: readonly StorageKind[];
   readonly limits: {
-    /** Warning from here up. */
+    /** The CPU temperature at or above which a warning is raised. */
     readonly hotCelsius: number;
-    /** Critical from here up; most boards slow down or stop above. */
+    /** The CPU temperature at or above which the condition is critical. Most boards slow down or stop above it. */
     readonly criticalCelsius: number;
     /** A temperature condition clears this far below the threshold that raised it. */
     readonly hysteresisCelsius: number;
-    /** Supply voltage below which the board reports under-voltage; null where it cannot tell. */
+    /** The supply voltage below which the board reports under-voltage, or null if the board cannot detect that. */
     readonly underVoltageVolts: number | null;
     readonly storageFreePercentMin: number;
     readonly memoryAvailablePercentMin: number;
