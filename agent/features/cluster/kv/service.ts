@@ -21,7 +21,7 @@ const prepare: Prepare = ({ key, earlier }) => ({
 export function start(platform: Platform): Service<'kv'> {
   const { node, authority, health } = platform;
   const store = platform.store.raw;
-  // Values can be read and written while this node's disk is full or read-only.
+  // The undo log opens lazily, so that values can be read and written while this node's disk is full or read-only.
   let opening: Promise<UndoLog> | undefined;
   const undoLog = (): Promise<UndoLog> => {
     opening ??= UndoLog.open(platform, { ...VALUES, mergesChanges: true }).catch((error: unknown) => {
@@ -35,7 +35,9 @@ export function start(platform: Platform): Service<'kv'> {
   };
   const unsubscribe = store.onChange(PREFIX, keep);
   if (store.local.list(PREFIX, { limit: 1 }).entries.length > 0) keep();
-  /** The local copy is empty outside a mesh, which would look like missing keys. */
+  /**
+   * Returns this node's copy of the store. Throws outside a mesh, where the empty copy would look like missing keys.
+   */
   const localCopy = (): Store['local'] => {
     if (node.ownStatus().mesh === null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
     return store.local;

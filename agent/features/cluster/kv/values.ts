@@ -2,7 +2,10 @@
 import { isUtf8 } from 'node:buffer';
 import { printable } from '#core/terminal/table.ts';
 
-/** The second segment keeps users' keys clear of the store's built-in rules, such as `kv/approved/`. */
+/**
+ * The prefix of users' keys in the store. Its second segment keeps them clear of the store's built-in rules, such as
+ * `kv/approved/`.
+ */
 export const PREFIX = 'kv/data/';
 
 export interface JsonValue {
@@ -17,7 +20,7 @@ export function toJsonValue(bytes: Uint8Array): JsonValue {
 
 const PREVIEW_LENGTH = 60;
 
-/** The beginning of a value, on one line. */
+/** Returns the beginning of a value as one printable line, or the size of a binary value. */
 export function preview({ value, encoding }: JsonValue): string {
   if (encoding === 'base64') return `(${Buffer.byteLength(value, encoding)} bytes of binary data)`;
   return (

@@ -7,7 +7,7 @@ const KEY: NameType = {
   nouns: 'key',
   list: async (api) => (await api.call('kv.list', { local: true })).entries.map(({ key }) => key),
 };
-/** Only a key is set to a value and has a slash. */
+/** The name type of a key that does not exist yet. Only a key is set to a value and has a slash in its name. */
 const NEW_KEY: NameType = { nouns: 'key', list: () => Promise.resolve([]), unlisted: /^[\w-]+(\/[\w-]+)+$/ };
 const KV = 'kv, kv store, key-value, key-value store, key value store, key value, key/value, key/value store';
 const key = { type: KEY, isRequired: true, after: 'key, kv get, kv put, kv set' } as const;

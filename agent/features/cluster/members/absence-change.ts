@@ -4,7 +4,10 @@ import { defineChange } from '#agent/platform/changes/change.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 
-/** Has no button, because each node is a request of its own. */
+/**
+ * The change that sets how long nodes may be offline before that is reported. The page has no button for it, because
+ * each node needs a request of its own.
+ */
 export const allowAbsence = defineChange({
   name: 'members.allow-absence',
   summary: 'Report nodes as offline only after a time. 0 reports them at once again.',

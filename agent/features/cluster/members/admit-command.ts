@@ -44,7 +44,7 @@ export async function listInvitations(invocation: Invocation, { output, signal }
   return undefined;
 }
 
-/** A request ID, whose length always differs from a fingerprint's. */
+/** Matches a request ID, whose length always differs from a fingerprint's. */
 const REQUEST = /^[0-9a-f]{8}([0-9a-f]{24})?$/i;
 
 /** `robonet approve FINGERPRINT|REQUEST`. */

@@ -1,4 +1,7 @@
-/** Which nodes were remote devices. Marking drains a node and replaces keys, so a restore leaves it to the owner. */
+/**
+ * Backs up which nodes are remote devices. Marking a node drains it and replaces keys, so a restore leaves that step to
+ * the owner.
+ */
 import * as z from 'zod';
 import type { StateKind } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';

@@ -18,7 +18,7 @@ export interface TrustCheck {
   readonly observer: string;
   readonly peer: string;
   readonly verified: Extract<ExportVerdict, { kind: 'consistent' }>['verified'];
-  /** The explanation, then what was verified. */
+  /** The lines to print: the explanation of the score, then what was verified. */
   readonly lines: readonly string[];
 }
 
@@ -62,12 +62,15 @@ function parseJson(file: string, text: string): unknown {
   }
 }
 
-/** `peer.checkpoints[1]`, as `jq` writes it. */
+/** Formats a path into the document as `jq` writes it, such as `peer.checkpoints[1]`. */
 function placeText(at: ItemPath): string {
   return at.map((step, index) => (typeof step === 'number' ? `[${step}]` : index === 0 ? step : `.${step}`)).join('');
 }
 
-/** `:17` for the line where the item, or its nearest parent, begins. Uses the YAML parser, which accepts JSON and tracks positions. */
+/**
+ * Returns a suffix such as `:17` with the line where the item, or its nearest parent, begins; empty if unknown. Uses
+ * the YAML parser, which accepts JSON and tracks positions.
+ */
 function lineOf(text: string, at: ItemPath): string {
   const counter = new LineCounter();
   const document = parseDocument(text, { lineCounter: counter, prettyErrors: false, uniqueKeys: false });

@@ -23,10 +23,15 @@ import { SWARM_LIMITS } from '#mesh/node/state/limits.ts';
 import type { FoundOptions, JoinOptions } from '#mesh/node/state/views.ts';
 
 const TOKEN_BYTES_MAX = 4_096;
-/** Large enough for an email that contains an invitation. */
+/**
+ * The largest file in which an invitation is searched for. It is large enough for an email that contains an invitation.
+ */
 const TOKEN_FILE_BYTES_MAX = 65_536;
 const POLL_MS = 300;
-/** The agent gives up first, and says why. */
+/**
+ * The default timeout of a join. It is longer than the agent's own limit, so that the agent gives up first and reports
+ * why.
+ */
 const JOIN_MS_DEFAULT = SWARM_LIMITS.joinMsMax + SWARM_LIMITS.joinQueueMsMax + 30_000;
 
 export function initMesh(invocation: Invocation, context: VerbContext): Promise<number> {
@@ -69,7 +74,9 @@ async function found(options: FoundOptions, invocation: Invocation, context: Ver
   return undefined;
 }
 
-/** For a dry run: the setup steps. Throws if the real run would be refused. */
+/**
+ * Returns the installation steps that precede `init` or `join`, for a dry run. Throws if the real run would be refused.
+ */
 async function firstSteps(invocation: Invocation, context: VerbContext): Promise<readonly string[]> {
   try {
     const { mesh, state } = await localClient(invocation).call('status', {}, { signal: context.signal });
@@ -132,7 +139,10 @@ async function join(options: JoinOptions, invocation: Invocation, context: VerbC
   }
 }
 
-/** The agent's response to the join request or, if the user's time limit expires first, the current status. */
+/**
+ * Asks the agent to join, and returns its response. If the user's time limit expires first, returns the status if the
+ * node has joined, and throws otherwise.
+ */
 async function answered(
   client: AgentClient,
   options: JoinOptions,

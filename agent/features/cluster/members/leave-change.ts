@@ -88,7 +88,7 @@ export const leaveMesh = defineChange({
 
 async function handOverAndLeave(input: Departure, { api, operate }: RunContext<unknown>): Promise<Left> {
   const result = await operate(departure, input).catch(async (error: unknown) => {
-    // The agent ends an operator's stream once it knows no operators.
+    // The agent ends an operator's stream once it has left the mesh, because it then has no operators.
     if (isFault(error, ERROR_CODE.operatorNotPermitted) && (await api.call('status', {})).mesh === null) return {};
     throw error;
   });

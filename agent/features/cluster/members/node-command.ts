@@ -111,7 +111,7 @@ export async function showNode(invocation: Invocation, { output, signal }: VerbC
   return undefined;
 }
 
-/** Undefined if the node does not respond, or runs release 0.3. */
+/** Returns a node's daily disk writes, or undefined if the node does not respond or runs release 0.3. */
 async function diskWritesOf(
   client: AgentClient,
   node: NodeView,

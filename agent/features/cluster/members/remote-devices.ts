@@ -1,4 +1,4 @@
-/** Sets and removes the mark of a remote device, and reports what keeps it from holding. */
+/** Sets and removes the mark of a remote device, and reports what keeps its restrictions from being enforced. */
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { ownAppsOf } from '#agent/platform/definitions/node-apps.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
@@ -23,7 +23,7 @@ const UPDATE = 'Run `robonet update --everywhere`.';
 const ignoresMark = ({ capabilities }: NodeView): boolean => capabilities?.skills.includes(REMOTE_SKILL) === false;
 const namesOf = (nodes: readonly NodeView[]): string => nodes.map(({ name }) => name).join(', ');
 
-/** An older agent would give a remote device the mesh's keys. */
+/** Throws if a node's agent is too old to restrict remote devices, because it would give them the mesh's keys. */
 function requireEnforcement({ members }: Platform): void {
   const older = members.list().filter((node) => !isRemote(node) && ignoresMark(node));
   if (older.length > 0)
@@ -32,7 +32,10 @@ function requireEnforcement({ members }: Platform): void {
     });
 }
 
-/** Returns the request to approve; null if nothing changes. */
+/**
+ * Requests that a node be marked or unmarked as a remote device. Returns the ID of the request to approve, or null for
+ * a dry run or if nothing changes.
+ */
 export async function setRemote(
   platform: Platform,
   { node, remote, dryRun }: Change,
@@ -51,7 +54,10 @@ export async function setRemote(
   return (await store.as(by).requestApproval({ writes }, '')).request;
 }
 
-/** Nobody sees the token before it is blocked, and only the approval of its mark lifts the block. */
+/**
+ * Creates an invitation for remote devices. The invitation is blocked before anybody sees it, and only the approval of
+ * its remote mark lifts the block.
+ */
 export async function inviteRemote(platform: Platform, options: InviteOptions, by: Principal): Promise<Invitation> {
   const { node, store } = platform;
   if (options.role !== 'member')
@@ -69,7 +75,10 @@ export async function inviteRemote(platform: Platform, options: InviteOptions, b
   return { ...invitation, request: (await store.as(by).requestApproval({ writes }, '')).request };
 }
 
-/** What only the node has, apart from the data of the apps that it keeps. */
+/**
+ * Returns the data that making the node a remote device would lose: what only that node has, except the data of the
+ * apps that it keeps.
+ */
 export async function lossesOfMark(
   platform: Platform,
   { node, remote }: Change,

@@ -7,7 +7,10 @@ const MARKED = ownKey(remoteNodeKey(''));
 const UNMARKED = ownKey(unmarkedNodeKey(''));
 const INVITATIONS = ownKey(remoteInvitationKey(''));
 
-/** The deletion is bookkeeping only if the same transaction puts the name under `put`. */
+/**
+ * Returns a rule that treats a deletion under `prefix` as bookkeeping, but only if the same transaction writes that
+ * name under `put`.
+ */
 const deletionBeside = (prefix: string, put: string): WriteRule =>
   onDelete(prefix, (name, { names, after }) =>
     names(put).includes(name) && after(put + name) === true ? [] : undefined,

@@ -6,7 +6,10 @@ import { lossesOfMark } from './remote-devices.ts';
 import { lossesWithNode, memberCalled } from './public/node-losses.ts';
 
 export function touchesOf(platform: Platform): Touches<'members'> {
-  /** The voters ask a person before they remove an online member, but remove an offline one by themselves. */
+  /**
+   * Requires an admin to remove an offline node whose data may exist nowhere else. The voters ask a person before they
+   * remove an online node, but remove an offline node by themselves.
+   */
   const removal = async (reference: string, context: PolicyContext): Promise<readonly Touch[]> => {
     const member = memberCalled(platform, reference);
     if (member === undefined || member.self || member.liveness === 'up') return [];

@@ -10,7 +10,10 @@ import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 
-/** Empty with `--no-start`, with another socket, and on a node that already has a mesh. */
+/**
+ * Returns the steps that install the agent before `init` or `join`. There are none with `--no-start`, with another
+ * socket, or on a node that already has a mesh.
+ */
 export async function setupSteps(invocation: Invocation, { signal }: VerbContext): Promise<readonly ServiceStep[]> {
   const client = localClient(invocation);
   const mayInstall = invocation.flag('start') && client.path === SOCKET_PATH;

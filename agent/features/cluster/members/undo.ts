@@ -3,8 +3,8 @@ import { revertReport, type RevertReport, type RevertRequest } from '#agent/plat
 import type { Platform } from '#agent/platform/feature.ts';
 
 /**
- * Revokes the open invitations that were made on a node, also an operator's, because the node has seen them. It names
- * the machines that joined through the node, and lists for a ban those that came without an operator's key.
+ * Revokes the open invitations that were made on a node, including an operator's, because the node has seen them. The
+ * report names the machines that joined through the node, and lists for a ban those that came without an operator key.
  */
 export async function revertAdmissions(platform: Platform, request: RevertRequest): Promise<RevertReport> {
   const { node, workloads } = platform;

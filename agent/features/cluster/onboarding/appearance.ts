@@ -17,7 +17,7 @@ export interface Appearance {
   readonly interfaces: () => readonly InterfaceVerdict[];
 }
 
-/** What a seeded machine advertises by multicast until it is a member. */
+/** Returns what a machine with a seed file advertises by mDNS until it is a member, or null without a seed file. */
 export function pendingProperties({ newcomer, hardware, interfaces }: Appearance): PendingProperties | null {
   if (!newcomer.hasSeed) return null;
   const { model, memoryBytes, macs } = hardware.capabilities;
@@ -25,7 +25,7 @@ export function pendingProperties({ newcomer, hardware, interfaces }: Appearance
   return { reason, model, memoryMebibytes: Math.round(memoryBytes / MEBIBYTE), mac: macs[0] ?? null };
 }
 
-/** What screen and light show. */
+/** Returns the state that the machine's screen and LED show. */
 export function faceFacts({
   newcomer,
   hardware,
@@ -55,7 +55,10 @@ export function addressesOf(interfaces: readonly InterfaceVerdict[]): readonly s
   return interfaces.filter(({ used }) => used).flatMap(({ ipv4 }) => ipv4.map(({ address }) => address));
 }
 
-/** A missing network address takes priority: without one, a machine can be discovered but hardly reached. */
+/**
+ * Returns the reason why the machine has not joined, preceded by a note if it got no DHCP address: such a machine can
+ * be discovered but hardly reached.
+ */
 function reasonOf(reason: string | null, addresses: readonly string[]): string | null {
   if (reason === null || addresses.length === 0 || !addresses.every(isSelfGiven)) return reason;
   return `it got no DHCP address, so only link-local machines can reach it; ${reason}`;

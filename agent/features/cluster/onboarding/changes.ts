@@ -36,7 +36,10 @@ export const reportCard = defineChange({
 
 const END_ROLE = 'end the colonize role of the mesh';
 
-/** Has no button, because revoking a stored password is a second request. */
+/**
+ * The change that ends the colonize role. The page has no button for it, because revoking a stored password is a second
+ * request.
+ */
 export const endRole = defineChange({
   name: 'onboarding.end-role',
   summary: 'End the colonize role of the mesh, and revoke its sudo password.',

@@ -157,7 +157,10 @@ declare module '#agent/platform/contract/contract.ts' {
     onboarding: typeof contract;
   }
   interface Provided {
-    /** `stick` is undefined except on a PC image that runs from USB, and has no mesh. It may begin an installation. */
+    /**
+     * `stick` returns the USB installer, or undefined unless this is a PC image that runs from USB and has no mesh.
+     * Calling it may begin an installation.
+     */
     onboarding: { stick(): Promise<Stick | undefined> };
   }
 }

@@ -4,7 +4,10 @@ import type { RoleView } from './colonize/assignment.ts';
 import { pcTable } from './public/pc-table.ts';
 import { netbootSteps } from './public/pcs.ts';
 
-/** Without a policy, machines with SSH are only reported. */
+/**
+ * The `provision --watch` options of a role that only serves network boots. They have no policy, so machines with SSH
+ * are only reported.
+ */
 const ONLY_REPORTING = ['--accept-new'];
 
 export const panels: readonly Panel[] = [{ id: 'pcs', title: 'Install a PC', load }];

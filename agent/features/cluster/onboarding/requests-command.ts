@@ -55,7 +55,7 @@ export async function listRequests(invocation: Invocation, { output, signal }: V
   return undefined;
 }
 
-/** A board that cannot request admission, with the details it advertises. */
+/** Returns the line for a discovered machine that cannot request admission, with the details that it advertises. */
 function pendingLine({ name, fingerprint, address, reason, model, memoryBytes, mac }: PendingBoard): string {
   const machine = [model, memoryBytes === null ? null : formatBytes(memoryBytes), mac]
     .filter((text) => text !== null)

@@ -28,7 +28,7 @@ import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 const START_MS_MAX = 3 * MINUTE;
 
-/** Null also if no agent runs here, or an older one. */
+/** Returns the mesh's colonize role. Returns null if the role is off, or if no agent or an older agent runs here. */
 export async function readRole(client: AgentClient, signal: AbortSignal): Promise<RoleView | null> {
   return client.call('onboarding.role', {}, { signal }).catch((error: unknown) => {
     if (isFault(error, ERROR_CODE.agentNotRunning) || isUnsupportedByPeer(error)) return null;
@@ -134,7 +134,10 @@ async function storePassword(client: AgentClient, file: string, nodes: string[],
   context.output.note(printable(`Stored it as the secret ${name} for ${readers.map((each) => each.name).join(', ')}.`));
 }
 
-/** The node already has the agent of its own architecture. */
+/**
+ * Sends this computer's agent executables to the node, except that of the node's own architecture, which it already
+ * has.
+ */
 async function uploadAgents(
   client: AgentClient,
   own: string | undefined,

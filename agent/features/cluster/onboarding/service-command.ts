@@ -71,7 +71,10 @@ interface Purge extends Pick<ShownPlan, 'losses' | 'lossText' | 'lossAdvice'> {
   readonly kept?: readonly string[];
 }
 
-/** With `--if-copied`, throws if the purge could delete an only copy. */
+/**
+ * Returns the data that a purge would lose and the folders that it keeps. With `--if-copied`, throws if the purge could
+ * delete the only copy of any data.
+ */
 async function planPurge(invocation: Invocation, context: VerbContext): Promise<Purge> {
   if (process.getuid?.() !== 0) {
     context.output.note('Only root can see which data a purge deletes.');
@@ -105,7 +108,7 @@ async function askAgent(client: AgentClient, signal: AbortSignal): Promise<Agent
   }
 }
 
-/** `nothing` says why there are no steps. */
+/** Returns the plan that shows these steps. `nothing` is the reason to show if there are none. */
 export function servicePlan(steps: readonly ServiceStep[], nothing: string): ShownPlan {
   return { steps: steps.length === 0 ? [`do nothing: ${nothing}`] : steps.map(describeStep) };
 }
@@ -113,7 +116,7 @@ export function servicePlan(steps: readonly ServiceStep[], nothing: string): Sho
 interface ServiceWork {
   readonly action: string;
   readonly steps: readonly ServiceStep[];
-  /** Why there are no steps. */
+  /** The reason to show if there are no steps. */
   readonly nothing: string;
   readonly kept?: readonly string[] | undefined;
 }

@@ -149,23 +149,34 @@ export const contract = {
 } as const satisfies Contract;
 
 export interface StartHere extends z.input<typeof start> {
-  /** For work that an earlier release began. */
+  /** The checkpoint from which the operation starts, for work that an earlier release began. */
   readonly checkpoint?: unknown;
 }
 
-/** For a feature whose own method has checked the caller. */
+/**
+ * The operations interface for other features. It checks no rights, so the feature's own method must have checked the
+ * caller.
+ */
 export interface Operations {
-  /** On this node. In the name of a step of another operation, it starts a child with that one's rights and locks. */
+  /**
+   * Starts an operation on this node. If `by` acts for a step of another operation, the new operation is a child with
+   * that operation's rights and locks.
+   */
   start(start: StartHere, by: Principal): Promise<OperationView>;
-  /** From this node's copy. */
+  /** Lists the operations from this node's copy of the records. */
   list(): readonly OperationView[];
   follow(id: string, signal: AbortSignal, node?: string): AsyncIterable<Followed>;
   resume(id: string): Promise<void>;
   cancel(id: string): Promise<void>;
   readonly stepLocks: StepLocks;
-  /** What an admin has signed, for a reader who verifies it. Undefined if it is unsigned, or has ended. */
+  /**
+   * Returns what an admin has signed for an operation, for a reader that verifies it. Returns undefined if the
+   * operation is unsigned or has ended.
+   */
   signed(id: string): { ticket: Ticket; request: OperationRequest; signature: Signature } | undefined;
-  /** For the dispatcher: the principal with which a call in an operation's name runs here. */
+  /**
+   * Returns the principal with which a call made in an operation's name runs on this node. The dispatcher calls this.
+   */
   admit(caller: Principal, call: Call, isApi: boolean): Promise<Principal>;
 }
 

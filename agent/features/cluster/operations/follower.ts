@@ -20,7 +20,10 @@ export interface Parts extends RunnerParts {
   readonly control: Control;
 }
 
-/** On the node that runs the operation. It answers sooner while a request is open, so that a client is asked to sign in time. */
+/**
+ * Waits, on the node that runs an operation, for its next events or state. Returns sooner while a request is open, so
+ * that a client is asked to sign in time.
+ */
 export async function poll(
   { platform, runner, control }: Parts,
   { id, cursor, revision }: ParsedInputOf<Poll>,
@@ -37,7 +40,10 @@ export async function poll(
   }
 }
 
-/** The last item is the state in which it has stopped or ended. */
+/**
+ * Yields an operation's events, states and requests to sign. The last item is the state in which it has stopped or
+ * ended.
+ */
 export async function* follow(
   parts: Parts,
   id: string,
@@ -66,7 +72,7 @@ export async function* follow(
   }
 }
 
-/** While the running node does not answer, this node's copy of the record serves. */
+/** Polls the node that runs an operation. While that node does not respond, returns this node's copy of the record. */
 async function pollAnywhere(
   parts: Parts,
   seen: ParsedInputOf<Poll>,

@@ -9,10 +9,10 @@ import { isFault } from '#core/errors/fault.ts';
 import { parsePublicKey } from '#mesh/driver/operator-key.ts';
 import { adoptionId, type Revocation, revocation } from './public/revocation.ts';
 
-/** A result is limited in size. */
+/** The most dependants listed in the result, because an operation's result is limited in size. */
 const LISTED_MAX = 40;
 
-/** By adoption, null or the reason why it failed. */
+/** The takeovers that were tried, by adoption ID: null for a success, or the reason for the failure. */
 const tried = z.record(z.string(), z.string().nullable());
 type Tried = z.output<typeof tried>;
 

@@ -26,7 +26,10 @@ export function touchesOf({ records, control }: Parts): Touches<'operations'> {
   return { 'operations.resume': anywhere, 'operations.cancel': anywhere, 'operations.control-here': ofOperation };
 }
 
-/** A request from a member has the role `user`, even if that member is the only voter. */
+/**
+ * Returns the principal with which another node starts an operation here. A node's request has the role `user`; this
+ * raises it to `admin` if that node acts as an admin, as the only voter does.
+ */
 export function starterOf({ authority }: Platform, principal: Principal): Principal {
   return authority.actsAsAdmin(principal) ? { ...principal, role: 'admin' } : principal;
 }

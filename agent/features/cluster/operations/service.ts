@@ -21,7 +21,10 @@ import { starterOf, touchesOf } from './rights.ts';
 import { problemsOf, viewOf } from './views.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
-/** A kind's check may ask other nodes. */
+/**
+ * The timeout for starting an operation on another node. It is long because the operation's check may query further
+ * nodes.
+ */
 const START_MS = MINUTE;
 const LIST_MS = 2 * SECOND;
 
@@ -99,7 +102,10 @@ export function start(platform: Platform): Service<'operations'> {
   };
 }
 
-/** A node that does not answer is reported by `status`. */
+/**
+ * Returns the operations that only other online nodes record. A node that does not respond is skipped; `status` reports
+ * it.
+ */
 async function localOfOthers({ members, rpc }: Platform): Promise<OperationView[]> {
   const lists = members
     .online()
@@ -112,7 +118,10 @@ async function startHere({ platform, control }: Parts, given: Start, by: Princip
   return viewOf(platform, control.find(await control.start(given, by)));
 }
 
-/** It starts on this node, unless its kind needs or avoids one. Only a signature takes an operation to a node of this node's choice. */
+/**
+ * Starts an operation on this node, unless its kind needs a particular node or this node is unfit. Only a signed
+ * operation moves to another node of this node's choice.
+ */
 async function startAnywhere(parts: Parts, given: Start, by: Principal): Promise<OperationView> {
   const { platform, mandates } = parts;
   const { members } = platform;

@@ -11,7 +11,9 @@ import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margi
 import { nodeLock } from '#agent/platform/contract/operation.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 
-/** Most operations end sooner, while their author watches. */
+/**
+ * The running time after which `status` reports an operation. Most operations end sooner, while their author watches.
+ */
 const QUIET_MS = MINUTE;
 
 export function viewOf({ members }: Platform, { id, progress, intent, revision, own }: Operation): OperationView {
@@ -40,7 +42,7 @@ export function viewOf({ members }: Platform, { id, progress, intent, revision, 
   };
 }
 
-/** Any member can write a record. */
+/** Returns what `parse` returns, or null for malformed JSON, because any node can write a record. */
 function parsed(parse: () => unknown): unknown {
   try {
     return parse();
@@ -50,10 +52,10 @@ function parsed(parse: () => unknown): unknown {
   }
 }
 
-/** Without the technical detail in brackets, and short enough for a phone's screen. */
+/** Shortens an error's cause for a phone's screen, and drops the technical detail in brackets. */
 const gistOf = (cause: string): string => cause.replace(/ \(.*/s, '').replace(/^(.{140}).+/s, '$1…');
 
-/** Undefined unless the operation runs on a node that is online, and cannot go on. */
+/** Returns why a running operation cannot go on, or undefined if it can, or if its node is offline. */
 function obstacleOf(
   { members, node }: Platform,
   { progress, own }: Operation,

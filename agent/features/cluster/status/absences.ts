@@ -20,7 +20,7 @@ export class Absences {
     this.#platform = platform;
   }
 
-  /** By identity. Takes under a second. */
+  /** Probes the offline nodes, and returns what is known of each, by node ID. Takes under a second. */
   async read(): Promise<ReadonlyMap<string, Absence>> {
     const { members, clock } = this.#platform;
     const now = clock.now().mono;

@@ -6,7 +6,7 @@ import type { OverviewItem, Platform, Problem } from '#agent/platform/feature.ts
 import { Fault } from '#core/errors/fault.ts';
 import { ACCEPTED_KEYS } from './public/risks.ts';
 
-/** For one code. The oldest are dropped. */
+/** The most accepted risks that are stored for one problem code. The oldest are dropped. */
 const RISKS_MAX = 500;
 
 export async function acceptRisks(
@@ -42,7 +42,7 @@ export async function acceptRisks(
   return { code, texts, request };
 }
 
-/** Only `status --verbose` prints it. */
+/** Returns the overview item that lists the accepted risks. Only `status --verbose` prints it. */
 export function acceptedOverview({ store }: Platform): readonly OverviewItem[] {
   const { entries } = store.at(ACCEPTED_KEYS, z.array(z.string())).local.list('');
   const lines = entries.map(

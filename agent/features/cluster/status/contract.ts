@@ -17,15 +17,18 @@ import { DAY } from '#core/time/time.ts';
 /** The mesh-wide list of problems, for other features. */
 export interface HealthInterface {
   ownReport(): HealthReport;
-  /** The identities of the nodes whose absence is no problem yet. */
+  /** Returns the IDs of the nodes whose absence is not a problem yet. */
   excused(): ReadonlySet<string>;
-  /** Asks the members whose last answer is too old. */
+  /** Fetches new health reports from the nodes whose last report is too old. */
   refresh(maxAge: MaxAge): Promise<void>;
-  /** From the last answers; `checks` is by identity. */
+  /** Returns the mesh's problems from the last health reports. `checks` is keyed by node ID. */
   current(): { readonly checks: ReadonlyMap<string, Check>; readonly problems: readonly Located[] };
-  /** As in the last `status`, if that was recent. Waits for the members for at most half a second. */
+  /**
+   * Returns the obligations as in the last `status`, if that was recent. Otherwise waits at most half a second for the
+   * nodes.
+   */
   obligations(): Promise<readonly ListedObligation[]>;
-  /** The wall time by the majority's clocks, for a date that other nodes will judge. Asks the members. */
+  /** Queries the nodes' clocks, and returns the wall time by their majority, for a date that other nodes will check. */
   agreedWall(): Promise<number>;
 }
 

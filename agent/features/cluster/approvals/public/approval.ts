@@ -57,7 +57,10 @@ export async function approvalText(
   return waitingFor === null ? approval : `${approval} It must wait for ${waitingFor}.`;
 }
 
-/** Calls a method, and has the request that it returns approved. */
+/**
+ * Returns an API caller that also signs the high-risk request that a call returns, and waits until that request is
+ * done.
+ */
 export function approvingCaller(client: AgentClient, context: ClientContext): ApiCaller['call'] {
   return async (method, input) => {
     const value = await client.call(method, input, { signal: context.signal, timeoutMs: 0 });

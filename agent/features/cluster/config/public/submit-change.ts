@@ -12,7 +12,7 @@ import { plannedLines } from './diff-lines.ts';
 
 export type Wanted = Omit<ChangeInput, 'by'>;
 
-/** With the options of the command. */
+/** Returns the input of `config.change`: the wanted edits, with the rollout options, reason and user of the command. */
 export async function changeRequestOf(
   invocation: Invocation,
   context: VerbContext,

@@ -1,4 +1,7 @@
-/** For plans: the refusals that admission commands would get from the leader, worked out from this node's status. */
+/**
+ * Checks that let a plan predict, from this node's status, the refusals that an admission command would get from the
+ * leader.
+ */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -25,7 +28,10 @@ export async function checkInvitation(api: ApiCaller, typed: string): Promise<vo
     throw new Fault('RN-MESH-033', `"${printable(typed)}" matches no invitation, or more than one`);
 }
 
-/** `approve` also confirms a suspended member. */
+/**
+ * Throws unless a machine with this fingerprint is waiting. If `approves` is set, a suspended member counts too,
+ * because `approve` also confirms such a member.
+ */
 export function checkWaiting({ requests, nodes }: StatusView, typed: string, approves: boolean): void {
   const waiting = [...requests, ...nodes.filter(({ role }) => approves && role === 'quarantine')];
   if (!waiting.some(({ fingerprint }) => fingerprint === parseFingerprint(typed)))

@@ -10,16 +10,19 @@ import { errors } from './errors.ts';
 import { type Acceptance, type Departure, lossesOfDeparture } from './only-copies.ts';
 
 interface Options {
-  /** Refuses the change if it would lose anything. */
+  /** Whether to refuse the change if it would lose any data. */
   readonly ifCopied?: boolean;
   /** The ids of the losses that the change prevents by moving the data first. */
   readonly spared?: readonly string[];
-  /** The definitions that the change keeps running, by their `what`. */
+  /** The `what` texts of the dependants that the change keeps running, and that therefore get no warning. */
   readonly kept?: readonly string[];
 }
 
 interface DeparturePlan extends Pick<Plan, 'consequences' | 'warnings' | 'losses' | 'lossText' | 'lossAdvice'> {
-  /** The part of the call's input that accepts these losses. It is empty for an agent that refuses none. */
+  /**
+   * The part of the call's input that accepts these losses. It is empty for an older agent, which does not refuse a
+   * call over losses.
+   */
   readonly acceptance: Acceptance;
 }
 

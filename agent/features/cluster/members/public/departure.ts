@@ -1,4 +1,7 @@
-/** This node leaves the mesh. The record is on the node itself, since it outlasts the membership. */
+/**
+ * The operation in which this node leaves the mesh. Its record is stored on the node itself, since it outlasts the
+ * membership.
+ */
 import * as z from 'zod';
 import { nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
 import { SETTLE_MS } from '#agent/platform/operations/rules.ts';
@@ -22,7 +25,7 @@ export const departure: OperationKind<Departure> = {
   title: () => 'leaving the mesh',
   locks: ({ node }) => [nodeLock(node)],
   runsOn: ({ node }) => node,
-  // Its steps have the caller's rights. This only tells the client which requests it may sign.
+  // The steps run with the caller's rights. `permits` only determines which requests the client may sign.
   permits: ({ node }, call) =>
     call.method === 'add-voter' || (call.method === 'remove-voter' && call.input['node'] === node),
 };

@@ -22,5 +22,5 @@ export const errors = defineErrors({
   },
 });
 
-/** The declaration of a method that ends a membership. */
+/** The `loses` declaration of every method that ends a membership. */
 export const LOSES_ONLY_COPIES = { what: 'the data that only the node has', error: errors['RN-MEMBER-001'] };

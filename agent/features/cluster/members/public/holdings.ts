@@ -18,7 +18,7 @@ export function holdingLine({ text, folder, next }: Holding): string {
   );
 }
 
-/** For a dry run: one infinitive for each folder with data. */
+/** Returns a dry run's step, such as "leave the data of … behind", for each folder with data that stays on the node. */
 export function wouldLeave(holdings: readonly Holding[], node: string): readonly string[] {
   return holdings.flatMap(({ kind, name, folder }) => {
     const what = kind === 'snapshot' ? 'the unreplicated changes of' : `the data of ${kind}`;

@@ -1,4 +1,4 @@
-/** What the mesh loses with a node. Every method that ends a membership lists it with this. */
+/** Lists the data that the mesh loses with a node. Every method that ends a membership uses this. */
 import type { Platform } from '#agent/platform/feature.ts';
 import { onlyCopiesAmong } from '#agent/platform/workloads/holdings.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
@@ -9,7 +9,7 @@ import { aidText, parseAid, parseFingerprint } from '#mesh/hcth/identity-text.ts
 import type { NodeView } from '#mesh/node/state/views.ts';
 
 interface Options {
-  /** The node itself is not asked, so it cannot delay or prevent its ban. */
+  /** If set, the node itself is not queried, so it cannot delay or prevent its ban. */
   readonly distrust?: boolean | undefined;
   readonly signal: AbortSignal;
 }
@@ -37,7 +37,10 @@ export async function holdingsOfNode(
   }
 }
 
-/** Accepts each spelling that the mesh's own commands accept, so that none gets past the list of losses. */
+/**
+ * Returns the node with this ID, fingerprint or name, if any. It accepts every spelling that the mesh's own commands
+ * accept, so that no spelling bypasses the list of losses.
+ */
 export function memberCalled({ members }: Platform, typed: string): NodeView | undefined {
   const who = typed.trim();
   const aid = parseAid(who);
@@ -46,7 +49,10 @@ export function memberCalled({ members }: Platform, typed: string): NodeView | u
   return members.list().find((each) => each.fingerprint === fingerprint || nameKey(each.name) === nameKey(who));
 }
 
-/** An identity that is no member, which can be banned too, holds nothing. */
+/**
+ * Returns the data that may exist only on this node. An identity that is not a member, which can be banned too, has
+ * none.
+ */
 export async function lossesWithNode(
   platform: Platform,
   reference: string,

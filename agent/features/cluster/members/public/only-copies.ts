@@ -7,7 +7,10 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import type { DataLoss } from '#core/errors/loss.ts';
 import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 
-/** The part of a call's input that accepts its losses. It is empty for an older agent, which refuses none. */
+/**
+ * The part of a call's input that accepts its losses. It is empty for an older agent, which does not refuse a call over
+ * losses.
+ */
 export interface Acceptance {
   readonly acceptLosses?: readonly string[];
 }
@@ -19,7 +22,10 @@ export interface ListedLosses {
 
 export type Departure = 'bar' | 'close' | 'forget' | 'leave';
 
-/** Throws if the caller may not make that call. */
+/**
+ * Returns the data that ending the node's membership with `method` would lose. Throws if the caller may not call that
+ * method.
+ */
 export async function lossesOfDeparture(
   client: ApiCaller,
   method: Departure,
@@ -47,7 +53,10 @@ const UNKNOWN: Holding = { kind: 'unknown', name: '', text: 'what it holds canno
 
 export type OnlyCopy = Pick<Holding, 'folder' | 'kind' | 'text'> & { readonly name?: string };
 
-/** The same data with its kinds and folders, for a command that moves or erases it. */
+/**
+ * Returns the data that may exist only on a node, with its kinds and folders, for a command that moves or erases it. A
+ * failure is returned as one item of unknown data.
+ */
 export async function onlyCopiesOn(
   client: ApiCaller,
   { aid }: Pick<NodeView, 'aid'>,

@@ -60,7 +60,7 @@ export const forgetNode = defineChange({
     const forgotten = (await removeVoter(node, undefined, acceptance, context))
       ? { ...node, voter: false, leader: false }
       : (await context.callApproved('forget', { node: node.aid, ...acceptance })).value;
-    // The next step of a holding works only on a member.
+    // A holding's suggested next step works only on a member, so it is left out.
     const left = folders.map(({ next: _next, ...holding }) => holdingLine(holding));
     return {
       message: `${node.name} (${node.fingerprint}) is no longer a member; a reinstalled machine may take its name.`,
@@ -117,7 +117,10 @@ export async function closeForGood(
   return (await context.callApproved('close', { node: node.aid, replacedBy, ...acceptance })).value;
 }
 
-/** Returns a sentence for each definition that could not be kept. A failure must not prevent the removal. */
+/**
+ * Takes over the definitions that depend on the node, and returns a sentence for each that could not be kept. A failure
+ * must not prevent the removal.
+ */
 async function adopt(dependants: readonly Dependant[], { callApproved }: RunContext<unknown>): Promise<string[]> {
   const failures: string[] = [];
   for (const { what, adoption } of dependants) {
@@ -131,7 +134,10 @@ async function adopt(dependants: readonly Dependant[], { callApproved }: RunCont
   return failures;
 }
 
-/** The operation may have run on a node that learnt of the closing sooner. */
+/**
+ * Waits until this node lists the identity as closed, and returns that entry. The operation may have run on another
+ * node, which recorded the closing sooner.
+ */
 async function closedView(node: NodeView, { api, signal }: RunContext<unknown>): Promise<ClosedView> {
   const deadline = systemClock.mono() + CATCH_UP_MS;
   do {
@@ -145,7 +151,10 @@ async function closedView(node: NodeView, { api, signal }: RunContext<unknown>):
   });
 }
 
-/** A voter needs two requests, so an operation removes it. False if one request is left to make. */
+/**
+ * Removes a voter with an operation, because that takes two requests, and returns true. Returns false if the node has
+ * no vote left and the caller must still request its removal.
+ */
 async function removeVoter(
   node: NodeView,
   close: Removal['close'],

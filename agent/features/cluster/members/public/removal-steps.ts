@@ -12,7 +12,7 @@ export type RemovalStep = 'remove-vote' | 'remove';
 
 type Context = Pick<StepContext, 'platform' | 'signal' | 'acceptLosses' | 'callApproved' | 'emit'>;
 
-/** Undefined once it is no member. */
+/** Returns the next step of a node's removal, or undefined once the node is no longer a member. */
 export function nextRemovalStep(
   { node, name }: Removal,
   status: Pick<StatusView, 'nodes'>,
@@ -37,7 +37,10 @@ export async function performRemoval(
   await (close === undefined ? callApproved('forget', given) : callApproved('close', { ...given, ...close }));
 }
 
-/** A vote must not move for a departure that would then be refused. */
+/**
+ * Throws if the node's departure would lose data that was not accepted. Call it before a vote moves, which must not
+ * happen for a departure that would then be refused.
+ */
 export async function requireAcceptedLosses(node: string, { platform, signal, acceptLosses }: Context): Promise<void> {
   const refusal = lossRefusal(LOSES_ONLY_COPIES, { acceptLosses }, await lossesWithNode(platform, node, { signal }));
   if (refusal !== undefined) throw refusal;

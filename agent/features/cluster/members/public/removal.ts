@@ -7,7 +7,7 @@ export const identity = z.string().max(100);
 const input = z.object({
   node: identity,
   name: z.string().max(100),
-  /** With it the identity is closed, and otherwise forgotten. */
+  /** If this is set, the node's identity is closed, with its successor if any. Otherwise the node is forgotten. */
   close: z.object({ replacedBy: identity.nullable() }).optional(),
 });
 export type Removal = z.output<typeof input>;

@@ -1,14 +1,22 @@
-/** The invitations and admissions that a member made without a key. The mesh's log names only the node. */
+/**
+ * Records the invitations and admissions that a node made without an operator key. The mesh log names only the node.
+ */
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { UNDO_KEPT_MS } from '#agent/platform/definitions/undo-points.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 
-/** Followed by the id of an invitation or the identity of a machine. The value is the time, as text. */
+/**
+ * Returns the key prefix of a node's records. An invitation's ID or a machine's ID follows it, and the value is the
+ * time, as text.
+ */
 const prefixOf = (node: string): string => `members/trusted/unsigned/${node}/`;
 const EXPIRED_AT_ONCE = 16;
 
-/** Call it after the change. If the store refuses the record, `sentinel undo` only names the machine. */
+/**
+ * Records an invitation or admission that a node has just made without an operator key. If the store refuses the
+ * record, `sentinel undo` only names the machine instead of listing it for a ban.
+ */
 export async function recordIfUnsigned(platform: Platform, by: Principal, id: string): Promise<void> {
   const { authority, clock, store, log } = platform;
   if (!authority.isLoneMember(by)) return;
@@ -26,7 +34,10 @@ export async function recordIfUnsigned(platform: Platform, by: Principal, id: st
   }
 }
 
-/** Their times, by id. Any member can forge these records, so check them against the log. */
+/**
+ * Returns the times of a node's unsigned invitations and admissions, by ID. Any node can forge these records, so check
+ * them against the mesh log.
+ */
 export function unsignedAdmissions({ store }: Platform, node: string): ReadonlyMap<string, number> {
   const prefix = prefixOf(node);
   const { entries } = store.raw.local.list(prefix);

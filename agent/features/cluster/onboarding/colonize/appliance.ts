@@ -1,4 +1,4 @@
-/** The colonize appliance as the command line sees it: its executable, service and log. */
+/** The provisioning node's systemd service as the command line sees it: its executable, state and log. */
 import { execFile, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import * as z from 'zod';
@@ -11,7 +11,10 @@ import { APPLIANCE_OPTIONS_PATH, APPLIANCE_UNIT_NAME, PACKAGED_APPLIANCE } from 
 import { commandFor } from '#core/node/npm-package.ts';
 import { type ApplianceFacts, OWN_UNIT_PATH } from './plan.ts';
 
-/** Ignores the caller's PATH, because root runs this at every boot. */
+/**
+ * The paths at which `provision` is looked for. The caller's PATH is ignored, because root runs this program at every
+ * boot.
+ */
 const PLACES = [PACKAGED_APPLIANCE.executable, '/usr/local/bin/provision'];
 const SERVICE_ENVIRONMENT = { HOME: '/root', PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' };
 const ANSWER_MS = 2 * MINUTE;
@@ -34,7 +37,10 @@ export function applianceFacts(): ApplianceFacts {
   };
 }
 
-/** The `provision` for a service of this machine's own, if it has one and the service would survive a reboot. */
+/**
+ * Returns the path of the `provision` that a local systemd service can run. Returns undefined if there is none, or if
+ * the agent is not enabled at boot.
+ */
 export function findProvision(): string | undefined {
   const isInstalled =
     hasSystemd() && spawnSync('systemctl', ['is-enabled', UNIT_NAME], { timeout: ANSWER_MS }).status === 0;
@@ -47,7 +53,10 @@ export function exportAgents(folder: string): void {
   spawnSync(executable, [...first, '--export-agents', folder], { timeout: ANSWER_MS });
 }
 
-/** Runs one scan that adopts nothing, by default in the service's environment, so that the user sees errors directly. */
+/**
+ * Checks options for `provision --watch` with one scan that changes nothing, and throws if it fails. By default it runs
+ * in the service's environment, so that the user sees errors directly.
+ */
 export async function tryOptions(
   [executable = '', ...first]: readonly string[],
   words: readonly string[],
@@ -76,7 +85,7 @@ export async function tryOptions(
   );
 }
 
-/** The last lines of its journal. */
+/** Returns the last lines of the provisioning service's journal. */
 export function lastReports(): readonly string[] {
   const words = [
     '--quiet',

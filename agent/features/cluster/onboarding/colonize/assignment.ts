@@ -5,7 +5,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { netbootSettings, pcView } from '../public/pcs.ts';
 
 export const ROLE_KEY = 'approved/colonize';
-/** Announced by a node that has the SSH key, and so can take the role. */
+/** The skill that a node announces if it has the role's SSH key, and so can take the role. */
 export const READY_SKILL = 'colonize-ready';
 export const ARCHITECTURES = ['arm64', 'x64'] as const;
 export type Architecture = (typeof ARCHITECTURES)[number];
@@ -16,13 +16,15 @@ export const watchOptions = z
   .readonly();
 
 export const assignment = z.object({
-  /** Holds the role while it is online. */
+  /** The ID of the node that holds the role whenever it is online. */
   node: z.string(),
-  /** Took the request, so it has the key and the agents first. */
+  /** The ID of the node that took the request, and so has the SSH key and the agents first. */
   origin: z.string(),
   options: watchOptions,
   publicKey: z.string().max(200),
-  /** Its machines get the apps' secrets. Absent from a role that release 0.3 approved. */
+  /**
+   * Whether the machines that the role provisions get the apps' secrets. Absent from a role that release 0.3 approved.
+   */
   confirms: z.boolean().optional(),
   netboot: netbootSettings.optional(),
 });
@@ -42,10 +44,16 @@ export function candidatesOf({ node }: Assignment, members: readonly NodeView[])
     .toSorted((a, b) => Number(b.aid === node) - Number(a.aid === node) || (a.aid < b.aid ? -1 : 1));
 }
 
-/** Only the holder can write this key. */
+/**
+ * Returns the store key that records that `holder` has provisioned the machine with this fingerprint. Only the holder
+ * can write it.
+ */
 export const adoptionKey = (holder: string, fingerprint: string): string => `nodes/${holder}/adopted/${fingerprint}`;
 
-/** Nodes may disagree for a moment. That is safe, because two provisioners make a machine a member once. */
+/**
+ * Returns the node that holds the role now: the first candidate that is online, ready and not draining. Nodes may
+ * disagree for a moment, which is safe because two provisioners admit a machine only once.
+ */
 export function holderOf(role: Assignment, members: readonly NodeView[]): NodeView | undefined {
   return candidatesOf(role, members).find(({ self, liveness, capabilities }) => {
     const isOnline = self || liveness === 'up' || liveness === 'suspect';
@@ -58,7 +66,7 @@ export type KeyPair = z.infer<typeof keyPair>;
 
 export const arch = z.enum(ARCHITECTURES);
 export const activity = z.object({
-  /** Of the role that the provisioner runs with; null if it is not running. */
+  /** The store revision of the role with which the provisioner runs, or null if it is not running. */
   revision: z.number().nullable(),
   architectures: z.array(arch).describe('those that the holder has an agent for'),
   reports: z.array(z.string()).describe("the holder's latest activity, oldest first"),

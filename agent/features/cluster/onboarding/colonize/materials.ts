@@ -15,7 +15,10 @@ import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
 import { agentsFolderName } from '#provisioner/target/paths.ts';
 import { type Architecture, type KeyPair, keyPair } from './assignment.ts';
 
-/** `sources` says where each stored agent came from, so that an outdated one is replaced. */
+/**
+ * The stored SSH key and, in `sources`, where the agent of each architecture came from, so that an outdated agent is
+ * replaced.
+ */
 const saved = z.object({ key: keyPair.optional(), sources: z.record(z.string(), z.string()) });
 
 export class Materials {
@@ -50,7 +53,7 @@ export class Materials {
     return this.#saved.key;
   }
 
-  /** Returns the path for `--identity`. */
+  /** Writes the private SSH key to a file, and returns its path for `provision --identity`. */
   writeIdentity(): string {
     const path = join(this.#directory, 'id_ed25519');
     replaceFile(path, Buffer.from(this.key?.private ?? ''), 0o600);

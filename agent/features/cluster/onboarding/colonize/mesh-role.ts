@@ -1,4 +1,4 @@
-/** This node's part in the colonize role of the mesh: it stands by, or runs `provision --watch`. */
+/** This node's part in the colonize role of the mesh: it stays ready to take over, or runs `provision --watch`. */
 import { createInterface } from 'node:readline';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { RunningLoop } from '#agent/platform/control/loops.ts';
@@ -60,7 +60,10 @@ export class MeshRole {
     );
   }
 
-  /** The key stays the same, so that cards which were written earlier still work. */
+  /**
+   * Requests that the role be assigned, or ended with null, and returns the request's ID. An existing SSH key is kept,
+   * so that SD cards that were written earlier still work.
+   */
   async request(role: WantedRole | null): Promise<string> {
     const { store, members } = this.#platform;
     if (role === null)
@@ -205,7 +208,7 @@ export class MeshRole {
     if (failure !== undefined) throw failure;
   }
 
-  /** Empty for a role without one. Undefined if this node cannot read it. */
+  /** Returns the role's sudo password: empty if the role uses none, and undefined if this node cannot read it. */
   async #passwordFor({ options }: Assignment): Promise<string | undefined> {
     if (!usesSecret(options)) return '';
     return (await this.#platform.use('secrets')).read(SUDO_SECRET, 'colonize', { allowStale: true }).catch(ignoreFault);
@@ -222,7 +225,10 @@ export class MeshRole {
     });
   }
 
-  /** A node of that architecture has the current agent. Copies are older, and the origin's is the newest of them. */
+  /**
+   * Fetches the agent for an architecture from another node. It prefers a node of that architecture, which has the
+   * current agent, and then the origin, whose copy is the newest.
+   */
   async #fetchAgent(
     arch: Architecture,
     { origin, revision }: Assignment & { readonly revision: number },

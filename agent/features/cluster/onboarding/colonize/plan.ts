@@ -8,7 +8,7 @@ import {
   PACKAGED_APPLIANCE,
 } from '#provisioner/watch/unit.ts';
 
-/** Where the unit is written for a `provision` that came without one. */
+/** The path at which the systemd unit is written if `provision` was not installed with a unit. */
 export const OWN_UNIT_PATH = `/etc/systemd/system/${APPLIANCE_UNIT_NAME}`;
 
 /** The current state of the service. */
@@ -16,13 +16,13 @@ export interface ApplianceFacts {
   /** The contents of the generated unit and of the options file; null if absent. */
   readonly ownUnit: string | null;
   readonly options: string | null;
-  /** The Debian package provides a unit. */
+  /** Whether the Debian package provides the systemd unit. */
   readonly isPackaged: boolean;
   readonly isEnabled: boolean;
   readonly isActive: boolean;
 }
 
-/** The steps that run the appliance with these options, now and at every boot. */
+/** Returns the steps that run the provisioning service with these options, now and at every boot. */
 export function planOn(facts: ApplianceFacts, executable: string, words: readonly string[]): readonly ServiceStep[] {
   const text = `OPTIONS="${words.map(quoted).join(' ')}"\n`;
   const steps = [
@@ -36,7 +36,7 @@ export function planOn(facts: ApplianceFacts, executable: string, words: readonl
   return [...steps, systemctl('reenable', APPLIANCE_UNIT_NAME), systemctl('restart', APPLIANCE_UNIT_NAME)];
 }
 
-/** The steps that remove the service. The appliance's state and its escrowed keys are kept. */
+/** Returns the steps that remove the provisioning service. Its state and its escrowed keys are kept. */
 export function planOff(facts: ApplianceFacts): readonly ServiceStep[] {
   return [
     ...(facts.isEnabled || facts.isActive ? [systemctl('disable', '--now', APPLIANCE_UNIT_NAME)] : []),
@@ -53,7 +53,10 @@ function unitSteps({ ownUnit }: ApplianceFacts, text: string | null): readonly S
   ];
 }
 
-/** systemd parses the file and then splits the value. Characters that either step would alter are refused. */
+/**
+ * Quotes an option for the service's options file. systemd parses the file and then splits the value, so this throws
+ * for characters that either step would alter.
+ */
 function quoted(word: string): string {
   if (word === '' || /["'`$\\\p{Cc}]/u.test(word))
     throw new Fault(

@@ -26,7 +26,7 @@ export class ColonizeRole {
     return this.#platform.store.local.list('approved/colonize').entries.length > 0;
   }
 
-  /** Loaded on first use. */
+  /** Returns this node's part in the mesh's colonize role, loading its code on first use. */
   mesh(): Promise<MeshRole> {
     const announce = (skills: readonly string[]): void => {
       this.#meshSkills = skills;
@@ -43,7 +43,10 @@ export class ColonizeRole {
     return this.#loaded?.problems() ?? [];
   }
 
-  /** Throws if the role is assigned and its code has not loaded. */
+  /**
+   * Returns what happens to the colonize role if the node is taken out. Throws if the role is assigned and its code has
+   * not loaded.
+   */
   consequences(node: NodeView, change: NodeChange): readonly Consequence[] {
     if (this.#loaded === undefined && this.isAssigned) throw new Error('the colonize role has not loaded');
     return this.#loaded?.consequences(node, change) ?? [];

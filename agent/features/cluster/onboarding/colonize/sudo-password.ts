@@ -20,8 +20,9 @@ const acceptsNewKeys = (words: Words): boolean =>
 export const usesSecret = (words: Words): boolean => valuesOf(words, PASSWORD_FILE).includes('-');
 
 /**
- * Where the command finds the password (`-` is the prompt or a pipe), and the options that use the secret instead. With
- * known host keys only, a file is one on the node.
+ * Returns the file from which the command reads the sudo password (`-` is the prompt or a pipe), and the options
+ * rewritten to use the mesh's secret. Returns undefined without a password, and for a file if only known host keys are
+ * accepted: that file is on the node.
  */
 export function takePassword(words: Words): { readonly file: string; readonly options: Words } | undefined {
   const file = words.includes(ASK_PASSWORD) ? '-' : valuesOf(words, PASSWORD_FILE).at(-1);
@@ -32,7 +33,7 @@ export function takePassword(words: Words): { readonly file: string; readonly op
   return { file, options: [...others, PASSWORD_FILE, '-'] };
 }
 
-/** One sentence, or none without a password. */
+/** Returns one sentence on which machines may receive the sudo password, or no line if the options have no password. */
 export function recipientLines(words: Words): Words {
   if (valuesOf(words, PASSWORD_FILE).length === 0) return [];
   const makers = valuesOf(words, '--maker');

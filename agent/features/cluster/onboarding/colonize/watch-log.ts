@@ -7,7 +7,10 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { printable } from '#core/terminal/table.ts';
 
 const REPORT_CHARACTERS_MAX = 500;
-/** The machine did not accept the key, or is in another mesh, so it may not be the owner's. */
+/**
+ * The error codes of a machine that may not be the owner's: it was unreachable, did not accept the key, or is in
+ * another mesh. They are not reported as problems.
+ */
 const NOT_OURS: ReadonlySet<string> = new Set([
   ERROR_CODE.hostUnreachable,
   ERROR_CODE.hostKeyChanged,
@@ -34,16 +37,19 @@ type WatchEvent = z.infer<typeof watchEvent>;
 export class WatchLog {
   /** The fingerprints of the machines that have joined. The role removes each once it has recorded it. */
   readonly joined = new Set<string>();
-  /** Oldest first. */
+  /** The latest lines of activity, oldest first. */
   #reports: readonly string[] = [];
-  /** By the machine's address. `at` is a monotonic time. */
+  /** The last failure of each machine, by its address. `at` is a monotonic time. */
   readonly #failures = new Map<string, { readonly text: string; readonly code: string; readonly at: number }>();
 
   get reports(): readonly string[] {
     return this.#reports;
   }
 
-  /** Takes a line of JSON or of plain text. Returns its report, unless that repeats the last one. */
+  /**
+   * Records one line of output, in JSON or plain text. Returns the text to log, or undefined if it repeats the previous
+   * text.
+   */
   add(line: string, now: number): string | undefined {
     const document = jsonOf(line);
     const event = watchEvent.safeParse(document).data;

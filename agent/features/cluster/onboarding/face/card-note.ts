@@ -1,4 +1,7 @@
-/** The reason why a card has not joined, in a file that any computer can read from its first partition. */
+/**
+ * Writes the reason why a machine has not joined to a file on its SD card's first partition, which any computer can
+ * read.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { systemClock, type Timer } from '#agent/platform/time/clock.ts';
@@ -8,10 +11,13 @@ import { nextBackoffMs } from '#core/time/backoff.ts';
 import { DAY, SECOND } from '#core/time/time.ts';
 
 const NOTE_PATH = '/boot/firmware/robonet-status.txt';
-/** A card that joins within this time is not written. It doubles with each write, because FAT has no journal. */
+/**
+ * The delay before the first write, so that a machine that joins sooner writes nothing. The delay doubles with each
+ * write, because FAT has no journal.
+ */
 const FIRST_DELAY_MS = 20 * SECOND;
 
-/** Null stands for no file. */
+/** Reads and writes the note's file. A text of null means that there is no file. */
 export interface NoteFile {
   read(): string | null;
   write(text: string | null): Promise<void>;
@@ -40,7 +46,7 @@ export class CardNote {
     this.#file = file;
   }
 
-  /** Null once nothing is wrong. */
+  /** Schedules the note to be written with this text. Pass null to remove the note once nothing is wrong. */
   show(text: string | null): void {
     this.#wanted = text;
     this.#timer ??= systemClock.after(this.#delayMs, () => void this.#write()).unref();

@@ -13,7 +13,7 @@ import { noteText, type ScreenFacts, screenText } from './screen.ts';
 export interface StatusDisplayOptions {
   readonly runDirectory: string;
   readonly facts: () => Omit<ScreenFacts, 'isSought'> & { readonly mood: LightState };
-  /** On a dedicated machine, roboNet owns the screen and drives the LED without being asked. */
+  /** Whether the machine is dedicated to roboNet, which then owns the screen and drives the LED without being asked. */
   readonly isAppliance: boolean;
   readonly light: Light | null;
   readonly note?: CardNote;

@@ -3,17 +3,17 @@ import { printable } from '#core/terminal/table.ts';
 
 export interface ScreenFacts {
   readonly name: string;
-  /** Empty where the machine has no identity yet. */
+  /** The machine's fingerprint, or empty if it has no identity yet. */
   readonly fingerprint: string;
-  /** Name of the mesh it belongs to. */
+  /** The name of the machine's mesh, or null if it has not joined any. */
   readonly mesh: string | null;
-  /** Why it has not joined its mesh. */
+  /** Why the machine has not joined its mesh, or null. */
   readonly reason: string | null;
   readonly awaitsSetup?: boolean;
   readonly addresses: readonly string[];
   /** Problems with the machine itself, such as its clock, power or card. */
   readonly conditions: readonly string[];
-  /** `robonet blink` is active. */
+  /** Whether `robonet blink` is active. */
   readonly isSought: boolean;
 }
 
@@ -42,7 +42,10 @@ export function screenText({
   return `\n${lines.map((line) => printable(line).replaceAll('\\', '/')).join('\n')}\n\n`;
 }
 
-/** The same for the card, with the line ends of Windows. Null for a member that has a network. */
+/**
+ * Returns the screen's text for the note on the SD card, with Windows line ends. Returns null for a node that is in its
+ * mesh and has a network.
+ */
 export function noteText(facts: Omit<ScreenFacts, 'isSought'>): string | null {
   if (facts.mesh !== null && !facts.addresses.every(isSelfGiven)) return null;
   const state = screenText({ ...facts, conditions: [], isSought: false }).trimStart();

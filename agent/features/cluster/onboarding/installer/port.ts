@@ -13,7 +13,7 @@ import { parseDisks, type PcDisk } from '../public/pc-disks.ts';
 import { STICK_SCRIPT } from './shell/scripts.ts';
 
 export interface StickCalls {
-  /** Undefined unless this system is a stick with a valid seed. */
+  /** Returns the seed file's settings, or undefined unless this system runs from a USB stick with a valid seed file. */
   seed(): Seed | undefined;
   disks(): Promise<PcDisk[]>;
   install(disk: PcDisk, seed: Seed): Promise<void>;

@@ -8,10 +8,13 @@ import { diskOfEmptyPc, diskTitle, type PcDisk, unfinishedDisk } from '../public
 import type { Stick, StickState } from '../public/stick.ts';
 import { STICK } from './port.ts';
 
-/** So that an open page learns of the result. */
+/** The delay before the restart after an installation, so that an open set-up page can show the result. */
 const RESTART_DELAY_MS = 5 * SECOND;
 
-/** Also begins an installation that needs no confirmation. */
+/**
+ * Returns the USB installer, or undefined unless this is an unjoined machine that runs from a stick. Also begins an
+ * installation that needs no confirmation.
+ */
 export async function openStick(platform: Platform): Promise<Stick | undefined> {
   if (platform.node.ownStatus().state !== 'unjoined') return undefined;
   const seed = platform.machine.use(STICK).seed();
@@ -28,7 +31,7 @@ class StickInstaller implements Stick {
   disks: readonly PcDisk[] = [];
   readonly onlyInstalls: boolean;
   readonly #platform: Platform;
-  /** Of the installed system. */
+  /** The seed file's settings for the installed system. */
   readonly #seed: Seed;
 
   constructor(platform: Platform, { install = false, ...seed }: Seed) {

@@ -7,11 +7,14 @@ import { CONFIRMED_PCS, type PcConfirmation, type PcView } from '../public/pcs.t
 
 export interface Installing {
   readonly mac: string;
-  /** Its digest. Null withdraws the confirmation. */
+  /** The digest of the disk to install on, or null to withdraw the confirmation. */
   readonly disk: string | null;
 }
 
-/** Returns the request to approve. */
+/**
+ * Requests that the owner's confirmation to install a PC be stored or withdrawn. Returns the ID of the request to
+ * approve.
+ */
 export async function requestInstallation(
   { store, clock }: Platform,
   { mac, disk: digest }: Installing,

@@ -18,11 +18,11 @@ interface Serving {
   readonly copy: ReleaseCopy;
   readonly mesh: () => Pick<Seed, 'mesh' | 'peers'>;
   readonly onChange: () => void;
-  /** An installation has failed, perhaps because the copy has decayed. */
+  /** Called when an installation has failed, perhaps because this node's copy of the release is corrupt. */
   readonly onFailure: () => void;
 }
 
-/** Paths are `/MAC/NAME`. */
+/** Returns the HTTP handler for PCs that boot from the network. Its paths are `/MAC/NAME`. */
 export function netbootHandler({ pcs, copy, mesh, onChange, onFailure }: Serving): RawHandler {
   return async (request, response) => {
     const reply = (status: number, body: string): void => {

@@ -14,7 +14,7 @@ const macsOf = ({ capabilities }: Pick<NodeView, 'capabilities'>): readonly stri
 export class PcRegistry {
   readonly #platform: Platform;
   readonly #installsEmpty: boolean;
-  /** By MAC address, the one that was seen last at the end. */
+  /** The PCs by MAC address, in the order in which they were last seen, the latest last. */
   readonly #pcs: Map<string, Pc>;
   /** By MAC address, the monotonic time at which a member was last online. */
   readonly #onlineAt = new Map<string, number>();
@@ -32,7 +32,10 @@ export class PcRegistry {
     this.#set({ ...pc, seenAt: situation.now, silentBoots: pc.silentBoots + 1 });
   }
 
-  /** Returns the disk to install on, or what else the PC should do. */
+  /**
+   * Records a PC's report, and returns the disk to install on, or else whether the PC should wait or leave the
+   * installer.
+   */
   onReport(mac: string, report: Report): PcDisk | 'wait' | 'leave' {
     const { pc: before, situation } = this.#look(mac);
     const pc = afterReport(before, report, situation);
@@ -45,7 +48,7 @@ export class PcRegistry {
     return this.#pcs.get(mac)?.step === 'installing';
   }
 
-  /** The MAC addresses whose network boots get no answer. */
+  /** Returns the MAC addresses whose network boots get no response. */
   ignored(): readonly string[] {
     const { members, clock } = this.#platform;
     for (const mac of members.online().flatMap(macsOf)) this.#onlineAt.set(mac, clock.mono());
@@ -78,7 +81,10 @@ export class PcRegistry {
       }));
   }
 
-  /** One machine for each installation. If two claim its MAC address, both are left to the owner. */
+  /**
+   * Admits the waiting machine that has the MAC address of each PC that was just installed. If two machines claim that
+   * address, both are left to the owner.
+   */
   async admitInstalled(): Promise<void> {
     const { node, store, members, clock } = this.#platform;
     for (const pc of [...this.#pcs.values()].filter(({ step }) => step === 'written')) {
@@ -95,7 +101,7 @@ export class PcRegistry {
     }
   }
 
-  /** A waiting PC's polls cause no write. */
+  /** Saves the PCs if anything but their last-seen times has changed, so that a waiting PC's polls cause no write. */
   save(): void {
     const pcs = [...this.#pcs.values()];
     const essence = pcs

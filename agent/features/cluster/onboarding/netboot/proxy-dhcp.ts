@@ -9,10 +9,16 @@ import type { ReleaseCopy } from './release-copy.ts';
 
 export const NETBOOT_PORT = 7469;
 
-/** A line of input reloads the ignored addresses. Its end stops dnsmasq, also if the agent is killed. */
+/**
+ * The shell script that runs dnsmasq. A line on its standard input reloads the ignored addresses, and the end of the
+ * input stops dnsmasq, even if the agent is killed.
+ */
 const SUPERVISE =
   'exec 3<&0; (while read -r _; do kill -HUP $$; done; kill $$) <&3 >/dev/null 2>&1 & exec dnsmasq "$@"';
-/** `noresume` leaves a hibernated system alone. The timer check fails in busy virtual machines. */
+/**
+ * The installer kernel's arguments. `noresume` leaves a hibernated system alone, and `no_timer_check` skips a check
+ * that fails in busy virtual machines.
+ */
 const KERNEL_ARGUMENTS = 'console=ttyS0,115200 console=tty0 quiet noresume no_timer_check panic=5';
 
 export interface ProxyDhcp {
@@ -23,7 +29,7 @@ export interface ProxyDhcp {
 }
 
 interface ProxyOptions {
-  /** Others must be able to reach it, because dnsmasq runs as `nobody`. */
+  /** The folder for dnsmasq's files. Other users must be able to reach it, because dnsmasq runs as `nobody`. */
   readonly folder: string;
   readonly device: string;
   readonly address: string;
@@ -43,7 +49,10 @@ set from http://${server}/\${netX/mac}
 kernel \${from}/vmlinuz ${KERNEL_ARGUMENTS} robonet_server=\${from} && initrd \${from}/initrd.img && boot || exit
 `;
 
-/** Members name their own addresses, and other text would be an option of dnsmasq. */
+/**
+ * Returns dnsmasq's hosts file of ignored MAC addresses. Invalid addresses are dropped: nodes report their own, and
+ * other text would become a dnsmasq option.
+ */
 const hostsText = (macs: readonly string[]): string =>
   macs.flatMap((mac) => (macAddress.safeParse(mac).success ? `${mac},set:ignored\n` : [])).join('');
 

@@ -29,7 +29,10 @@ export function releasesOf({ features, platformOf }: Platform): Promise<Releases
   return feature.releases(platformOf(feature));
 }
 
-/** A complete copy needs no contact with `url`, until the role has another `revision` or the agent is updated. */
+/**
+ * Downloads and verifies the release's PC image and boot files, and returns their look-up. A complete copy needs no
+ * contact with `url` until the role has another `revision` or the agent is updated.
+ */
 export async function copyRelease(
   platform: Platform,
   { url, revision, signal }: { readonly url: string; readonly revision: number; readonly signal: AbortSignal },

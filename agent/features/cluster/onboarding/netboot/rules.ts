@@ -1,4 +1,4 @@
-/** What the Colonize node tells a PC that starts from the network. Pure. */
+/** Decides how the provisioning node responds to a PC that starts from the network. Pure. */
 import * as z from 'zod';
 import { HOUR, MINUTE } from '#core/time/time.ts';
 import { INSTALL_CONFIRMED_MS, INSTALL_FAILURES_MAX, MEMBER_RESTART_MS, SILENT_BOOTS_MAX } from '../public/limits.ts';
@@ -19,15 +19,17 @@ export const pcRecord = z.object({
   mac: z.string(),
   model: z.string().default(''),
   disks: z.array(pcDisk).default([]),
-  /** `written`: it was told to install, has done so, and is not admitted yet. */
+  /**
+   * The PC's stage of installation. `written` means that it was told to install, has done so, and is not admitted yet.
+   */
   step: z.enum(['left', 'waiting', 'installing', 'written']).default('left'),
-  /** Of its last boot or report. */
+  /** The wall-clock time of the PC's last network boot or report. */
   seenAt: z.number(),
-  /** Since its last report. */
+  /** The number of the PC's network boots since its last report. */
   silentBoots: z.int().default(0),
   failures: z.int().default(0),
   error: z.string().default(''),
-  /** The `at` of the confirmation since which the boots and failures count. */
+  /** The time (`at`) of the owner's confirmation since which the boots and failures are counted. */
   confirmedAt: z.number().default(0),
 });
 export type Pc = z.output<typeof pcRecord>;
@@ -43,14 +45,17 @@ export interface Situation {
   readonly isMember: boolean;
 }
 
-/** Throws if it is malformed. */
+/** Parses a PC's report of its phase, model and disks. Throws if the report is malformed. */
 export function parseReport(text: string): Report {
   const [first = '', ...lines] = text.split('\n');
   const [word, model, error] = first.split('\t');
   return { phase: phase.parse(word), model: cleanText(model), error: cleanText(error), disks: parseDisks(lines) };
 }
 
-/** The disk that may be written. */
+/**
+ * Returns the disk that may be written: the confirmed disk, or the best disk of an empty PC if such PCs are installed
+ * unasked. Returns undefined if there is none.
+ */
 export function targetOf({ disks, failures }: Pc, { now, installsEmpty, confirmation }: Situation): PcDisk | undefined {
   if (failures >= INSTALL_FAILURES_MAX) return undefined;
   if (confirmation !== undefined && Math.abs(now - confirmation.at) < INSTALL_CONFIRMED_MS) {
@@ -63,7 +68,7 @@ export function targetOf({ disks, failures }: Pc, { now, installsEmpty, confirma
   return installsEmpty ? diskOfEmptyPc(disks) : undefined;
 }
 
-/** The PC's next record. Its `step` is also the reply. */
+/** Returns a PC's record after a report. The new `step` also determines the reply to the PC. */
 export function afterReport(before: Pc, { model, disks, error, ...report }: Report, situation: Situation): Pc {
   const pc = { ...before, model, disks, seenAt: situation.now, silentBoots: 0 };
   const wasOrdered = before.step === 'installing' || before.step === 'written';
@@ -75,7 +80,7 @@ export function afterReport(before: Pc, { model, disks, error, ...report }: Repo
   return { ...pc, step: before.step === 'written' ? 'written' : 'left' };
 }
 
-/** Without an answer, its firmware goes on to the PC's own system. */
+/** Whether the PC's network boot gets a response. Without a response, its firmware goes on to the PC's own system. */
 export function getsAnswer(pc: Pc, situation: Situation): boolean {
   if (pc.silentBoots > 0) return pc.silentBoots < SILENT_BOOTS_MAX;
   const mayHaveNewDisk = situation.isMember && situation.now - pc.seenAt > MEMBER_RESTART_MS;

@@ -23,9 +23,9 @@ const PREPARING = {
 
 export class NetbootServer {
   readonly pcs: PcRegistry;
-  /** Of the role. */
+  /** The store revision of the colonize role with which this server runs. */
   readonly revision: number;
-  /** Why it does not answer. Null while it does. */
+  /** Why network boots are not being served, or null while they are. */
   obstacle: string | null = 'it is downloading the PC image';
   readonly #platform: Platform;
   readonly #stopping = new AbortController();
@@ -69,7 +69,10 @@ export class NetbootServer {
     }
   }
 
-  /** Each round verifies the copy again, because a card may decay. */
+  /**
+   * Installs dnsmasq if needed, and fetches the release. Each round verifies the copy again, because an SD card may
+   * corrupt it.
+   */
   async #prepare(url: string): Promise<void> {
     const { signal } = this.#stopping;
     const packages = this.#platform.machine.use(PACKAGES);

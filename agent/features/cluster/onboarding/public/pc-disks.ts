@@ -3,12 +3,15 @@ import * as z from 'zod';
 import { formatBytes } from '#core/terminal/size.ts';
 import { INSTALL_DISK_BYTES_MIN, PC_DISKS_MAX } from './limits.ts';
 
-/** The best system disk first. */
+/** The kinds of disk, with the best kind for a system disk first. */
 const KINDS = ['nvme', 'ssd', 'emmc', 'hdd', 'external', 'unsupported'] as const;
 const TEXT_MAX = 200;
 
 export const pcText = z.string().max(TEXT_MAX);
-/** Any device on the LAN can send these texts. */
+/**
+ * Shortens a text from a PC's report and removes control characters, because any machine on the LAN can send such a
+ * text.
+ */
 export const cleanText = (text = ''): string => text.slice(0, TEXT_MAX).replaceAll(/\p{C}/gu, '').trim();
 
 export const pcDisk = z.object({
@@ -26,7 +29,10 @@ export const pcDisk = z.object({
 });
 export type PcDisk = z.output<typeof pcDisk>;
 
-/** Throws on any bad line, because a disk that is left out would make a used PC look empty. */
+/**
+ * Parses the installer's list of disks. Throws on any bad line, because a disk that is left out would make a used PC
+ * look empty.
+ */
 export function parseDisks(lines: readonly string[]): PcDisk[] {
   const disks = lines
     .filter((line) => line !== '')
@@ -41,7 +47,7 @@ export function parseDisks(lines: readonly string[]): PcDisk[] {
 
 export const isEmpty = ({ state }: PcDisk): boolean => state === 'empty' || state === 'unfinished';
 
-/** Why roboNet cannot be installed on it. */
+/** Returns why roboNet cannot be installed on the disk, or undefined if it can. */
 export function unfitness({ kind, bytes }: PcDisk): string | undefined {
   if (kind === 'external') return 'it is not built in';
   if (kind === 'unsupported') return 'it is write-protected, or lacks 512-byte sectors';
@@ -53,7 +59,10 @@ export const fitDisks = (disks: readonly PcDisk[]): PcDisk[] => disks.filter((di
 export const unfinishedDisk = (disks: readonly PcDisk[]): PcDisk | undefined =>
   fitDisks(disks).find(({ state }) => state === 'unfinished');
 
-/** Undefined unless all disks are empty. Of two of a kind, the larger stays free for data. */
+/**
+ * Returns the best disk to install on if all disks are empty, and otherwise undefined. Of two disks of one kind, the
+ * larger stays free for data.
+ */
 export function diskOfEmptyPc(disks: readonly PcDisk[]): PcDisk | undefined {
   if (!disks.every(isEmpty)) return undefined;
   const ranked = fitDisks(disks).toSorted((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind) || a.bytes - b.bytes);
@@ -76,7 +85,7 @@ export function diskContents({ state, contents }: PcDisk): string {
 
 export const describeDisk = (disk: PcDisk): string => `${diskTitle(disk)}: ${diskContents(disk)}`;
 
-/** For a list from which the owner chooses. */
+/** Describes a disk for the list from which the owner chooses, with the reason if it is not usable. */
 export function describeChoice(disk: PcDisk): string {
   const unfit = unfitness(disk);
   return unfit === undefined ? describeDisk(disk) : `${describeDisk(disk)} (not usable: ${unfit})`;

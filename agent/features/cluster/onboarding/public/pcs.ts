@@ -37,19 +37,19 @@ export const describeState = ({ state, error }: PcView): string =>
 
 export const pcTitle = ({ model, mac }: Pick<PcView, 'model' | 'mac'>): string => `${model || 'PC'} (${mac})`;
 
-/** Followed by the PC's MAC address. */
+/** The store key prefix of the owner's confirmations to install a PC. The PC's MAC address follows it. */
 export const CONFIRMED_PCS = 'approved/pcs/';
 
 export const pcConfirmation = z.object({
   model: pcText,
   disk: pcDisk,
   at: z.number(),
-  /** The nodes that may say which member the PC has become. */
+  /** The IDs of the nodes that may record which node the PC has become. */
   holders: z.array(z.string()),
 });
 export type PcConfirmation = z.output<typeof pcConfirmation>;
 
-/** Each completes "This will". */
+/** Returns the two steps of installing a PC, each as a phrase that follows "This will". */
 export function installationSteps(
   mac: string,
   { model, disk }: Pick<PcConfirmation, 'model' | 'disk'>,
@@ -69,5 +69,8 @@ export function netbootSteps({ release, installsEmpty }: NetbootSettings): reado
   ];
 }
 
-/** Holds the fingerprint of the member that the PC has become. Only the holder can write it. */
+/**
+ * Returns the store key whose value is the fingerprint of the node that a PC has become. Only `holder`, the
+ * provisioning node, can write it.
+ */
 export const installedKey = (holder: string, mac: string): string => `nodes/${holder}/installed/${mac}`;

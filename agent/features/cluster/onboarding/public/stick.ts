@@ -1,17 +1,19 @@
 import type { PcDisk } from './pc-disks.ts';
 
 export type StickState =
-  /** `error` is that of the last attempt. */
+  /** No installation is running. `error` is the failure of the last attempt, if any. */
   | { readonly kind: 'idle'; readonly error?: string }
   | { readonly kind: 'installing' | 'installed'; readonly disk: PcDisk };
 
 /** The installer of a PC image that runs from a USB stick. Its caller checks who may use it. */
 export interface Stick {
   readonly state: StickState;
-  /** Its seed says `install: true`, so it is not meant to become a node itself. */
+  /** Whether the stick's seed file has `install: true`, so that the stick is not meant to become a node itself. */
   readonly onlyInstalls: boolean;
-  /** All but the stick. */
+  /** The PC's disks, without the stick. */
   readonly disks: readonly PcDisk[];
-  /** Restarts the PC afterwards. A failure is left in `state`. */
+  /**
+   * Installs roboNet on the disk, and then restarts the PC. A failure is recorded in `state` instead of being thrown.
+   */
   install(disk: PcDisk): Promise<void>;
 }

@@ -20,7 +20,10 @@ export interface CardWatchOptions {
   readonly log: Log;
 }
 
-/** Runs no timer while no card is expected. */
+/**
+ * Reports SD cards whose invitation is open but whose machine has not appeared. It runs no timer while no card is
+ * expected.
+ */
 export class CardWatch {
   readonly #options: CardWatchOptions;
   readonly #unsubscribe: () => void;
@@ -38,7 +41,7 @@ export class CardWatch {
     this.#checkSoon();
   }
 
-  /** For the status. */
+  /** Returns a problem for `status` for each SD card whose machine is overdue. */
   problems(): readonly Problem[] {
     return this.#overdue.map((card) => ({
       code: 'CARD_SILENT',

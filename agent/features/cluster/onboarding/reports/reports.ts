@@ -15,7 +15,7 @@ const CODES = { card: 'CARD_FAILED', update: 'UPDATE_REFUSED' } as const;
 
 interface Reports {
   receive(about: Report['about']): WireHandler;
-  /** Returns how many nodes recorded it. */
+  /** Records a report on this node and sends it to the other online nodes. Returns how many nodes recorded it. */
   send(report: Report): Promise<{ readonly heard: number }>;
 }
 

@@ -41,10 +41,16 @@ import { isInvitedAlready, openWish, rememberWish } from './wish.ts';
 
 /** Time limits for the attempts at one command. A first boot from a slow card can stall systemd for minutes. */
 const ATTEMPT_TIMEOUTS_MS = [60_000, 120_000, 240_000];
-/** The agent starts after the seed, so steps that joining does not need get fewer attempts. */
+/**
+ * The number of attempts at a step that joining does not need. It is lower because the agent starts only after the seed
+ * file is applied.
+ */
 const OPTIONAL_ATTEMPTS = 2;
 
-/** A container's clock is the host's, and a time server knows better. The next boot begins no earlier than the touched file's date. */
+/**
+ * The shell script that sets the clock forward. It does nothing in a container, whose clock is the host's, or once a
+ * time server has set the clock. It touches timesyncd's clock file, so that the next boot begins no earlier.
+ */
 const ADVANCE_CLOCK = `if systemd-detect-virt --quiet --container || [ -e /run/systemd/timesync/synchronized ]; then exit 0; fi
 date --set="@$1"
 touch --no-create /var/lib/systemd/timesync/clock`;
@@ -54,7 +60,7 @@ export interface SeedPlaces {
   readonly seed: string;
   readonly stateDirectory: string;
   readonly runDirectory: string;
-  /** Leave the machine's name, network, SSH and time zone to the system it runs. */
+  /** Whether to leave the machine's name, network, SSH and time zone to its operating system. */
   readonly onlyMesh?: boolean;
 }
 
@@ -198,7 +204,10 @@ function textToWrite({ path, text }: SeedStep & { kind: 'write' }): string {
   return path === WPA_PATH && existsSync(path) ? withAdminsNetworks(text, readFileSync(path, 'utf8')) : text;
 }
 
-/** Overwrites in place; writing a new file would leave the old bytes on the card. */
+/**
+ * Erases the invitation from the seed file. It overwrites in place, because writing a new file would leave the old
+ * bytes on the SD card.
+ */
 function clearInvitation(path: string): void {
   const bytes = withoutInvitation(readFileSync(path));
   if (bytes === null) return;

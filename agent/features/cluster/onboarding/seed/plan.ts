@@ -16,14 +16,14 @@ export type SeedStep =
   | { readonly kind: 'link'; readonly path: string; readonly target: string }
   /** Runs a system program; `systemctl` only on machines with systemd. */
   | { readonly kind: 'run'; readonly words: readonly [string, ...string[]] }
-  /** `to` is in milliseconds since 1970. */
+  /** Sets the clock forward to `to`, in milliseconds since 1970. */
   | { readonly kind: 'advance-clock'; readonly to: number }
   | { readonly kind: 'remember-wish'; readonly wish: JoinOptions }
   | { readonly kind: 'offer-setup'; readonly code: string | undefined }
   | { readonly kind: 'clear-invitation' };
 
 const AUTHORIZED_KEYS = '/root/.ssh/authorized_keys';
-/** The image gives its first wireless card this name on any bus. */
+/** The name that the system image gives its first Wi-Fi interface, on any bus. */
 const WIRELESS = 'wlan0';
 export const WPA_PATH = `/etc/wpa_supplicant/wpa_supplicant-${WIRELESS}.conf`;
 const WPA_UNIT = `wpa_supplicant@${WIRELESS}.service`;
@@ -51,8 +51,9 @@ export function planSeed(seed: Seed, onlyMesh = false): readonly SeedStep[] {
 }
 
 /**
- * A board without a clock starts at the build date of its system, which can be too far back for one peer to correct. The seed
- * file's date is a later bound. FAT keeps local time, so that date can be up to 14 hours ahead.
+ * Returns a step that sets the clock forward to the seed file's date, if it is behind. A machine without a real-time
+ * clock starts at its system's build date, which can be too far back for one peer to correct. FAT keeps local time, so
+ * the file's date can be up to 14 hours ahead.
  */
 export function planClock(seedWrittenAt: number, now: number): readonly SeedStep[] {
   const to = seedWrittenAt - 14 * HOUR;
@@ -89,7 +90,7 @@ export function isNeededToJoin(step: SeedStep): boolean {
   return step.kind === 'remember-wish' || step.kind === 'offer-setup';
 }
 
-/** One line for `--dry-run` and the journal; contents may be secret and stay out. */
+/** Returns a step as one line for `--dry-run` and the journal. File contents may be secret, and are left out. */
 export function describeSeedStep(step: SeedStep): string {
   switch (step.kind) {
     case 'write':

@@ -18,19 +18,21 @@ import type { SeedReport } from '#agent/platform/host/seed-report.ts';
 const LOOK_MS: Millis = 2 * SECOND;
 const AGAIN_MS: Millis = 20 * SECOND;
 
-/** Permanent refusals of an invitation. */
+/** The error codes with which an invitation is refused permanently. */
 const SPENT: ReadonlySet<string> = new Set<FaultCode>([
   ERROR_CODE.invitationMalformed,
   ERROR_CODE.invitationNotAccepted,
   ERROR_CODE.invitationExpired,
   ERROR_CODE.invitationUsed,
 ]);
-/** A person denied the request, or the identity is barred, so the node stops asking. */
+/**
+ * The error codes after which the machine stops asking to join: a person denied the request, or the identity is banned.
+ */
 const FINAL: ReadonlySet<string> = new Set<FaultCode>([ERROR_CODE.joinDenied, ERROR_CODE.removedFromMesh]);
 
 export interface SeedJoinerOptions {
   readonly node: Pick<MeshNode, 'ownStatus' | 'join'>;
-  /** Null on machines without a seed. */
+  /** The result of applying the seed file, or null on a machine without a seed file. */
   readonly report: SeedReport | null;
   readonly wish: JoinOptions | null;
   readonly offersSetup?: () => boolean;
@@ -49,7 +51,7 @@ export class SeedJoiner {
     this.#options = options;
   }
 
-  /** Only a machine with a seed advertises its state before it joins. */
+  /** Whether this machine has a seed file. Only such a machine advertises its state before it joins. */
   get hasSeed(): boolean {
     return this.#options.report !== null;
   }
@@ -70,7 +72,9 @@ export class SeedJoiner {
     return [this.#trouble, stateReason].filter((text) => text !== null).join('; ');
   }
 
-  /** Retries until this machine is a member or a person denies it. Refusals never throw. */
+  /**
+   * Joins the seed file's mesh, retrying until this machine is a member or a person denies it. A refusal never throws.
+   */
   async settle(): Promise<void> {
     const { node, wish, log } = this.#options;
     let next = wish === null ? null : withAddresses(wish);

@@ -32,7 +32,9 @@ export function isInvitedAlready(stateDirectory: string, wish: JoinOptions): boo
   );
 }
 
-/** Overwrites the file before removing it, because removal alone leaves its bytes on the card. */
+/**
+ * Deletes the stored join options. It overwrites the file first, because removal alone leaves its bytes on the SD card.
+ */
 export function destroyWish(stateDirectory: string): void {
   const path = pathIn(stateDirectory);
   const bytes = readWholeFile(path, WISH_BYTES_MAX);

@@ -17,7 +17,7 @@ import { afterEarlierSteps, Fault, faultFromReport } from '#core/errors/fault.ts
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { Signer } from '#mesh/driver/operator/signer.ts';
 
-/** A step may restart the agent that the client talks to. */
+/** How long the client keeps trying to reconnect. A step may restart the agent that the client talks to. */
 const RECONNECT_MS = 3 * MINUTE;
 
 type Client = ApiCaller<ClientOptions>;
@@ -26,11 +26,17 @@ export interface Follower {
   readonly signal?: AbortSignal | undefined;
   onEvent(event: OperationEvent): void;
   onState(operation: OperationView): void;
-  /** The voters have not approved this request by themselves. The running node chose `origin`, so check it before signing. */
+  /**
+   * Called for a request that the voters have not approved by themselves. The node that runs the operation chose
+   * `origin`, so check it before signing.
+   */
   onRequest(request: string, origin: Call): Promise<void>;
 }
 
-/** Without a signer, the operation has the caller's rights and stays on one node. */
+/**
+ * Starts an operation, signed by `signer` if there is one. Without a signer, the operation has the caller's rights and
+ * stays on one node.
+ */
 export async function startOperation<Input>(
   client: Client,
   kind: OperationKind<Input>,
@@ -46,7 +52,7 @@ export async function startOperation<Input>(
   return client.call('operations.start', { ...request, signature, privateData }, { timeoutMs: 0 });
 }
 
-/** Resolves when it has ended, has stopped or is stuck. */
+/** Passes an operation's events to `follower`, and returns its state once it has ended, has stopped or is stuck. */
 export async function followOperation(
   client: Client,
   { id, node }: Pick<OperationView, 'id'> & { readonly node?: string | undefined },
@@ -71,7 +77,7 @@ export async function followOperation(
   }
 }
 
-/** Throws unless it is done. */
+/** Returns the result of an operation that is done. Throws if it was cancelled, has failed or is still running. */
 export function resultOf(
   { id, title, state, activity, steps, result, error }: OperationView,
   onOmission?: OperateOptions['onOmission'],
@@ -87,7 +93,10 @@ export function resultOf(
   throw fault.changedNothing && steps > 0 ? afterEarlierSteps(fault) : fault;
 }
 
-/** Its author has seen the error, and there is nothing to resume, so `status` need not report it. */
+/**
+ * Cancels an operation that stopped before it changed anything. Its author has seen the error and there is nothing to
+ * resume, so `status` need not report it.
+ */
 export async function dismissIfUnbegun(
   client: Client,
   { id, node, state, steps, error }: OperationView,

@@ -17,7 +17,7 @@ export interface WaitOptions extends Pick<OperateOptions, 'onData'> {
   readonly maySign?: (origin: Call) => boolean;
 }
 
-/** Returns the operation's result, or throws the fault that stopped it. */
+/** Signs and starts an operation, and prints its progress. Returns its result, or throws the error that stopped it. */
 export async function operate<Input>(
   client: AgentClient,
   kind: OperationKind<Input>,
@@ -33,7 +33,10 @@ export async function operate<Input>(
   return resultOf(ended, onOmission);
 }
 
-/** Waits for an operation that is already running, and words its end. Throws the fault that stopped it. */
+/**
+ * Waits for an operation that is already running, and returns the message about its end. Throws the error that stopped
+ * it.
+ */
 export async function awaitOutcome(
   client: AgentClient,
   running: OperationView,
@@ -45,7 +48,7 @@ export async function awaitOutcome(
   return { message: `Finished ${operation.title}.`, skipped, result: { operation } };
 }
 
-/** Undefined unless the user is an admin whose key is available. */
+/** Returns a signer for the user's key, or undefined unless the user is an admin whose key is available. */
 export async function signerOf(client: AgentClient, context: VerbContext): Promise<Signer | undefined> {
   const admin = await currentAdmin(client, context);
   return admin?.unlock().catch((error: unknown) => {
@@ -55,7 +58,10 @@ export async function signerOf(client: AgentClient, context: VerbContext): Promi
   });
 }
 
-/** Ctrl-C ends only the wait. */
+/**
+ * Prints an operation's events until it has ended, has stopped or is stuck. Ctrl-C ends only the wait, not the
+ * operation.
+ */
 export async function waitFor(
   client: AgentClient,
   operation: Pick<OperationView, 'id' | 'node' | 'title'>,

@@ -9,12 +9,15 @@ import { OPERATOR_NAME, OPERATOR_ROLES } from '#mesh/approvals/operators.ts';
 
 const input = z.object({
   operator: z.object({ name: z.string().regex(OPERATOR_NAME), role: z.enum(OPERATOR_ROLES), key: z.string().max(64) }),
-  /** What the admin saw in the plan. Whatever the operator has changed since is not taken over. */
+  /**
+   * The IDs (`adoptionId`) of the definitions that the admin saw in the plan and takes over. Whatever the operator has
+   * changed since is not taken over.
+   */
   adoptions: z.array(z.string().max(12)).max(1_000),
 });
 export type Revocation = z.output<typeof input>;
 
-/** What the admin must still see to. */
+/** The result of a revocation: the dependants that the admin must still deal with. */
 export const revocationResult = dependantsMethod.output;
 
 export const adoptionId = ({ adoption }: Dependant): string =>

@@ -11,17 +11,20 @@ import { isFault } from '#core/errors/fault.ts';
 import { ROLLOUT_LIMITS as LIMITS } from './limits.ts';
 import { decide, type Rollout, rolloutSteps } from './steps.ts';
 
-/** In the store of the rollout's feature. */
+/** The key of the rollout's `operationRecord`, in the store of the rollout's feature. */
 const OPERATION_KEY = 'trusted/operation';
 
-/** The latest operation of a rollout. The list of operations forgets a cancellation, so this record keeps it. */
+/**
+ * The latest operation of a rollout. The list of operations drops a cancelled operation in time, so this record keeps
+ * the cancellation.
+ */
 const operationRecord = z.object({ rollout: z.string(), operation: z.string(), isCancelled: z.boolean() });
 
 const rolloutId = z.object({ rollout: z.string() });
 type Named = z.output<typeof rolloutId>;
 
 export interface ApprovedRollout<Input extends Named> extends Rollout<Input> {
-  /** The input for the rollout that is approved now. */
+  /** Returns the input of the rollout that is approved now, or undefined if there is none. */
   current(platform: Platform): Input | undefined;
   /** Runs before a cancellation is recorded, and may be repeated. */
   onCancel?(platform: Platform, input: Input): Promise<void>;

@@ -13,22 +13,28 @@ import { rolloutSteps } from './steps.ts';
 const progressSchema = z.object({ requests: z.array(z.string()), nodes: z.array(z.string()) });
 export type RequestProgress = z.output<typeof progressSchema>;
 
-/** A step ends with its request, which also judges a node that does not return. */
+/**
+ * The policy of these rollouts. No node is ever counted as lost: a step ends with its request, which also fails if a
+ * node does not return.
+ */
 const POLICY: RolloutPolicy = { nodesAtOnce: 1, lostAfterMs: Infinity, lostCanariesMax: 0, waitsForHolds: true };
 
 export interface RequestedRollout<Input, Sequential> {
   readonly kind: OperationKind<Input>;
-  /** Begins the text of a step, as `rebooting` does. */
+  /** The word that begins the text of a step, such as `rebooting`. */
   readonly verb: string;
-  /** A noun phrase for `status` while a hold postpones it. */
+  /** The noun phrase, such as "the reboot", under which `status` lists the rollout while a hold postpones it. */
   readonly what: string;
-  /** Identities, in the order that the owner has confirmed. */
+  /** Returns the IDs of the target nodes, in the order that the owner has confirmed. */
   nodesOf(input: Input): readonly string[];
-  /** The first nodes of `ready`, which share one request. */
+  /** Returns the leading nodes of `ready` that share one request. */
   batchOf(input: Input, ready: readonly Participant[]): readonly Participant[];
-  /** The call that makes the request. */
+  /** Returns the API call that makes the high-risk request for these nodes. */
   callFor(input: Input, nodes: readonly string[]): Call;
-  /** The checkpoint of release 0.5, which cannot express a node that was passed over. Agents of that release continue from it. */
+  /**
+   * Converts to and from the checkpoint format of release 0.5, from which agents of that release continue. It cannot
+   * express a node that was passed over.
+   */
   readonly sequential: {
     readonly schema: z.ZodType<Sequential>;
     encode(progress: RequestProgress): Sequential;
@@ -36,7 +42,10 @@ export interface RequestedRollout<Input, Sequential> {
   };
 }
 
-/** The operation's result is the list of its requests. */
+/**
+ * Returns the operation steps of a rollout of high-risk requests. The operation's result is the list of its request
+ * IDs.
+ */
 export function requestedSteps<Input, Sequential>(rollout: RequestedRollout<Input, Sequential>): OperationSteps {
   const { kind, verb, what, sequential } = rollout;
   const decode = (input: Input, checkpoint: RequestProgress | Sequential | undefined): RequestProgress => {
@@ -92,7 +101,10 @@ export function requestedSteps<Input, Sequential>(rollout: RequestedRollout<Inpu
 
 const requested = z.object({ request: z.string().nullable() });
 
-/** A hold has begun since the node was asked. The next step finds it, and passes the node over. */
+/**
+ * Ignores the error of a hold that began after the node was checked, and rethrows any other. The next step finds the
+ * hold, and passes the node over.
+ */
 function ignoreHold(error: unknown): undefined {
   if (isFault(error, ERROR_CODE.holdKept)) return undefined;
   throw error;

@@ -8,19 +8,27 @@ import { ROLLOUT_LIMITS as LIMITS } from './limits.ts';
 /** A member's part in a rollout. */
 export interface Participant {
   readonly node: NodeView;
-  /** A node that is `preparing` has changed nothing yet. One that is `changing` may be offline because of the change. */
+  /**
+   * The node's state in the rollout. A `preparing` node has changed nothing yet; a `changing` node may be offline
+   * because of the change.
+   */
   readonly state: 'excluded' | 'due' | 'preparing' | 'changing' | 'done' | 'failed';
-  /** When its rollout step began. Set while it is `preparing` or `changing`. */
+  /** The wall-clock time at which the node's rollout step began. Set while it is `preparing` or `changing`. */
   readonly since?: Millis | undefined;
-  /** Nodes with the same group share a canary. Without a group, a node is its own canary, and so goes alone. */
+  /**
+   * The node's canary group: nodes of one group share a canary. A node without a group is its own canary, and so goes
+   * alone.
+   */
   readonly group?: string | undefined;
-  /** The owner expects it to be offline at times. */
+  /** Whether the owner expects the node to be offline at times. */
   readonly mayBeAway: boolean;
   /** The node's place in an order that the owner has confirmed. */
   readonly position?: number | undefined;
-  /** An earlier rollout failed on it, so it goes before that change can reach another node. */
+  /**
+   * Whether an earlier rollout failed on this node. If so, it goes first, before that change can reach another node.
+   */
   readonly hasFailedBefore?: boolean | undefined;
-  /** Why it must not be interrupted now. The text completes "waits for". */
+  /** Why the node must not be interrupted now, as text that follows "waits for". Undefined if nothing holds it. */
   readonly hold?: string | undefined;
   /** The node has just reported that its preparation fails. */
   readonly isStalled?: boolean | undefined;
@@ -29,29 +37,35 @@ export interface Participant {
 }
 
 export interface RolloutPolicy {
-  /** Nodes that change at one time, once the canary of their group has succeeded. */
+  /** The most nodes that change at one time, once the canary of their group has succeeded. */
   readonly nodesAtOnce: number;
-  /** A node that stays offline this long in its step is lost, and no longer waited for. */
+  /** The time that a node may stay offline in its step. It then counts as lost, and is no longer waited for. */
   readonly lostAfterMs: Millis;
-  /** Lost canaries that another node replaces. One more stops the rollout, because the change may be the cause. */
+  /**
+   * The most lost canaries that other nodes may replace. One more stops the rollout, because the change may be the
+   * cause.
+   */
   readonly lostCanariesMax: number;
   /** Whether the rollout waits for held nodes at its end. Otherwise it ends, and is continued once they are free. */
   readonly waitsForHolds: boolean;
 }
 
 export type Move =
-  /** `ready` is in rollout order. Only its first node may begin now. */
+  /** Begin a node's step. `ready` holds the nodes that could begin, in rollout order; only the first may begin now. */
   | { readonly kind: 'begin'; readonly ready: readonly Participant[] }
   | { readonly kind: 'withdraw'; readonly from: Participant }
-  /** `text` completes "waiting for". */
+  /** Wait. `text` names what for, and follows "waiting for". */
   | { readonly kind: 'wait'; readonly text: string }
   | { readonly kind: 'stop'; readonly cause: 'failed' | 'lost'; readonly at: readonly Participant[] }
-  /** The nodes in `left` are offline or held. */
+  /** The rollout has ended. `left` holds the nodes that it has not finished, because they are offline or held. */
   | { readonly kind: 'done'; readonly left: readonly Participant[] };
 
 export const isOnline = ({ self, liveness }: NodeView): boolean => self || liveness === 'up';
 
-/** With one or two voters the mesh pauses during any voter's restart, which the owner's confirmation accepts. */
+/**
+ * Whether the mesh keeps its quorum while this node restarts. With one or two voters this is always true: the mesh
+ * pauses during any voter's restart, which the owner's confirmation accepts.
+ */
 export function quorumSurvives(node: NodeView, members: readonly NodeView[]): boolean {
   const voters = members.filter(({ voter }) => voter);
   const others = voters.filter((each) => each.aid !== node.aid && isOnline(each));
@@ -110,7 +124,7 @@ export function nextMove(participants: readonly Participant[], policy: RolloutPo
   return { kind: 'done', left: participants.filter((each) => each.state === 'due' || isInStep(each)) };
 }
 
-/** Says why a rollout that is done has not reached the node. */
+/** Returns why a finished rollout has not reached the node. */
 export function whyLeft({ hold }: Participant): string {
   return hold === undefined ? 'it is offline' : `it waits for ${hold}`;
 }
@@ -143,7 +157,10 @@ function compareParticipants(a: Participant, b: Participant): number {
   return priorityOf(a) - priorityOf(b) || (a.position ?? 0) - (b.position ?? 0) || compareNodes(a.node, b.node);
 }
 
-/** Whether a node that cannot prepare must give its step up, because it is held, or keeps a node waiting that has not tried yet. */
+/**
+ * Whether a node whose preparation fails must give up its step: because it is held, or because it has long kept another
+ * node waiting that has not tried yet.
+ */
 function mustGiveWay(
   participant: Participant,
   participants: readonly Participant[],
@@ -159,7 +176,7 @@ function mustGiveWay(
   return hasSuccessor && now - since > LIMITS.stallMs;
 }
 
-/** Whether no node of its group has succeeded yet. */
+/** Whether the node is a canary: it has no group, or no node of its group has succeeded yet. */
 function isCanary({ group }: Participant, participants: readonly Participant[]): boolean {
   return group === undefined || !participants.some((each) => each.state === 'done' && each.group === group);
 }

@@ -13,17 +13,20 @@ export type Stop = Extract<Move, { kind: 'stop' }>;
 /** A rollout as it is stored at one moment. */
 export interface Snapshot<Input, Checkpoint = unknown> {
   readonly participants: readonly Participant[];
-  /** A noun phrase for `status` while a hold postpones it, such as "the reboot". */
+  /** The noun phrase, such as "the reboot", under which `status` lists the rollout while a hold postpones it. */
   readonly what: string;
-  /** A schedule began it, so each node's weekly window applies. */
+  /** Whether a schedule began the rollout, so that each node's weekly window applies. */
   readonly isUnattended: boolean;
-  /** The nodes that begin together, in order. Default: only the first. */
+  /** Returns the nodes of `ready` that begin together, in order. By default only the first begins. */
   batchOf?(ready: readonly Participant[]): readonly Participant[];
   begin(nodes: readonly string[], context: StepContext<Input, Checkpoint>): Promise<unknown>;
-  /** Makes a node that is preparing due again. */
+  /** Withdraws the step of a node that is still preparing, so that the node is due again. */
   withdraw?(node: string): Promise<unknown>;
   faultOf(stop: Stop): Fault;
-  /** Returns the operation's result, or throws to stop it. */
+  /**
+   * Called when the rollout ends, with the nodes that it left out. Returns the operation's result, or throws to stop
+   * the operation.
+   */
   finish?(left: readonly Participant[]): unknown;
 }
 
@@ -31,21 +34,30 @@ export interface Rollout<Input, Checkpoint = unknown> {
   readonly kind: OperationKind<Input>;
   readonly policy: RolloutPolicy;
   readonly checkpoint?: z.ZodType<Checkpoint>;
-  /** Begins the text of a node's step, as `updating` does. */
+  /** The word that begins the text of a node's step, such as `updating`. */
   readonly verb: string;
-  /** Asks no other node. Undefined if the rollout was cancelled or replaced. */
+  /**
+   * Reads the rollout's state without contacting other nodes. Returns undefined if the rollout was cancelled or
+   * replaced.
+   */
   read(platform: Platform, input: Input, checkpoint?: Checkpoint): Snapshot<Input, Checkpoint> | undefined;
-  /** Asks the nodes whose steps are under way, and stores their progress. Returns those whose preparation fails. */
+  /**
+   * Queries the nodes whose steps are under way, and stores their progress. Returns the IDs of the nodes whose
+   * preparation fails.
+   */
   poll?(context: StepContext<Input, Checkpoint>): Promise<readonly string[]>;
 }
 
-/** What one caller has learned about the nodes. Both maps hold monotonic times, by identity. */
+/**
+ * What one caller has recorded about the nodes' holds and demotions, by node ID. Each entry lasts until a monotonic
+ * time.
+ */
 interface Memory {
   readonly holds: Map<string, { readonly text: string; readonly until: Millis }>;
   readonly demotedUntil: Map<string, Millis>;
 }
 
-/** By the signal of an operation's attempt, or of the leader's loop. */
+/** Each caller's `Memory`, keyed by the abort signal of an operation's attempt or of the leader's loop. */
 const memories = new WeakMap<AbortSignal, Memory>();
 
 function memoryOf(signal: AbortSignal): Memory {
@@ -59,7 +71,10 @@ interface Asking {
   readonly signal: AbortSignal;
 }
 
-/** Applies the rule. Only a node that is about to begin is asked for its holds, because asking lists the change as waiting there. */
+/**
+ * Returns the rollout's next move, taking holds into account. Only nodes that are about to begin, or are stalled, are
+ * checked for holds, because a check lists the change as waiting on that node.
+ */
 export async function decide<Input, Checkpoint>(
   { platform, signal }: Asking,
   policy: RolloutPolicy,
