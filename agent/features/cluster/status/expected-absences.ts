@@ -8,16 +8,19 @@ import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { HOUR, type Millis } from '#core/time/time.ts';
 
-/** A shorter absence is not stored, because every write reaches every device. */
+/**
+ * The share of its allowed time that an absence must last before its start is stored. Shorter absences are not stored,
+ * because every write reaches every remote device.
+ */
 const UNSTORED_SHARE = 0.1;
 const UNSTORED_MS_MAX = HOUR;
 
 export class ExpectedAbsences {
   readonly #platform: Platform;
   readonly #allowed: FeatureStore<Millis>;
-  /** By node, on the wall clock. */
+  /** The stored wall-clock time at which each node's absence began, by node ID. */
   readonly #since: FeatureStore<Millis>;
-  /** By node, when this agent first missed it. Monotonic. */
+  /** The monotonic time at which this agent first found each node absent, by node ID. */
   readonly #missedAt = new Map<string, Millis>();
 
   constructor(platform: Platform) {
@@ -38,7 +41,9 @@ export class ExpectedAbsences {
     }));
   }
 
-  /** The nodes that may be away and have not stayed away too long, also those that are here. */
+  /**
+   * Returns the IDs of the nodes that may be away and have not stayed away too long, including those that are online.
+   */
   excused(): ReadonlySet<string> {
     return new Set(this.list().flatMap(({ aid, forMs, awayMs }) => ((awayMs ?? 0) < forMs ? [aid] : [])));
   }

@@ -9,7 +9,7 @@ import { printable } from '#core/terminal/table.ts';
 import type { HealedSide, HealReport } from '#mesh/node/log/heal-report.ts';
 import type { PartitionAction } from '#mesh/node/log/split-account.ts';
 
-/** Kinds of ledger entries, as people say them; what is not here is shown by its kind. */
+/** A plain description of each kind of mesh log entry. An entry of any other kind is shown by its kind. */
 const DECISIONS: ReadonlyMap<string, string> = new Map([
   ['admit', 'a machine was admitted'],
   ['bar', 'an identity was banned'],

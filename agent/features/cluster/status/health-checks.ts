@@ -11,7 +11,10 @@ import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 
 const TIMEOUT_MS = 3 * SECOND;
-/** A report must fit one frame, and frames between nodes that do not yet trust each other are small. */
+/**
+ * The largest report requested from a node that is not yet trusted. A report must fit one frame, and frames between
+ * such nodes are small.
+ */
 const BYTES_NEWCOMER = 3200;
 const BYTES = 32_000;
 
@@ -21,7 +24,7 @@ interface Answer {
   readonly incarnation: number | null;
 }
 
-/** How old an answer may be, given the node and that answer. */
+/** Returns the greatest age, in milliseconds, at which a node's last report is still used. */
 export type MaxAge = (node: NodeView, last: Check) => Millis;
 
 export class HealthChecks {
@@ -30,7 +33,7 @@ export class HealthChecks {
   readonly #platform: Platform;
   readonly #answers = new Map<string, Answer>();
   readonly #requests = new Map<string, Promise<void>>();
-  /** Monotonic. */
+  /** The earliest monotonic time since which some always-on node is known to have run without interruption. */
   #meshStartedAt: Millis;
 
   constructor(platform: Platform) {
@@ -42,13 +45,19 @@ export class HealthChecks {
     return this.#platform.clock.now().mono - this.#meshStartedAt;
   }
 
-  /** A laptop and a remote device run through a blackout, so their reports do not count. */
+  /**
+   * Takes a node's reported uptime of the mesh into account. A laptop or a remote device runs through a blackout, so
+   * its report does not count.
+   */
   noteMeshUptime(node: NodeView, uptimeMs: Millis): void {
     if (node.capabilities?.sleeps !== true && !isRemote(node))
       this.#meshStartedAt = Math.min(this.#meshStartedAt, this.#platform.clock.now().mono - uptimeMs);
   }
 
-  /** Asks the online members whose answer is too old. Takes at most three seconds, and never rejects. */
+  /**
+   * Fetches new reports from the online nodes whose last report is too old. Takes at most three seconds, and never
+   * rejects.
+   */
   async refresh(maxAge: MaxAge, isAsked: (node: NodeView) => boolean = () => true): Promise<void> {
     const { members, clock } = this.#platform;
     // The others would refuse a remote device.
@@ -70,7 +79,10 @@ export class HealthChecks {
     );
   }
 
-  /** This node's report, and the answers of the last `maxAgeMs`, advanced to the present. */
+  /**
+   * Returns this node's report and the other nodes' results of the last `maxAgeMs`, by node ID, with their times
+   * advanced to the present.
+   */
   current(own: HealthReport, maxAgeMs = Infinity): ReadonlyMap<string, Check> {
     const now = this.#platform.clock.now();
     const checks = new Map<string, Check>([[this.#platform.members.self().aid, { report: own }]]);
@@ -127,7 +139,7 @@ export class HealthChecks {
   }
 }
 
-/** This node has slept or its clock was set, so the age of an answer is unknown. */
+/** Whether this node has slept or its clock was set between two instants, so that the age of a report is unknown. */
 function hasJumped(then: Instant, now: Instant): boolean {
   return Math.abs(now.wall - then.wall - (now.mono - then.mono)) > 10 * SECOND;
 }

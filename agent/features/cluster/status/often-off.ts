@@ -6,13 +6,13 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 
 const ABSENCES_MIN = 3;
 const PERIOD_MS = 7 * DAY;
-/** Longer than a restart of the agent. */
+/** The shortest absence that counts. It is longer than a restart of the agent. */
 const ABSENCE_MS_MIN = 30 * SECOND;
 
 interface Absence {
   readonly since: Millis;
   readonly incarnation: NodeView['incarnation'];
-  /** This node still reached another member well into the absence, so it was not cut off itself. */
+  /** Whether this node still reached another node well into the absence, which shows that it was not cut off itself. */
   isWitnessed: boolean;
 }
 
@@ -38,7 +38,10 @@ export class OftenOffVoters {
     }
   }
 
-  /** Any setting of the class ends the notice. */
+  /**
+   * Returns a notice for each voter that was often offline in the last week. Setting the node's class to any value ends
+   * the notice.
+   */
   problems(nodes: readonly NodeView[], now: Millis): readonly Problem[] {
     const isOftenOff = ({ aid, voter, capabilities }: NodeView): boolean => {
       const recent = this.#endedAt.get(aid)?.filter((at) => now - at < PERIOD_MS) ?? [];

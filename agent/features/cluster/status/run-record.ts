@@ -51,7 +51,10 @@ export function recordRun({ directory, node, log }: Platform): {
   };
 }
 
-/** The features that write regularly start after this one, so these times are from the previous run. */
+/**
+ * Returns the time of the latest write in the features' folders. The features that write regularly start after this
+ * feature, so the time is from the previous run.
+ */
 function lastWriteIn(features: string): Millis {
   const folders = readdirSync(features, { withFileTypes: true }).filter((entry) => entry.isDirectory());
   const files = folders.flatMap(({ name }) =>

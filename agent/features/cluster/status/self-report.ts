@@ -9,7 +9,7 @@ export function sandboxOf(mechanism: Mechanism | MissingMechanism): SandboxView 
   return { available: true, walls: [mechanism.kind], reason: null };
 }
 
-/** Null for a node that belongs to no mesh. */
+/** Returns this node's Raft role, term and lease, or null if it belongs to no mesh. */
 export function raftOf(
   { mesh, self }: Pick<StatusView, 'mesh' | 'self'>,
   lease: { readonly leftMs: Millis; readonly wall: Millis } | null = null,

@@ -30,9 +30,9 @@ import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { OftenOffVoters } from './often-off.ts';
 
-/** Answers this recent serve several views at once. */
+/** The age up to which a node's health report is reused, so that several views share one request. */
 const FRESH_MS = SECOND;
-/** Without a new check, older answers are left out. */
+/** The age beyond which a node's health report is left out of a status that fetches no new reports. */
 const VALID_MS = 10 * SECOND;
 const FIGURES_WAIT_MS = 500;
 

@@ -107,7 +107,10 @@ declare module '#agent/platform/contract/contract.ts' {
     voters: typeof contract;
   }
   interface Provided {
-    /** `key` is the admin device's, in hexadecimal. */
+    /**
+     * `keepPairing` stores the signed pairing of an admin's browser. `key` is that browser's public key, in
+     * hexadecimal.
+     */
     voters: { keepPairing(key: string, pairing: SignedPairing): Promise<void> };
   }
 }

@@ -10,14 +10,17 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { adminNameOf, PAIRINGS_MAX, type SignedPairing, signedPairing } from './public/pairings.ts';
 import { type Consent, type Follower, messageOf, type Rejoining } from './public/rejoin.ts';
 
-/** Allows time to fetch a whole log. */
+/** The timeout of the rejoin calls. It allows time to fetch a whole mesh log. */
 const DEADLINE = { timeoutMs: 5 * MINUTE };
 
 const newChallenge = (): string => randomBytes(16).toString('hex');
 
 export class Rejoins {
   readonly #platform: Platform;
-  /** By the key of an admin device. They outlast its revocation, because the devices that it paired do. */
+  /**
+   * The signed pairings of admins' browsers, by public key. A pairing outlasts its browser's revocation, because the
+   * browsers that it paired do too.
+   */
   readonly #pairings: FeatureStore<SignedPairing>;
   #challenge = newChallenge();
 
@@ -49,7 +52,10 @@ export class Rejoins {
     return { failures: await failuresOf(nodes, ({ aid }) => rpc.call(aid, 'voters.follow-here', input, DEADLINE)) };
   }
 
-  /** Null if this node has the leader's log. */
+  /**
+   * Returns what following `leader` would change on this node, with the challenge to sign, or null if this node already
+   * has that log.
+   */
   async planHere(leader: string): Promise<Pick<Follower, 'plan' | 'challenge'> | null> {
     const { members, node } = this.#platform;
     const { name } = members.find(leader);

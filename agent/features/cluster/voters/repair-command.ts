@@ -107,7 +107,7 @@ function followLines({ repair, voters, entries, differences, hasQuorum }: Follow
   ]);
 }
 
-/** Omits empty values. */
+/** Renders key-value lines, and omits those with an empty value. */
 function pairs(lines: readonly (readonly [string, string])[]): readonly string[] {
   return renderPairs(
     lines.flatMap(([key, text]) => (text === '' ? [] : [[key, printable(text)] as const])),

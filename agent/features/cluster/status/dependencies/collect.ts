@@ -17,7 +17,10 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 
 const ASK_TIMEOUT_MS = 5 * SECOND;
 
-/** Worst first. Rejects only if the node is no member, or `signal` aborts. */
+/**
+ * Returns the consequences of a change to a node, worst first. Rejects only if the node is not a member, or `signal`
+ * aborts.
+ */
 export async function collectConsequences(
   platform: Platform,
   reference: string,
@@ -32,7 +35,7 @@ export async function collectConsequences(
   return mergedConsequences([...known, ...reported]);
 }
 
-/** What this agent knows without asking another. */
+/** Returns the consequences of a change to a node that this agent can determine without querying another node. */
 export async function localConsequences(
   platform: Platform,
   node: NodeView,
@@ -44,7 +47,10 @@ export async function localConsequences(
   return mergedConsequences([...onlyCopies, ...answers]);
 }
 
-/** A holding is worded for a drain, so the feature's own answer about the same data is preferred. */
+/**
+ * Returns the consequence of losing the only copy of some data. A holding is worded for a drain, so the feature's own
+ * consequence for the same data is preferred.
+ */
 function onlyCopyConsequence(holding: Holding, node: NodeView, answers: readonly Consequence[]): Consequence {
   const { name, text, next } = holding;
   const kind = holding.kind === 'service' ? 'folder' : holding.kind;
@@ -53,7 +59,10 @@ function onlyCopyConsequence(holding: Holding, node: NodeView, answers: readonly
   return { kind, name, text, next, impact, ...answer, loss: lossOf(holding, node.aid).id };
 }
 
-/** Only the node knows what it serves by its own settings. A node that is to be banned is not believed. */
+/**
+ * Asks the node itself for further consequences, because only it has the settings of what it serves. A node that is to
+ * be banned is not asked.
+ */
 async function askNode(
   { members, rpc }: Platform,
   node: NodeView,

@@ -1,6 +1,6 @@
 /**
- * Which members the remote devices connect to. Each member stores that for its own direct links, so that every node
- * still knows it while that member is off.
+ * Tracks the nodes through which remote devices connect. Each node stores its own direct links, so that every node
+ * still has that record while the relay is off.
  */
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -12,9 +12,15 @@ import { type Millis, MINUTE } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isGone, type LostRelay } from '../health/problems.ts';
 
-/** A device that is online for this long without any link to this node connects through another. */
+/**
+ * The time after which a remote device that is online without any link to this node counts as connecting through
+ * another node.
+ */
 const MOVED_MS = MINUTE;
-/** An idle device is heard every 15 minutes. One that fell silent this long before its relay did has a fault of its own. */
+/**
+ * A remote device that fell silent this long before its relay did has a fault of its own. An idle remote device is
+ * heard every 15 minutes.
+ */
 const SILENT_BEFORE_MS = 20 * MINUTE;
 
 const keyOf = (relay: string, device: string): string => `${relay}/relays/${device}`;
@@ -23,9 +29,9 @@ const hasDirectLink = ({ link, via }: NodeView): boolean => link === 'open' && v
 
 export class Relays {
   readonly #platform: Platform;
-  /** By `RELAY/relays/DEVICE`, with the identities of both. */
+  /** The stored direct links, keyed by `RELAY/relays/DEVICE` with the IDs of both nodes. */
   readonly #records: FeatureStore<true>;
-  /** By device, since when it has been online without its direct link to this node. Monotonic. */
+  /** For each remote device, the monotonic time since which it has been online without its direct link to this node. */
   #unlinkedSince = new Map<string, Millis>();
 
   constructor(platform: Platform) {
@@ -33,7 +39,10 @@ export class Relays {
     this.#records = platform.store.at('nodes/', z.literal(true)).cached();
   }
 
-  /** Writes only when a device has a new relay, because every write reaches every device. An offline device keeps its record. */
+  /**
+   * Stores which remote devices connect directly to this node. Writes only when a relay changes, because every write
+   * reaches every remote device. An offline remote device keeps its record.
+   */
   async record(): Promise<void> {
     const { members, clock } = this.#platform;
     const self = members.self();
@@ -55,7 +64,7 @@ export class Relays {
     }
   }
 
-  /** By identity, the offline devices that are missing because every member through which they connect is. */
+  /** Returns the remote devices that are offline only because all their relays are, by node ID. */
   cutOff(): ReadonlyMap<string, LostRelay> {
     const { members } = this.#platform;
     const cutOff = new Map<string, LostRelay>();
@@ -102,7 +111,7 @@ export class Relays {
     return isRemote(members.self()) ? [] : members.list().filter((member) => isRemote(member) && hasDirectLink(member));
   }
 
-  /** This node's own links count before they are stored. */
+  /** Returns the IDs of each remote device's relays. This node's own links count even before they are stored. */
   #relaysByDevice(): ReadonlyMap<string, readonly string[]> {
     const { members } = this.#platform;
     const keys = [
@@ -120,7 +129,10 @@ export class Relays {
   }
 }
 
-/** A device tries a second public address only after it has lost the first, so nobody knows yet whether that one works. */
+/**
+ * Returns the text and advice for a node that loses its relay. A remote device tries a second public address only after
+ * it has lost the first, so it is unknown whether the second works.
+ */
 function relayWords(
   device: string,
   relay: string,

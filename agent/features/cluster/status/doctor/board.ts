@@ -29,7 +29,9 @@ export function sensorFindings(facts: FactsRoot): readonly Finding[] {
   );
 }
 
-/** A board that is sold with 512 MB, such as a Pi Zero 2 W, has less than this. */
+/**
+ * The memory below which a machine counts as small. A board that is sold with 512 MB, such as a Pi Zero 2 W, has less.
+ */
 const SMALL_MEMORY_BYTES = 600_000 * 1_024;
 
 export function memoryFindings(facts: FactsRoot): readonly Finding[] {

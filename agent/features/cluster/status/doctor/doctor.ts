@@ -28,13 +28,15 @@ const ATTEMPTS_MAX = 128;
 
 export interface DoctorInputs {
   readonly selfName: string;
-  /** Undefined while the discovery feature is not running. */
+  /** The mDNS discovery, or undefined while the discovery feature is not running. */
   readonly discovery: Discovery | undefined;
   readonly discoveryEnabled: boolean;
   readonly status: (() => StatusView) | null;
-  /** Known only to a running agent. */
+  /** The mesh's problems. Only a running agent can supply them. */
   readonly verdict?: Promise<Verdict>;
-  /** Round trip over the link with a member; rejects where there is none. */
+  /**
+   * Measures the round trip over the link with a node, and rejects if there is no link. Null without a running agent.
+   */
   readonly ping: ((aid: string) => Promise<{ readonly rttMs: number }>) | null;
   /** Addresses from the command line and the configuration. */
   readonly peers: readonly string[];
@@ -43,7 +45,7 @@ export interface DoctorInputs {
   /** The fault that ended the agent, if it is not running. */
   readonly ended?: LastEnd | undefined;
   readonly binding: string | null;
-  /** Known only to a running agent. */
+  /** The hardware facts and run folder for the checks of the machine. Only a running agent supplies them. */
   readonly board?: { readonly facts: FactsRoot; readonly runDirectory: string } | undefined;
 }
 

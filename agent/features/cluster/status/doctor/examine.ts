@@ -22,9 +22,9 @@ export interface Attempt {
   readonly host: string;
   readonly port: number;
   readonly reach: Reach;
-  /** Round trip over the authenticated link, where there is one. */
+  /** The round-trip time over the authenticated link, in milliseconds, or null if there is no link. */
   readonly linkMs: number | null;
-  /** Other members reach it. */
+  /** Whether the mesh counts the node as online, so that other nodes reach it. */
   readonly isUp: boolean;
   /** The member that relays the link. */
   readonly via?: string | undefined;
@@ -34,7 +34,7 @@ export interface Attempt {
 export interface DiskFacts {
   readonly path: string;
   readonly exists: boolean;
-  /** Why it cannot be written: the system's code and words; null where it can. */
+  /** The system's error code and message if the folder cannot be written, and otherwise null. */
   readonly fault: { readonly code: string | null; readonly text: string } | null;
   readonly freeBytes: number | null;
   readonly fsyncMs: number | null;
@@ -42,15 +42,15 @@ export interface DiskFacts {
 
 export interface Examination {
   readonly selfName: string;
-  /** Null while the discovery feature is not running. */
+  /** Whether each network interface is usable, and why. Null while the discovery feature is not running. */
   readonly verdicts: readonly InterfaceVerdict[] | null;
   /** The mesh-wide problems; null when the agent is not running. */
   readonly verdict: Verdict | null;
-  /** Null where discovery is switched off. */
+  /** The result of the multicast probe, or null if discovery is switched off. */
   readonly probe: MulticastProbe | null;
   readonly attempts: readonly Attempt[];
   readonly disk: DiskFacts;
-  /** Null when the agent is not running. */
+  /** The mesh's status, or null when the agent is not running. */
   readonly status: StatusView | null;
   /** The fault that ended the agent, if it is not running. */
   readonly ended: LastEnd | null;
@@ -103,9 +103,9 @@ function timing({ status, disk, attempts }: Examination): readonly Finding[] {
   return [finding('timing', profile, 'notice', `this voter was recently too slow: ${faults.join('; ')}`, next)];
 }
 
-/** Problems whose finding has a check of its own. */
+/** The name of the check under which a problem code is listed, for the codes that have their own. */
 const CHECKS: Readonly<Record<string, string>> = { CLOCK_WRONG: 'clock', STATE_DEGRADED: 'identity' };
-/** `interfaces` and `mesh` report these for this node. */
+/** The problem codes that `interfaces` and `mesh` already report for this node. */
 const EXAMINED = ['NO_INTERFACE', 'UNJOINED'];
 
 function problems({ verdict, status }: Examination): readonly Finding[] {

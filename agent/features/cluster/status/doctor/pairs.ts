@@ -6,7 +6,10 @@ import type { Finding } from './report.ts';
 
 const NEXT = 'Allow the mesh port between them in firewalls and VPN rules. Then run `robonet doctor` on either.';
 
-/** A relayed link counts as none, because it ends with its relay. Remote devices are meant to be relayed. */
+/**
+ * Returns the IDs of up to 16 nodes to which this node has no direct link. A relayed link counts as none, because it
+ * ends with its relay. Remote devices are left out, since they are meant to be relayed.
+ */
 export function unreachedOf(members: readonly NodeView[]): string[] {
   if (members.some((member) => member.self && isRemote(member))) return [];
   const isUnreached = (member: NodeView): boolean => {

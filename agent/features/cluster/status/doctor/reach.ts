@@ -7,7 +7,7 @@ export type Reach =
   | { readonly kind: 'silent'; readonly waitedMs: number }
   | { readonly kind: 'unreachable'; readonly why: string };
 
-/** Connects once, and sends nothing. */
+/** Connects to a TCP port once, sends nothing, and returns the outcome. */
 export async function reach(host: string, port: number, waitMs: number): Promise<Reach> {
   const result = await probePort({ host, port }, { connectMs: waitMs });
   if (result.kind === 'open') return { kind: 'open', tookMs: result.tookMs };

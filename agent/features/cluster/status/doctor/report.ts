@@ -6,7 +6,7 @@ export type FindingLevel = 'ok' | 'notice' | 'warning' | 'critical';
 export interface Finding {
   /** Stable name of the question: `interface`, `multicast-out`, `multicast-in`, `multicast-peer`, `unicast`, `pair`, `clock`, `version`, `identity`, `disk`, `mesh`, `timing`, `commands`, `plugins`, `condition`, `problem`. */
   readonly check: string;
-  /** What it is about: an interface, a peer's name or address, a path. */
+  /** What the finding is about: an interface, a peer's name or address, or a path. */
   readonly subject: string;
   readonly level: FindingLevel;
   readonly text: string;

@@ -3,7 +3,10 @@ import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import { outputOf } from '#agent/platform/sandbox/execution.ts';
 import type { Finding } from './report.ts';
 
-/** raspi-config uses the package overlayroot since Bookworm, and its own `boot=overlay` before. A container's overlay is on a disk. */
+/**
+ * Returns a finding if the root file system is an overlay in memory. raspi-config uses the package overlayroot since
+ * Bookworm, and its own `boot=overlay` before. A container's overlay is on a disk, and does not count.
+ */
 export function overlayFindings(facts: FactsRoot): readonly Finding[] {
   const mounts = (facts.text('/proc/self/mounts') ?? '').split('\n').map((line) => line.split(' '));
   const mountOf = (path: string): readonly string[] | undefined =>

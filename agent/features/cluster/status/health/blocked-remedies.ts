@@ -17,7 +17,9 @@ const NODE_FIELDS: ReadonlyMap<string | null, string> = new Map([
   ['volumes.recover', 'on'],
 ]);
 
-/** The methods that need no quorum, or may restore it. Null stands for a command that has no method, and so no button. */
+/**
+ * The methods that need no quorum, or may restore it. Null stands for a command that has no method, and so no button.
+ */
 const WITHOUT_QUORUM: ReadonlySet<string | null> = new Set([
   null,
   'follow-log',
@@ -33,7 +35,10 @@ const WITHOUT_QUORUM: ReadonlySet<string | null> = new Set([
 
 type Mesh = Pick<StatusView, 'mesh' | 'nodes'>;
 
-/** The text keeps the commands, and says what they wait for. */
+/**
+ * Returns the problem without the remedies that cannot work now. Its advice keeps their commands, and adds what they
+ * wait for.
+ */
 export function withPossibleRemedies(problem: Problem, status: Mesh): Problem {
   const { remedies = [] } = problem;
   const possible = remedies.filter((remedy) => conditionOf(remedy, status) === undefined);
@@ -44,7 +49,7 @@ export function withPossibleRemedies(problem: Problem, status: Mesh): Problem {
   return { ...problem, next, remedies: possible };
 }
 
-/** Completes "once". Undefined if the remedy can work now. */
+/** Returns what a remedy waits for, as text that follows "once", or undefined if it can work now. */
 function conditionOf({ effect, method, input, node }: Remedy, status: Mesh): string | undefined {
   if (effect === 'reads') return undefined;
   const needed = [node, input[NODE_FIELDS.get(method) ?? '']].flat();

@@ -5,7 +5,10 @@ import type { Consequence } from '#agent/platform/health/consequence.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { isVague } from './obligations.ts';
 
-/** Leaves out a vague problem whose cause is known, unless it would send an alert. `consequences` is by offline node. */
+/**
+ * Links each problem to the chain of problems that cause it. A vague problem whose cause is known is left out, unless
+ * it would send an alert. `consequences` is keyed by the ID of an offline node.
+ */
 export function withCauses(
   problems: readonly Located[],
   consequences: ReadonlyMap<string, readonly Consequence[]> = new Map(),
@@ -41,7 +44,7 @@ export function withCauses(
     .map(withoutEarlyStep);
 }
 
-/** For each fact that the features expect to be false now, the fact that its node is online. */
+/** Maps each fact that the features expect to be false now to the fact that it depends on: that its node is online. */
 function needsByFact(consequences: ReadonlyMap<string, readonly Consequence[]>): ReadonlyMap<string, string> {
   const pairs = [...consequences].flatMap(([node, answers]) =>
     answers.flatMap(({ facts = [] }) => facts.map((fact) => [fact, factOf('online', node)] as const)),
@@ -49,7 +52,10 @@ function needsByFact(consequences: ReadonlyMap<string, readonly Consequence[]>):
   return new Map(pairs);
 }
 
-/** An app is not known to be down if only the way to its node is: that node is at another site, or this one has lost its network. */
+/**
+ * Changes an app's outage to "out of reach" if only the route to its node has failed: that node is at another site, or
+ * this node has lost its network.
+ */
 function withoutFalseOutage(located: Located): Located {
   const { node, problem, causes = [] } = located;
   const isBeyondLink = (cause: Located): boolean =>
@@ -61,7 +67,10 @@ function withoutFalseOutage(located: Located): Located {
   return { ...located, problem: { ...problem, isOutage: false, isUnreachable: true, plain } };
 }
 
-/** The first step for an offline node is to wait for its update, or to restore it if its board is back with a new system. */
+/**
+ * Replaces the advice for an offline node if the cause is known: wait for its update, or restore it if its machine is
+ * back with a new system.
+ */
 function withKnownStep(down: Located['problem'], problems: readonly Located[]): Located['problem'] {
   if (down.code !== 'NODE_DOWN') return down;
   const effects = problems
@@ -78,7 +87,10 @@ function withKnownStep(down: Located['problem'], problems: readonly Located[]): 
   return { ...down, plain, next: `${offer.text}. ${offer.next} Otherwise: ${down.next}`, remedies };
 }
 
-/** A service that is starting after a failover, and is not overdue, shares the cause of that failover. */
+/**
+ * Returns the facts that caused a service's failover, if the service is starting after it and is not overdue. The
+ * service's problem shares that cause.
+ */
 function failoverFactsOf({ code, service }: Located['problem'], problems: readonly Located[]): readonly string[] {
   if (code !== 'OBLIGATION_PENDING') return [];
   const losses = problems.filter(
@@ -87,7 +99,10 @@ function failoverFactsOf({ code, service }: Located['problem'], problems: readon
   return losses.flatMap(({ problem }) => problem.dependsOn ?? []);
 }
 
-/** Much background work fails without the data disk. What fails for another reason is listed again once the disk is back. */
+/**
+ * Returns the fact that the node's data disk is mounted as a possible cause of failing background work. Work that fails
+ * for another reason is listed again once the disk is back.
+ */
 function diskFactsOf({ node, problem: { code, severity } }: Located): readonly string[] {
   return node !== null && code === 'BACKGROUND_FAILING' && severity !== 'critical' ? [factOf('mounted', node.aid)] : [];
 }

@@ -11,7 +11,7 @@ import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
-/** Older evidence counts as none. */
+/** The greatest age at which evidence still confirms an obligation. */
 const EVIDENCE_MS_MAX = 40 * SECOND;
 /** An obligation may be unmet this long before it is listed as a problem. */
 const QUIET_MS = 30 * SECOND;
@@ -20,22 +20,24 @@ const CODES = { pending: 'OBLIGATION_PENDING', unknown: 'OBLIGATION_UNKNOWN', fa
 type State = ListedObligation['state'];
 
 export interface Assessed extends Obligation {
-  /** Undefined if another node is the witness. */
+  /** The obligation's state, or undefined if another node is responsible for confirming it. */
   readonly state: State | undefined;
-  /** Time since this node last saw it met, or first saw it. */
+  /** The time since this node last saw the obligation met, or else since it first saw the obligation. */
   readonly unmetMs: Millis;
 }
 
 export const factOf = ({ kind, subject }: Obligation): string => fact(kind, subject);
 
-/** It says that something is wrong, but not why. */
+/** Whether a problem only reports an unmet obligation, without its cause. */
 export const isVague = ({ code }: Problem): boolean => Object.values<string>(CODES).includes(code);
 
 export class ObligationTracker {
-  /** By fact and witness. Monotonic. */
+  /**
+   * The monotonic time at which each obligation was last met or first seen, keyed by its fact and the confirming node.
+   */
   #metAt = new Map<string, Millis>();
 
-  /** Call every few seconds. */
+  /** Returns each obligation with its state and for how long it has been unmet. Call it every few seconds. */
   assess(obligations: readonly Obligation[], self: string, now: Millis): readonly Assessed[] {
     const earlier = this.#metAt;
     this.#metAt = new Map();
@@ -56,7 +58,7 @@ function stateOf({ evidence }: Obligation, unmetMs: Millis): State {
   return unmetMs < evidence.limitMs ? 'pending' : 'failed';
 }
 
-/** For this node's report, which already has `problems`. */
+/** Returns a problem, for this node's report, for each unmet obligation that none of `problems` explains. */
 export function unexplained(assessed: readonly Assessed[], problems: readonly Problem[]): readonly Problem[] {
   const explained = new Set(problems.flatMap(({ explains = [] }) => explains));
   return assessed.flatMap((obligation) => {
@@ -66,7 +68,10 @@ export function unexplained(assessed: readonly Assessed[], problems: readonly Pr
   });
 }
 
-/** The obligations that a witness leaves out of its report, although it has had time to learn of them. */
+/**
+ * Returns problems for the obligations that `node` should confirm but leaves out of its report, although it has had
+ * time to learn of them.
+ */
 export function unwitnessed(
   assessed: readonly Assessed[],
   node: NodeView,
@@ -85,7 +90,7 @@ export function unwitnessed(
     .map((obligation) => problemOf({ ...obligation, evidence: undefined }, 'unknown'));
 }
 
-/** `checks` has only the nodes that are online. */
+/** Returns every obligation with its state across the mesh. `checks` must hold only the nodes that are online. */
 export function listObligations(
   assessed: readonly Assessed[],
   checks: ReadonlyMap<string, Check>,

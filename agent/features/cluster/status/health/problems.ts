@@ -18,7 +18,7 @@ import { summaryOf } from '#mesh/ledger/command-view.ts';
 
 export const LOG_BEHIND = 'LOG_BEHIND';
 
-/** Stands for the only copies of a member whose holdings have not been read. */
+/** The placeholder for the data that only an offline node has, if its holdings have not been read. */
 export const UNKNOWN_COPIES = ['some data'];
 
 /** What is known about an offline member. */
@@ -26,7 +26,10 @@ export interface Absence {
   readonly port: PortAnswer;
   /** The names of the data that may exist on no reachable node. */
   readonly onlyCopies: readonly string[];
-  /** The same; undefined if its holdings have not been read. */
+  /**
+   * The same data as `onlyCopies`, split into volumes and other data. Undefined if the node's holdings have not been
+   * read.
+   */
   readonly byKind?: OnlyCopies | undefined;
 }
 
@@ -37,7 +40,9 @@ export interface LostRelay {
   readonly isMember: boolean;
 }
 
-/** The machine has power and a network if its port answers. */
+/**
+ * The advice for an offline node, by how its port responded. If the port responds, the machine has power and a network.
+ */
 const STEPS_BY_PORT: Readonly<Partial<Record<PortAnswer, string>>> = {
   'disk-full': 'Its system disk is full: free space on it, or give it a larger card.',
   'disk-read-only': 'Its system disk is failing: switch it off and on, or replace that card or disk.',
@@ -45,7 +50,10 @@ const STEPS_BY_PORT: Readonly<Partial<Record<PortAnswer, string>>> = {
   open: 'Its address answers, but roboNet does not: switch it off and on.',
 };
 
-/** What only this node knows of itself. `interfacesUsed` is null if unknown. */
+/**
+ * Returns the problems that only this node can detect about itself. `interfacesUsed` is the number of usable
+ * interfaces, or null if unknown.
+ */
 export function ownProblems(
   status: OwnStatusView & Pick<StatusView, 'nodes'>,
   interfacesUsed: number | null,
@@ -242,7 +250,10 @@ function hasAnswer(absences: ReadonlyMap<string, Absence>): boolean {
   return [...absences.values()].some(({ port }) => port !== 'unreachable');
 }
 
-/** This node's connection is the likely cause only if several nodes are missing, and none of their addresses answers. */
+/**
+ * Returns the problem ISOLATED if no other node is reachable. This node's own connection is the likely cause only if
+ * several nodes are missing and none of their addresses responds.
+ */
 function isolation({ nodes }: StatusView, absences: ReadonlyMap<string, Absence>): readonly Problem[] {
   const others = nodes.filter((node) => !node.self);
   const [first, second] = others.filter((node) => !isAsleep(node) && node.capabilities?.drain !== 'done');
@@ -261,7 +272,10 @@ function isolation({ nodes }: StatusView, absences: ReadonlyMap<string, Absence>
   ];
 }
 
-/** A laptop that gets no answer from any address has probably been carried away, and knows nothing about the mesh. */
+/**
+ * Returns a problem if this node is a laptop that gets no response from any node. It has probably been carried away, so
+ * the mesh's health is unknown to it.
+ */
 export function awayProblem(
   status: StatusView,
   absences: ReadonlyMap<string, Absence> = new Map(),
@@ -276,7 +290,10 @@ export function awayProblem(
   );
 }
 
-/** Each text names the node. A machine that sleeps is expected to come and go. */
+/**
+ * Returns the problems of one node as this node sees it. Each text names the node. A machine that sleeps is expected to
+ * come and go.
+ */
 export function memberProblems(
   status: StatusView,
   node: NodeView,
@@ -387,7 +404,10 @@ export function memberProblems(
   return problems;
 }
 
-/** Removing a member needs a quorum, and must not be the first step for one that has the only copy of something. */
+/**
+ * Returns the advice on removing an offline node. There is none without a quorum, and removal is never the first step
+ * for a node that may have the only copy of some data.
+ */
 function removalAdvice(status: StatusView, { name }: NodeView, onlyCopies: readonly string[]): Advice | string {
   if ((quorumMargin(status) ?? 0) < 0) return '';
   if (onlyCopies.length > 0) {
@@ -397,7 +417,10 @@ function removalAdvice(status: StatusView, { name }: NodeView, onlyCopies: reado
   return advise` If it is permanently gone, run ${forget(name, [name])}.`;
 }
 
-/** The command and the button remove a voter's vote first. */
+/**
+ * Returns the remedy that forgets a node. It also works for a voter, because the command and the button remove the vote
+ * first.
+ */
 function forget(node: string, assumesOff: readonly string[]): Remedy {
   return remedy('discards', `node forget ${node}`, ['forget', { node }], { role: 'admin-key', assumesOff });
 }
@@ -433,7 +456,10 @@ function offlineProblem(
   return down(since, 'Check its power and network.');
 }
 
-/** The device itself is probably well, so nothing advises removing or restoring it. */
+/**
+ * Returns the problem of a remote device whose relay is gone. The remote device itself is probably well, so nothing
+ * advises removing or restoring it.
+ */
 function cutOffProblem({ name }: NodeView, relay: LostRelay): Problem {
   const state = relay.isMember ? 'is offline' : 'is no longer a member';
   const text = `${name} cannot be reached, because it connects through ${relay.name}, which ${state}; its apps are probably still running`;
@@ -479,7 +505,10 @@ export function isAsleep({ self, liveness, capabilities }: NodeView): boolean {
   return !self && liveness !== 'up' && capabilities?.sleeps === true;
 }
 
-/** `copy` is the boot ID of the machine that gives up the identity; null if there is only one machine. */
+/**
+ * Returns the remedy that resolves an identity conflict. `copy` is the boot ID of the machine that gives up the
+ * identity, or null if there is only one machine.
+ */
 function settle({ name }: NodeView, copy: string | null): Remedy {
   const words = `identity settle ${name} ${copy === null ? '--restored' : `--copy ${copy}`}`;
   return remedy(copy === null ? 'repairs' : 'discards', words, ['settle', { node: name, copy }]);

@@ -39,13 +39,16 @@ export interface Findings {
   readonly consequences?: ReadonlyMap<string, readonly Consequence[]>;
   /** By identity, the remote devices that have lost their relay. */
   readonly cutOff?: ReadonlyMap<string, LostRelay>;
-  /** The identities of the members that may come and go. */
+  /** The IDs of the nodes whose absence is expected, and so is no problem yet. */
   readonly excused?: ReadonlySet<string>;
 }
 
 const ABSENCE_CODES = ['NODE_DOWN', 'NODE_SUSPECT', 'NODE_UNSTABLE'];
 
-/** `checks` is by identity, and includes this node. */
+/**
+ * Returns all problems of the mesh, worst first, each with its node and causes. `checks` is keyed by node ID, and
+ * includes this node.
+ */
 export function locateProblems(
   status: StatusView,
   checks: ReadonlyMap<string, Check>,
@@ -170,7 +173,10 @@ export function verdictOf(
   return { problems, unchecked, obligations };
 }
 
-/** This node first. A refused node's view of the members is out of date, and it can act on none of them. */
+/**
+ * Returns the nodes to report on, with this node first. A node that the mesh refuses gets only itself: its view of the
+ * others is out of date, and it can act on none of them.
+ */
 function membersIn({ self, nodes, state }: StatusView): readonly NodeView[] {
   return [
     nodes.find((node) => node.self) ?? self,

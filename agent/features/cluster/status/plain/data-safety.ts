@@ -6,11 +6,11 @@ import { HOUR, type Millis, MINUTE, SECOND } from '#core/time/time.ts';
 import { appsOf, distinct, listOf, sentencesOf } from './sentences.ts';
 import { UNAFFECTED, UNKNOWN } from './wording.ts';
 
-/** These are said whatever else is known. */
+/** The codes of problems that report lost data. Their statements are always included. */
 const LOSS_CODES = ['VOLUME_CHANGES_LOST', 'VOLUME_DAMAGED', 'SERVICE_DATA_LEFT', 'DATA_DISK_LOSS', 'STATE_LOST'];
 
 export interface Knowledge {
-  /** The name of the node that is asked. */
+  /** The name of the node that reports the status. */
   readonly self: string;
   /** By identity, for the offline members whose holdings were read: the data that may exist nowhere else. */
   readonly onlyCopies: ReadonlyMap<string, OnlyCopies>;
@@ -18,11 +18,14 @@ export interface Knowledge {
 
 export interface OnlyCopies {
   readonly volumes: readonly string[];
-  /** Such as host folders and stored files, which no standby has. */
+  /** The names of other data, such as host folders and stored files, of which no standby has a copy. */
   readonly others: readonly string[];
 }
 
-/** `family` has the cause first. `down` are the apps that the headline calls so. */
+/**
+ * Returns the sentences on whether the owner's data is safe. `family` holds a cause, followed by its consequences.
+ * `down` are the apps that the headline reports as down.
+ */
 export function dataSafetyOf(family: readonly Located[], down: readonly string[], knowledge: Knowledge): string {
   const statementsOf = (problems: readonly Located[]): readonly string[] =>
     [
@@ -50,7 +53,10 @@ function isLoss({ problem: { code, severity } }: Located): boolean {
 
 const nodesOf = (problems: readonly Located[]): string => listOf(problems.flatMap(({ node }) => node?.name ?? []));
 
-/** `compared` are the apps whose volumes have a statement of their own. */
+/**
+ * Returns a sentence on the data that may exist only on the offline nodes, if any. `compared` are the apps whose
+ * volumes have a sentence of their own.
+ */
 function outOfReach(
   offline: readonly Located[],
   compared: readonly string[],
@@ -67,7 +73,10 @@ function outOfReach(
   return names.length === 0 ? [] : [`Some data of ${listOf(names)} may be only on ${nodesOf(holders)}.`];
 }
 
-/** Apps whose copies are on one node share a statement, with the oldest of those copies. */
+/**
+ * Returns sentences on where else the apps' data exists. Apps whose copies are on one node share a sentence, with the
+ * age of the oldest copy.
+ */
 function sparesOf(compared: readonly Located[], down: readonly string[]): readonly string[] {
   const groups = Map.groupBy(compared, ({ problem: { spare } }) =>
     spare?.kind === 'copy' ? `on ${spare.node}` : spare?.kind,
@@ -88,7 +97,7 @@ function sparesOf(compared: readonly Located[], down: readonly string[]): readon
   });
 }
 
-/** Rounded up, so that a copy never seems newer than it is. */
+/** Formats a duration in seconds or minutes, rounded up, so that a copy never seems newer than it is. */
 function spanOf(ms: Millis): string {
   return ms < 2 * MINUTE
     ? counted(Math.max(1, Math.ceil(ms / SECOND)), 'second')

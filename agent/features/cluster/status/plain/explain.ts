@@ -7,7 +7,10 @@ import { appsOf, fill, listOf, sentencesOf } from './sentences.ts';
 
 type Effect = readonly [template: string, applies: (problem: Problem) => boolean];
 
-/** Worst first. An app is named only with the first that applies to it. */
+/**
+ * The effects that a problem can have on apps, worst first. An app is named only with the first effect that applies to
+ * it.
+ */
 const APP_EFFECTS: readonly Effect[] = [
   ['{apps} {is|are} down', ({ isOutage }) => isOutage === true],
   ['{apps} {is|are} out of reach', ({ isUnreachable }) => isUnreachable === true],
@@ -16,13 +19,16 @@ const APP_EFFECTS: readonly Effect[] = [
   ['{apps} moved to another node', ({ code }) => code === 'VOLUME_CHANGES_LOST'],
 ];
 
-/** Said only if no app is affected. */
+/** The effects that are mentioned only if no app is affected. */
 const OTHER_EFFECTS: readonly Effect[] = [
   ['nothing can be changed', ({ explains = [] }) => explains.includes(fact('quorum'))],
   ['a backup does not run', ({ code }) => code === 'BACKUP_FAILED' || code === 'BACKUP_OVERDUE'],
 ];
 
-/** As in `entriesOf`, causes that fare alike share an entry, and so its sentences. */
+/**
+ * Returns the key by which causes are grouped. As in `entriesOf`, causes with the same code and wording share an entry,
+ * and so its sentences.
+ */
 const entryOf = ({ problem: { code, summary, severity, text } }: Located): string =>
   `${code} ${summary ?? `${severity} ${text}`}`;
 

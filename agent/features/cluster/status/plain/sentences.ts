@@ -10,12 +10,18 @@ import { NODE_WORDINGS } from './wordings-of-nodes.ts';
 export const WORDINGS: ReadonlyMap<string, Wording> = new Map(
   Object.entries({ ...NODE_WORDINGS, ...DATA_WORDINGS, ...APP_WORDINGS }),
 );
-/** For a code of a newer agent. */
+/** The wording for an unknown problem code, as a newer agent may report. */
 const FALLBACK: Wording = ['{text}', UNKNOWN];
-/** A text may also begin with a name, which keeps its case. */
+/**
+ * Matches the first words of a problem's text that are capitalised. A text may also begin with a name, which keeps its
+ * case.
+ */
 const FIRST_WORD =
   /^(?:the|an|no|new|only|this|too|alert|service|plugin|pool|worker|workflow|a(?= (?:node|part|banned))) /;
-/** A longer text would push the button off a phone's screen. The details have all of it. */
+/**
+ * The most characters of a problem's text in a headline. A longer text would push the button off a phone's screen; the
+ * details have all of it.
+ */
 const TEXT_CHARACTERS_MAX = 200;
 
 export const distinct = <Item>(items: readonly Item[]): readonly Item[] => [...new Set(items)];
@@ -23,10 +29,13 @@ export const distinct = <Item>(items: readonly Item[]): readonly Item[] => [...n
 export const appsOf = (problems: readonly Located[]): readonly string[] =>
   distinct(problems.flatMap(({ problem }) => problem.service ?? []));
 
-/** "notes, photos and wiki". */
+/** Joins names for a sentence, as in "notes, photos and wiki". */
 export const listOf = (names: readonly string[]): string => namesOf(names).replace(/, (\S+)$/, ' and $1');
 
-/** `alike` includes `first`. The headline has no full stop yet. */
+/**
+ * Returns the plain headline, data statement and step for a group of problems with one code. `alike` is the group,
+ * including `first`. The headline has no full stop yet.
+ */
 export function sentencesOf(first: Located, alike: readonly Located[], self: string): Plain {
   const { code, severity, subject, title = subject, plain } = first.problem;
   const [headline, data, step] = WORDINGS.get(`${code} ${severity}`) ?? WORDINGS.get(code) ?? FALLBACK;
@@ -41,7 +50,10 @@ export function sentencesOf(first: Located, alike: readonly Located[], self: str
   };
 }
 
-/** Null if a value is missing, as it may be in the report of an older agent. */
+/**
+ * Fills a wording template with lists of names. Returns null if a value is missing, as it may be in the report of an
+ * older agent.
+ */
 export function fill(template: string, values: Readonly<Record<string, readonly string[]>>): string | null {
   let result = '';
   let isPlural = false;

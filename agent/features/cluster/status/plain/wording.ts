@@ -6,10 +6,10 @@
  */
 export type Wording = readonly [headline: string, data: string, step?: string];
 
-/** By code. A key `CODE SEVERITY` takes precedence. */
+/** The wording of each problem, keyed by its code. A key of the form `CODE SEVERITY` takes precedence. */
 export type Wordings = Readonly<Record<string, Wording>>;
 
-/** Only for a code of which this is true in every case. Any other statement in the same entry replaces it. */
+/** The data statement for a problem code that never affects data. Any other statement in the same entry replaces it. */
 export const UNAFFECTED = 'This does not affect your data.';
 export const UNKNOWN = 'Whether data is affected is not known.';
 

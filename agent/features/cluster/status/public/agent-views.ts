@@ -1,6 +1,6 @@
 /** The part of this node in the mesh's log. */
 export interface RaftView {
-  /** `learner`: follows the log without a vote. */
+  /** This node's Raft role. A `learner` follows the mesh log without a vote. */
   readonly role: 'leader' | 'follower' | 'learner';
   readonly term: number;
   readonly commitIndex: number;
@@ -11,8 +11,8 @@ export interface RaftView {
 /** The sandbox for plugins. */
 export interface SandboxView {
   readonly available: boolean;
-  /** The mechanism, such as `systemd`. */
+  /** The sandbox mechanisms that are available, such as `systemd`. */
   readonly walls: readonly string[];
-  /** Why there is none; null where there is one. */
+  /** Why no sandbox is available, or null if there is a sandbox. */
   readonly reason: string | null;
 }

@@ -10,7 +10,7 @@ const CRITICAL_MS = HOUR;
 const NEXT =
   'Set the time under Time on the web page, or with `robonet node time set` on a computer whose clock is right.';
 
-/** A node's wall clock, all at the same instant. */
+/** One node's wall-clock time. Readings that are compared must be of the same instant. */
 export interface ClockReading {
   readonly node: NodeView;
   readonly wall: Millis;

@@ -2,13 +2,19 @@
 import { type ListedProblem, namesOf, OBLIGATION_WORDS, unconfirmed, type Verdict } from './verdict.ts';
 
 export interface Entry extends ListedProblem {
-  /** The worst of the cause and its consequences. */
+  /** The worst severity among the cause and its consequences. */
   readonly severity: ListedProblem['severity'];
-  /** Worst first. `next` is empty unless it offers more than removing the cause. */
+  /**
+   * The problems that follow from this cause, worst first. Their `next` is empty unless it offers more than removing
+   * the cause.
+   */
   readonly consequences: readonly ListedProblem[];
 }
 
-/** `problems` is the whole list, worst first. With `isFull`, each service keeps its own line and next step. */
+/**
+ * Groups problems into one entry for each cause. `problems` must be the whole list, worst first. With `isFull`, each
+ * service keeps its own line and next step.
+ */
 export function entriesOf(problems: readonly ListedProblem[], isFull = false): readonly Entry[] {
   const rootOf = (problem: ListedProblem): ListedProblem => problems[problem.cause ?? -1] ?? problem;
   const lineOf = (problem: ListedProblem): unknown => {
@@ -26,15 +32,21 @@ export function entriesOf(problems: readonly ListedProblem[], isFull = false): r
   });
 }
 
-/** The cause first. */
+/** Returns an entry's cause, followed by its consequences. */
 export const linesOf = (entry: Entry): readonly ListedProblem[] => [entry, ...entry.consequences];
 
-/** A short answer leaves out notices, except those that would make its "all is well" false. */
+/**
+ * Whether a short answer should mention a problem. It leaves out notices, except those that would make "all is well"
+ * false.
+ */
 export function isWorthSaying({ severity, code }: Pick<ListedProblem, 'severity' | 'code'>): boolean {
   return severity !== 'notice' || ['OBLIGATION_PENDING', 'BACKUP_MISSING', 'VOLUME_LAGGING'].includes(code);
 }
 
-/** For a short answer: the problems, and then each unconfirmed obligation that has none yet. */
+/**
+ * Returns the problems for a short answer, followed by a notice for each unconfirmed obligation that has no problem
+ * yet.
+ */
 export function withUnconfirmed({ problems, obligations }: Omit<Verdict, 'unchecked'>): readonly ListedProblem[] {
   if (problems.some(({ code }) => code === 'ISOLATED')) return problems;
   const said = problems.filter(isWorthSaying);
@@ -57,7 +69,10 @@ function offersChange({ remedies = [] }: ListedProblem): boolean {
   return remedies.some(({ effect }) => effect !== 'reads');
 }
 
-/** It has the next step of the first service. That of the second follows when the first is done. */
+/**
+ * Merges the same problem of several services into one line. If their next steps differ, the line has the first
+ * service's; the second's appears once that is done.
+ */
 function sharedLine(alike: readonly ListedProblem[]): readonly ListedProblem[] {
   const [first, second] = alike;
   if (first === undefined || second === undefined) return alike;

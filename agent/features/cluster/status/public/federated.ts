@@ -9,11 +9,11 @@ export interface FederatedMesh extends Pick<SiteLive, 'rttMs' | 'capability'> {
   readonly aid: string;
   readonly name: string;
   readonly fingerprint: string;
-  /** Null if this mesh's gateway did not answer in time. */
+  /** Whether the other mesh is reachable, or null if this mesh's gateway did not respond in time. */
   readonly online: boolean | null;
 }
 
-/** Empty for a mesh without neighbours. */
+/** Returns the `federated` field of a status, or an empty object if this mesh has no federated meshes. */
 export async function federatedField(
   federation: Federation,
 ): Promise<{ readonly federated?: readonly FederatedMesh[] }> {

@@ -14,10 +14,13 @@ const TERMS: Readonly<Record<string, string>> = {
   replica: 'running instance',
   lease: 'permission',
 };
-/** A command, or a term that is no part of a name or path. */
+/** Matches a quoted command, or a technical term that is not part of a name or path. */
 const COMMAND_OR_TERM = /`[^`]*`|(?<![\w/.-])(voter|quorum|replica|lease)(s?)(?![\w/-]|\.\w)/g;
 
-/** For a text that quotes an error. The `names` of nodes and apps stay. */
+/**
+ * Replaces technical terms such as "quorum" with plain words, for a text that quotes an error. Commands and the `names`
+ * of nodes and apps stay as they are.
+ */
 export function withoutJargon(text: string, names: readonly string[]): string {
   return text.replace(COMMAND_OR_TERM, (all, term: string | undefined, plural: string) =>
     term === undefined || names.includes(all) ? all : `${TERMS[term] ?? term}${plural}`,

@@ -13,12 +13,12 @@ import { entriesOf } from './entries.ts';
 import { namesOf, uncheckedText, unconfirmedText } from './verdict.ts';
 
 const INDENT = ' '.repeat('critical '.length);
-/** Without --verbose. */
+/** The most lines about services' availability that are printed without `--verbose`. */
 const AVAILABILITY_LINES_MAX = 3;
 const CONSEQUENCES_MAX = 6;
 const LEADS_MAX = 5;
 
-/** The status document or page; also what `init` and `join` end with. */
+/** Prints the status, as JSON or as text. `init` and `join` also end with it. */
 export function printStatus(
   status: StatusAnswer,
   output: Output,
@@ -61,7 +61,10 @@ export function printStatus(
 
 const inLocalTime = (line: string): string => withLocalTimes(line, (at) => formatLocal(at).slice(0, 19));
 
-/** The sentences of the page's cards. Notices have theirs only with --verbose. */
+/**
+ * Returns the plain sentences about problems that the web page's cards also show. Notices are included only with
+ * `--verbose`.
+ */
 function leadLines({ problems }: StatusAnswer, { verbose }: Output): readonly string[] {
   const entries = entriesOf(problems);
   const shown = verbose ? entries : entries.filter(({ severity }) => severity !== 'notice').slice(0, LEADS_MAX);
@@ -69,7 +72,10 @@ function leadLines({ problems }: StatusAnswer, { verbose }: Output): readonly st
   return lines.size === 0 ? [] : [...lines, ''];
 }
 
-/** Services that fare alike share a line. Those that survive the least come first. */
+/**
+ * Returns the lines on which node failures each service survives, weakest first. Unless `isFull`, services with the
+ * same result share a line.
+ */
 function availabilityLines(availability: readonly Availability[], isFull: boolean): readonly string[] {
   const weakestFirst = availability.toSorted((a, b) => a.survives.length - b.survives.length);
   if (isFull) return weakestFirst.map(({ service, text }) => `${service} ${text}`);
@@ -96,7 +102,7 @@ function headline(status: StatusAnswer): string {
   return `mesh ${printable(mesh.name)}${state}: ${nodes}; leader ${printable(leader)}; ${quorumWords(status)}`;
 }
 
-/** An older agent sends no `unchecked`. */
+/** Returns the lines that list the problems. `unchecked` is optional because an older agent does not send it. */
 function problemLines(
   { problems, unchecked = [], nodes, obligations }: Omit<StatusAnswer, 'unchecked'> & Partial<StatusAnswer>,
   output: Output,
@@ -124,7 +130,10 @@ function problemLines(
   return [...lines, ...step('', [unknown, unconfirmed].filter((text) => text !== null).join('; '))];
 }
 
-/** A node is not "ok" while the verdict has a problem on it. An older agent does not say where its problems are. */
+/**
+ * Returns the CONDITION column of a node. A node is not "ok" while it has a problem; an older agent does not report
+ * where its problems are.
+ */
 export function healthWords(node: StatusAnswer['self'], { problems }: StatusAnswer, { palette }: Output): string {
   const worst = problems.find(
     ({ severity, nodes, cause }) =>

@@ -22,7 +22,7 @@ export const remedySchema = z.object({
 });
 
 const sentence = z.string().max(TEXT_MAX).optional();
-/** In milliseconds, up to the year 9999. */
+/** A time or duration in milliseconds, up to the year 9999. */
 const time = z.number().min(0).max(2.5e14);
 const spare = z.union([
   z.object({ kind: z.literal('copy'), node: z.string().max(TEXT_MAX), at: time, behindMs: time.optional() }),
@@ -53,16 +53,19 @@ const problem = z.object({
 
 export const healthReport = z.object({
   problems: z.array(problem),
-  /** The states of the obligations whose witness it is, by fact. Absent up to release 0.3, and if they do not fit. */
+  /**
+   * The states of the obligations that this node is responsible for confirming, by fact. Absent up to release 0.3, and
+   * if they do not fit.
+   */
   witnessed: z.record(z.string(), z.enum(OBLIGATION_STATES).catch('unknown')).optional(),
-  /** Problems that did not fit, which are the least severe. */
+  /** The number of problems that did not fit into the report. They are the least severe. */
   omitted: z.int().min(0),
-  /** Null under an accelerated clock. */
+  /** The node's wall-clock time, or null under an accelerated clock. */
   wall: z.number().nullable(),
   uptimeMs: z.number(),
   /** The longest known uninterrupted run of an always-on node. */
   meshUptimeMs: z.number(),
-  /** Members to which it has no working link. */
+  /** The IDs of the nodes to which this node has no working direct link. */
   unreached: z.array(z.string().max(80)).max(16).optional(),
   /** How the agent's previous run as a member ended. After a power cut or crash, `at` is the time of its last write. */
   previousRun: z.object({ isClean: z.boolean(), at: z.number() }).nullable(),
@@ -73,7 +76,10 @@ export type HealthReport = Omit<z.output<typeof healthReport>, 'problems'> & { r
 export const worstFirst = (a: Pick<Problem, 'severity'>, b: Pick<Problem, 'severity'>): number =>
   SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity);
 
-/** Keeps the worst problems that fit in `bytesMax`. Mesh-wide ones that the caller reports itself come last, and are not missed. */
+/**
+ * Returns the report with the worst problems that fit in `bytesMax`. Mesh-wide problems that the caller reports itself
+ * (`knownCodes`) come last, and do not count as omitted.
+ */
 export function fitted(
   report: HealthReport,
   bytesMax: number,

@@ -3,7 +3,7 @@ import { unpack } from '#agent/platform/codec/payload.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 
-/** Followed by the problem's code. The value lists its `risks`. */
+/** The store key prefix of accepted risks. The problem's code follows it, and the value lists the accepted `risks`. */
 export const ACCEPTED_KEYS = 'approved/accepted/';
 
 export function acceptedRisks({ store }: Pick<Platform, 'store'>, code: string): readonly unknown[] {

@@ -20,11 +20,11 @@ export interface AgentView {
 /** What `robonet status --json` shows. */
 export type StatusAnswer = StatusView &
   Verdict & {
-    /** Null without a mesh. */
+    /** This node's Raft state, or null if it has no mesh. */
     readonly raft: RaftView | null;
     readonly sandbox: SandboxView;
     readonly agent: AgentView;
     readonly federated?: readonly FederatedMesh[];
-    /** Of members only. */
+    /** The discovered machines that have not asked to join. Empty unless this node is a member. */
     readonly pending: readonly PendingBoard[];
   };

@@ -14,9 +14,9 @@ export type Check =
 export interface Located {
   readonly node: NodeView | null;
   readonly problem: Problem;
-  /** Its text already names the node. */
+  /** Set if the problem's text already names the node. */
   readonly isNamed?: true;
-  /** The problem that it follows from, then the one that this follows from, and so on. */
+  /** The chain of causes: the problem that this one follows from, then that problem's cause, and so on. */
   readonly causes?: readonly Located[];
   readonly plain?: Plain;
 }
@@ -38,13 +38,13 @@ export interface ListedProblem extends Pick<
   Problem,
   'code' | 'severity' | 'text' | 'next' | 'service' | 'summary' | 'remedies' | 'isOutage' | 'isUnreachable'
 > {
-  /** That of a cause covers its consequences. Absent from agents up to release 0.4. */
+  /** The problem in plain words. For a cause, it also covers the consequences. Absent from agents up to release 0.4. */
   readonly plain?: Plain | undefined;
   /** For a consequence, the position in the list of its root cause. */
   readonly cause?: number | undefined;
-  /** Null unless it is on exactly one node. */
+  /** The name of the node that has the problem, or null unless exactly one node has it. */
   readonly node: string | null;
-  /** Empty for the mesh as a whole. */
+  /** The names of the nodes that have the problem. Empty for a problem of the mesh as a whole. */
   readonly nodes: readonly string[];
 }
 
@@ -56,9 +56,9 @@ export interface ListedObligation {
 }
 
 export interface Verdict {
-  /** Absent from agents up to release 0.3. */
+  /** What must be true of apps and backups, and whether it is confirmed. Absent from agents up to release 0.3. */
   readonly obligations?: readonly ListedObligation[] | undefined;
-  /** Worst first. */
+  /** The problems of the whole mesh, worst first. */
   readonly problems: readonly ListedProblem[];
   /** Nodes that may have further problems. */
   readonly unchecked: readonly Unchecked[];
@@ -75,7 +75,7 @@ const REASONS: Readonly<Record<Unchecked['reason'], string>> = {
   'other-site': 'a remote device checks only itself',
 };
 
-/** "not checked: laptop (asleep or away)"; null if every node was. */
+/** Returns a text such as "not checked: laptop (asleep or away)", or null if every node was checked. */
 export function uncheckedText(unchecked: readonly Unchecked[]): string | null {
   const groups = [...Map.groupBy(unchecked, ({ reason }) => reason)].map(
     ([reason, group]) => `${namesOf(group.map(({ node }) => node))} (${REASONS[reason]})`,
@@ -89,7 +89,7 @@ export function namesOf(names: readonly string[]): string {
     : `${names.slice(0, NAMES_MAX).join(', ')} and ${String(names.length - NAMES_MAX)} more`;
 }
 
-/** Each completes "SUBJECT is". */
+/** The words for each kind of obligation, as text that follows "SUBJECT is". */
 export const OBLIGATION_WORDS: Readonly<Record<ObligationKind, string>> = {
   serving: 'serving',
   storing: 'able to store data',
@@ -100,7 +100,10 @@ export const OBLIGATION_WORDS: Readonly<Record<ObligationKind, string>> = {
   'on-schedule': 'running on schedule',
 };
 
-/** One that has failed has a problem instead. */
+/**
+ * Returns the obligations that are pending or unknown. An obligation that has failed, or whose service has, is reported
+ * as a problem instead.
+ */
 export function unconfirmed(obligations: readonly ListedObligation[] = []): readonly ListedObligation[] {
   return obligations.filter(
     ({ state, service }) =>
@@ -108,7 +111,7 @@ export function unconfirmed(obligations: readonly ListedObligation[] = []): read
   );
 }
 
-/** "not confirmed yet: wiki (serving)"; null if there is none. */
+/** Returns a text such as "not confirmed yet: wiki (serving)", or null if no obligation is unconfirmed. */
 export function unconfirmedText(obligations?: readonly ListedObligation[]): string | null {
   const groups = [...Map.groupBy(unconfirmed(obligations), ({ kind }) => kind)].map(
     ([kind, group]) =>
@@ -125,7 +128,10 @@ export function isOutOfReach(problems: readonly Pick<Problem, 'service' | 'isUnr
   return problems.some(({ service, isUnreachable }) => service === name && isUnreachable === true);
 }
 
-/** Whether a service works for its users now. Its copies and backups do not count. */
+/**
+ * Returns whether a service works for its users now, as the worst state of its obligations. Its copies and backups do
+ * not count.
+ */
 export function serviceState(obligations: readonly ListedObligation[], name: string): ListedObligation['state'] {
   const states = obligations
     .filter(({ service, kind }) => service === name && ['serving', 'storing', 'reachable'].includes(kind))

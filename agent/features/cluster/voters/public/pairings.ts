@@ -5,7 +5,7 @@ import { request, signature, ticket } from '#agent/platform/operations/view.ts';
 import { formatPublicKey } from '#mesh/driver/operator-key.ts';
 
 export const PAIRING_KIND = 'ui.pair';
-/** Between the device that signs a rejoin and an admin whom the returned node knows. */
+/** The most pairings in the chain from the browser that signs a rejoin to an admin in the returned node's own log. */
 export const PAIRINGS_MAX = 16;
 
 /** The operation that paired a device, as an admin signed it. */
@@ -14,15 +14,18 @@ export type SignedPairing = z.output<typeof signedPairing>;
 
 const adminDevice = z.object({ name: z.string(), key: z.string(), role: z.literal('admin') });
 
-/** What the returned node knows by itself. Keys are in hexadecimal. */
+/** What the returned node's own mesh log records about operators. Keys are in hexadecimal. */
 export interface OwnLog {
   readonly mesh: string;
   readonly operator: (key: string) => { readonly name: string; readonly role: string } | undefined;
-  /** Also true after a revocation. */
+  /** Whether a browser with this key was ever paired, even if it has been revoked since. */
   readonly wasPaired: (key: string) => boolean;
 }
 
-/** Undefined unless the key is an admin's. `pairings` has that of the key, then that of its signer, and so on. */
+/**
+ * Returns the admin's name if the key belongs to an admin, and otherwise undefined. `pairings` holds the key's own
+ * pairing, then the pairing of its signer, and so on.
+ */
 export function adminNameOf(key: string, pairings: readonly SignedPairing[], own: OwnLog): string | undefined {
   const known = own.operator(key);
   if (known !== undefined) return known.role === 'admin' ? known.name : undefined;

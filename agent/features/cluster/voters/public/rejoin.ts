@@ -33,14 +33,17 @@ export interface Follower {
   readonly aid: string;
   readonly name: string;
   readonly plan: FollowPlan;
-  /** It changes when that node's agent starts and when it follows, so that a signature works once. */
+  /**
+   * The follower's random challenge. It changes when that node's agent starts and when it follows, so that a signature
+   * works only once.
+   */
   readonly challenge: string;
 }
 
 export interface Rejoining {
   readonly leader: string;
   readonly followers: readonly Follower[];
-  /** One for each node that did not make a plan, or did not follow. */
+  /** A message for each node that did not make a plan, or did not follow. */
   readonly failures: readonly string[];
 }
 
@@ -59,7 +62,10 @@ export async function planRejoin(
   throw new Fault('RN-MESH-055', planned.failures.join('; ') || `no online node has another log than ${leader}`);
 }
 
-/** Throws unless each planned node has followed. */
+/**
+ * Signs the plan as an admin, and makes each planned node follow the leader's log. Throws unless all of them have
+ * followed.
+ */
 export async function rejoin(
   api: ApiCaller<ClientOptions>,
   { leader, followers: planned }: Rejoining,

@@ -14,7 +14,7 @@ type Context = Pick<StepContext, 'platform' | 'signal' | 'callApproved'>;
 export const isVoter = ({ nodes }: Pick<StatusView, 'nodes'>, node: string): boolean =>
   nodes.some(({ aid, voter }) => aid === node && voter);
 
-/** False while a leader that has lost its vote has no successor. */
+/** Whether a voter leads the mesh. False while a leader that has lost its vote has no successor. */
 export const isLed = ({ nodes }: Pick<StatusView, 'nodes'>): boolean =>
   nodes.some(({ leader, voter }) => leader && voter);
 
@@ -28,7 +28,10 @@ export function removeVoteStep(context: Context, node: string): Promise<void> {
   return change(context, request, (status) => !isVoter(status, node));
 }
 
-/** The status shows a change only once the log has committed it. Until then, the same request is refused. */
+/**
+ * Requests a change of the voters, and waits until the status shows it. The status shows a change only once the log has
+ * committed it; until then, a repeated request is refused.
+ */
 async function change(
   context: Context,
   request: () => Promise<unknown>,
