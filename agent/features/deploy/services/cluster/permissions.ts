@@ -130,7 +130,10 @@ export class Permissions {
     return isManager && deviceOf(this.#platform, by.key)?.isConfirmed === true && this.isOpenToManagers(name);
   }
 
-  /** Whether the service is protected after this change. A null `spec` means that the service is stopped. */
+  /**
+   * Whether the service is protected after this change, so that changing it needs an admin. A null `spec` means that
+   * the service is stopped.
+   */
   protects(name: string, spec: ServiceSpec | null, by: Principal): boolean {
     return (
       this.isProtected(name) ||

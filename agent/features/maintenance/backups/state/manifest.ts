@@ -53,7 +53,7 @@ export const manifestSchema = z.object({
   lineage: lineage.optional(),
   /** The public key to which this generation's secrets are sealed. */
   recoveryKey: z.string().nullish(),
-  /** The number of the generation of volumes from the same run. */
+  /** The generation number under which the same backup run saved the volumes, which it numbers separately. */
   volumes: z.int().optional(),
   items: z.array(savedItem),
   omitted: z.array(z.string()),
