@@ -91,6 +91,36 @@ export const scenarios: Record<string, Scenario> = {
     assert.doesNotMatch(await status(world), /missing/);
   },
 
+  async 'a restart for a label waits for its hold through an unplugged sensor and a restart of the agent'(world) {
+    await Owner.setUp(world, 1, 0);
+    const [a] = world.machines;
+    plug(a, 'motors');
+    const unplug = plug(a, 'lidar', 1);
+    await sleep(4_000);
+    assert.equal((await deployRobot(world, 1)).code, 0);
+    const motors = containersOn(a).get('motors');
+    const isKept = (): boolean => containersOn(a).get('motors') === motors;
+    const release = a.locks.take('rover', 'container motors', isKept);
+    await world.must('node label a zone=field');
+    await sleep(10_000);
+
+    unplug();
+    await sleep(20_000);
+    assert(isKept() && !containersOn(a).has('lidar'));
+    await a.stopAgent();
+    a.startAgent();
+    await sleep(15_000);
+    plug(a, 'lidar', 1);
+    await sleep(20_000);
+    assert(isKept() && containersOn(a).has('lidar'));
+    assert.match(await status(world), /the restart of rover waits for the hold/);
+
+    release();
+    await sleep(20_000);
+    const zones = a.programs('rover').map(({ context }) => context.environment.ROBONET_LABEL_ZONE);
+    assert.deepEqual(zones, ['field', 'field', 'field']);
+  },
+
   async 'a canary without its sensor proves only an update that leaves that container alone'(world) {
     await Owner.setUp(world, 2, 0);
     const [a, b] = world.machines;

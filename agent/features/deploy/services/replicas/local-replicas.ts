@@ -2,9 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import type { Holds } from '#agent/features/cluster/holds/contract.ts';
-import { interruptionByRestart } from '#agent/features/cluster/holds/public/interruptions.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
-import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { resolverOf } from '#agent/platform/workloads/container-arguments.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -18,6 +16,7 @@ import { isSelected, matches } from '../cluster/nodes.ts';
 import { interruptionByUpdate } from '../cluster/interruptions.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { assignment, type Assignment } from '../records/records.ts';
+import { LabelRestarts } from './label-restarts.ts';
 import { Replica } from './replica.ts';
 import { absenceOf } from '../cluster/local-devices.ts';
 import { obstructingDevice } from './device-obstacle.ts';
@@ -44,6 +43,7 @@ export class LocalReplicas {
   readonly #secrets: Secrets;
   readonly #supervisor: Supervisor;
   readonly #holds: Holds;
+  readonly #labelRestarts: LabelRestarts;
   readonly #replicas = new Map<string, Replica>();
   readonly #choices = new WeakMap<Replica, VersionChoice>();
   readonly #file: StateFile;
@@ -59,6 +59,7 @@ export class LocalReplicas {
 
   constructor(parts: Parts, secrets: Secrets, supervisor: Supervisor, holds: Holds) {
     this.#holds = holds;
+    this.#labelRestarts = new LabelRestarts(parts.platform, holds);
     this.savedLogs = new SavedLogs(parts);
     this.#parts = parts;
     this.#secrets = secrets;
@@ -218,9 +219,10 @@ export class LocalReplicas {
   async followDevices(): Promise<void> {
     const { devices } = this.#parts;
     for (const [name, replica] of this.#replicas) {
-      if (devicesOf(replica.assignment.spec).length === 0) continue;
+      const present = replica.started ?? replica.assignment;
+      if ([present, replica.assignment].every(({ spec }) => devicesOf(spec).length === 0)) continue;
       if ((await devices.changed(name)).length > 0) {
-        await replica.expectRestart(this.#supervisor.releaseDevices(replica.assignment));
+        await replica.expectRestart(this.#supervisor.releaseDevices(present));
       } else if (await devices.hasReturned(name)) {
         await replica.expectRestart(Promise.resolve());
       } else if (replica.status.state === 'healthy' && !devices.isRecorded(name)) {
@@ -236,26 +238,13 @@ export class LocalReplicas {
     await this.#supervisor.close();
   }
 
-  /**
-   * Gives a replica its new assignment. Restarts a global service if a new name or label of the node has changed its
-   * variables, which it reads only when it starts.
-   */
   #assign(replica: Replica, assigned: Assignment | undefined): void {
-    const { name, version, variables } = replica.assignment;
     const choice = this.#choices.get(replica);
     let next = assigned;
     if (assigned !== undefined && this.#isOwn(assigned))
       next = choice?.choose(assigned, replica.assignment, replica.status);
     else choice?.end();
-    replica.assign(next);
-    if (next?.version !== version || isDeepStrictEqual(next.variables, variables)) return;
-    const { health, members, signal } = this.#parts.platform;
-    const loop = health.loop(`restarting ${name} with the labels of its node`, LONG_ROUNDS);
-    loop.runUntilDone(async () => {
-      await this.#holds.wait(members.self().aid, interruptionByRestart(name), { signal });
-      const isStillNeeded = this.#replicas.get(name) === replica && replica.assignment.version === version;
-      if (isStillNeeded) await replica.expectRestart(this.#supervisor.stop(name));
-    });
+    replica.assign(this.#labelRestarts.defer(replica, next));
   }
 
   #add({ fallback: saved, ...first }: SavedAssignment): void {
@@ -279,6 +268,7 @@ export class LocalReplicas {
         const { platform, records } = this.#parts;
         return this.#holds.check(platform.members.self().aid, interruptionByUpdate(records, name, version));
       },
+      assignmentOf: (version) => this.#assignmentOf(first.name, version),
       lacksMemory: () => lacksMemory(this.#parts.platform),
       wasFrozenInLast: (ms) => this.#parts.platform.machine.use(FENCES).wasFrozenSince(first.name, sinceBoot() - ms),
       onFailing: (detail) => {
@@ -301,6 +291,14 @@ export class LocalReplicas {
     });
     this.#replicas.set(first.name, replica);
     this.#choices.set(replica, choice);
+  }
+
+  #assignmentOf(name: string, version: string): Assignment | undefined {
+    const { platform, records } = this.#parts;
+    const { versions, authors } = records.placementOf(name);
+    const spec = versions[version];
+    if (spec === undefined) return undefined;
+    return { name, version, spec, author: authors[version], variables: variablesOn(platform.members.self(), spec) };
   }
 
   async #deviceObstacle({ name, spec }: Assignment, running: ProcessState | undefined): Promise<string | undefined> {

@@ -58,12 +58,14 @@ export function nextStep(facts: Facts): Step {
   return update === 'rejected' ? 'await-rollback' : stepTowardsStart(facts);
 }
 
-/**
- * Whether the step is the first that interrupts another version which is serving. A version on trial has served nobody.
- */
-export function beginsToInterrupt(step: Step, { process, update, areClientsHeld }: Facts): boolean {
-  const isUndisturbed = process === 'other' && update === 'none' && !areClientsHeld;
-  return isUndisturbed && (step === 'hold-clients' || step === 'stop-earlier');
+/** Whether another version serves, and the update has not touched it yet. A version on trial has served nobody. */
+export function isUndisturbed({ process, update, areClientsHeld, dataOnTrial }: Facts): boolean {
+  return process === 'other' && update === 'none' && !areClientsHeld && dataOnTrial === 'none';
+}
+
+/** Whether the step is the first that interrupts another version which is serving. */
+export function beginsToInterrupt(step: Step, facts: Facts): boolean {
+  return isUndisturbed(facts) && (step === 'hold-clients' || step === 'stop-earlier');
 }
 
 /** Returns the next step while the assigned version runs. An earlier agent may have left a trial open. */

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { SERVICE_LIMITS } from '../public/limits.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { PARTLY_STOPPED } from '#agent/platform/workloads/workloads.ts';
 import { Replica } from './replica.ts';
 import { idleUpdate } from '#test/kit/idle-update.ts';
 
@@ -144,4 +145,39 @@ test('a slow inspection lengthens the pause before the next one', async () => {
   await vi.waitFor(() => expect(replica.status.detail).toBe('starting'));
   await systemClock.sleep(2 * SERVICE_LIMITS.startingCheckMs);
   expect(inspect).toHaveBeenCalledOnce();
+});
+
+test('an update that waits for a hold keeps waiting when one container stops, and the earlier version is repaired', async () => {
+  const stopped = new AbortController();
+  onTestFinished(() => stopped.abort());
+  const [earlier, next] = ['1', '2'].map((version) => ({ name: 'rover', version, spec: {} }));
+  const running = { version: '1', pid: 8, restarts: 0 };
+  const supervisor = {
+    inspect: async () => ({ ...running }),
+    prepare: vi.fn(),
+    stopChanged: vi.fn(),
+    start: vi.fn(({ version }) => Object.assign(running, { version })),
+  };
+  const postponementOf = vi.fn(async () => ({ text: 'the hold of rover' }));
+  const replica = new Replica(next, {
+    supervisor,
+    update: idleUpdate(),
+    signal: stopped.signal,
+    admit: vi.fn(),
+    readSecrets: vi.fn(),
+    attachVolumes: vi.fn(),
+    assignmentOf: () => earlier,
+    postponementOf,
+  });
+  const checkUntil = (isDone) => vi.waitUntil(() => isDone() || replica.loop.wake(), { timeout: 20_000, interval: 5 });
+  await checkUntil(() => replica.status.wait?.reason === 'hold');
+
+  running.version = PARTLY_STOPPED;
+  await replica.expectRestart(Promise.resolve());
+  await checkUntil(() => supervisor.start.mock.calls.length > 0);
+  expect(running.version).toBe('1');
+  expect(supervisor.stopChanged).not.toHaveBeenCalled();
+
+  postponementOf.mockResolvedValue(null);
+  await checkUntil(() => running.version === '2');
 });

@@ -14,7 +14,7 @@ import type { Assignment } from '../records/records.ts';
 import type { ProcessState, Supervisor } from './supervisor.ts';
 import type { Update } from './update.ts';
 import { assert } from '#core/errors/assert.ts';
-import { beginsToInterrupt, type Facts, nextStep, type StartPhase, type Step } from './next-step.ts';
+import { beginsToInterrupt, type Facts, isUndisturbed, nextStep, type StartPhase, type Step } from './next-step.ts';
 import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
 
 /**
@@ -36,6 +36,8 @@ interface Host {
   deviceObstacle?(assignment: Assignment, running: ProcessState | undefined): Promise<string | undefined>;
   /** Returns the hold or window that keeps this version from replacing the running version now, or null. */
   postponementOf?(assignment: Assignment): Promise<Postponement | null>;
+  /** Another version as this node would run it. Undefined if the store no longer has it. */
+  assignmentOf?(version: string): Assignment | undefined;
   lacksMemory?(): boolean;
   wasFrozenInLast?(ms: number): boolean;
   onFailing(detail: string): void;
@@ -73,6 +75,10 @@ export class Replica {
   #health: Health;
   #running: ProcessState | undefined;
   #start: Start | undefined;
+  /** What its containers were started with. Undefined if none run, or an update has begun to stop them. */
+  #started: Assignment | undefined;
+  /** `#repairEarlier` has run since the last change of its assignment or its devices. */
+  #hasRepaired = false;
   /**
    * True while the replica serves clients, and only side containers keep it from being healthy. Stays true while they
    * restart.
@@ -131,6 +137,10 @@ export class Replica {
     };
   }
 
+  get started(): Assignment | undefined {
+    return this.#started;
+  }
+
   /** Changes the replica's assignment. Undefined stops the replica. */
   assign(next: Assignment | undefined): void {
     const isSame = next?.version === (this.#isWanted ? this.assignment.version : undefined);
@@ -149,6 +159,19 @@ export class Replica {
     await restart.finally(() => this.#startOver());
   }
 
+  /** Restarts all containers with other variables of the same version. */
+  async restartWith(next: Assignment): Promise<void> {
+    const earlier = this.#started;
+    this.assignment = next;
+    this.#started = next;
+    try {
+      await this.expectRestart(this.#host.supervisor.stop(next.name));
+    } catch (error) {
+      this.#started = earlier;
+      throw error;
+    }
+  }
+
   /**
    * Triggers the next step after the process has changed. A failing replica keeps its interval, which spaces its
    * restarts and paces its failed checks.
@@ -164,6 +187,7 @@ export class Replica {
   #startOver(): void {
     this.#isServing = false;
     this.#hasListened = false;
+    this.#hasRepaired = false;
     this.#mayBeMigrating = false;
     this.#start = undefined;
     this.#failureReportedAt = -Infinity;
@@ -235,10 +259,17 @@ export class Replica {
     if (health !== this.#health) return 0;
     const isUp = running !== undefined && (facts.process === 'assigned' || facts.process === 'other');
     this.#isServing &&= isUp && frontendsWork(assignment.spec, running, update.pages.page?.port);
+    this.#noteStarted(running, assignment);
     const step = nextStep(facts);
-    const interruptsWork = running?.version !== PARTLY_STOPPED && beginsToInterrupt(step, facts);
+    // If the assigned version is only partly stopped, its start is a repair, which never waits.
+    const isPartlyStopped = running?.version === PARTLY_STOPPED;
+    const earlier = this.#started?.version === assignment.version ? undefined : this.#started;
+    const interruptsWork = isPartlyStopped
+      ? earlier !== undefined && isUndisturbed(facts)
+      : beginsToInterrupt(step, facts);
     const postponement = interruptsWork ? await this.#host.postponementOf?.(assignment) : null;
     if (health !== this.#health) return 0;
+    if (postponement != null && isPartlyStopped && earlier !== undefined) await this.#repairEarlier(earlier);
     const outcome =
       postponement == null
         ? await this.#perform(step, { assignment, health, running, facts })
@@ -251,6 +282,33 @@ export class Replica {
     }
     const isUrgent = outcome === 0 || facts.process !== 'assigned' || running?.pid === 0;
     return isUrgent ? outcome : Math.max(outcome, pauseMsMin);
+  }
+
+  #noteStarted(running: ProcessState | undefined, assignment: Assignment): void {
+    if (running === undefined) this.#started = undefined;
+    else if (running.version === PARTLY_STOPPED || running.version === this.#started?.version) return;
+    else if (running.version === assignment.version) this.#started = assignment;
+    else this.#started = this.#host.assignmentOf?.(running.version);
+  }
+
+  /**
+   * Starts the stopped containers of the earlier version while its update is postponed, as when a device has returned.
+   * It tries once, and an error does not count against the assigned version.
+   */
+  async #repairEarlier(earlier: Assignment): Promise<void> {
+    if (this.#hasRepaired) return;
+    this.#hasRepaired = true;
+    const { supervisor } = this.#host;
+    try {
+      this.#host.admit(earlier);
+      const secrets = await this.#host.readSecrets(earlier);
+      await supervisor.prepare(earlier);
+      const volumes = await this.#host.attachVolumes(earlier);
+      if (volumes instanceof Wait) this.#hasRepaired = false;
+      else await supervisor.start(earlier, secrets, volumes);
+    } catch (error) {
+      this.#host.onFailing(`its stopped containers cannot start while its update waits: ${messageOf(error)}`);
+    }
   }
 
   async #perform(step: Step, round: Round): Promise<Outcome> {
@@ -317,6 +375,7 @@ export class Replica {
     const start = this.#prepared();
     const { assignment, secrets } = start;
     await update.undoIfUnused(assignment);
+    this.#started = undefined;
     const replacesData = update.restoreOf(assignment) !== undefined;
     await (replacesData
       ? supervisor.stop(assignment.name)
@@ -356,6 +415,7 @@ export class Replica {
     this.#start = undefined;
     update.beginTrial();
     await supervisor.start(assignment, secrets, volumes);
+    this.#started = assignment;
     this.#secrets = secrets;
     health.onStarted();
     return LIMITS.firstCheckMs;
