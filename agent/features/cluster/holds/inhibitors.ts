@@ -39,10 +39,12 @@ export function parseInhibitors(json: string): readonly Hold[] {
       const shorten = (text: string): string => printable(text.slice(0, TEXT_LENGTH_MAX));
       const hasReason = why !== '' && why !== 'Unknown reason';
       const reason = hasReason ? `: ${shorten(why)}` : '';
+      // By default `who` is the whole command line, whose arguments may hold a secret. Every viewer reads `holder`.
+      const [program = ''] = who.trim().split(/\s/);
       return {
         id: `inhibitor ${String(pid)} ${who}`,
         app: null,
-        holder: `${shorten(who)} (process ${String(pid)}${reason})`,
+        holder: `${shorten(program)} (process ${String(pid)}${reason})`,
       };
     });
 }

@@ -58,5 +58,10 @@ test('only an inhibitor that blocks a shutdown is a hold', () => {
   const holders = parseInhibitors(JSON.stringify({ type: 'a(ssssuu)', data: [inhibitors] })).map(
     ({ holder }) => holder,
   );
-  expect(holders).toEqual(['sleep 60 (process 41)', expect.stringMatching(/^survey \(process 42: mapping\P{Cc}+$/u)]);
+  expect(holders).toEqual(['sleep (process 41)', expect.stringMatching(/^survey \(process 42: mapping\P{Cc}+$/u)]);
+});
+
+test("an inhibitor's hold does not name the arguments of its command", () => {
+  const inhibitor = ['shutdown', './upload --password hunter2', 'barn', 'block', 0, 41];
+  expect(parseInhibitors(JSON.stringify({ data: [[inhibitor]] }))[0].holder).toBe('./upload (process 41: barn)');
 });
