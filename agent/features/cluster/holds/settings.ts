@@ -16,6 +16,9 @@ function textFor(parse: (text: string) => Parsed<unknown>): z.ZodString {
 }
 
 function parseLimit(text: string): Parsed<Millis> {
+  // Elsewhere a bare number means seconds. Somebody who meant hours would switch holds off.
+  const lacksUnit = Number(text) > 0;
+  if (lacksUnit) return { kind: 'problem', problem: `'${text}' has no unit; write a duration such as 90s, 15m or 2h` };
   return text === 'none' ? { kind: 'value', value: NEVER } : parseDuration(text);
 }
 
