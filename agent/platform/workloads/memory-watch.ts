@@ -35,6 +35,23 @@ export function parseKills(log: string): readonly Kill[] {
   });
 }
 
+/**
+ * Takes the output of killed-units.sh. A unit that is being stopped also ends by SIGKILL if it ignores SIGTERM, so an
+ * exit counts only if no stop was under way.
+ */
+export function parseKilledUnits(output: string): readonly Pick<Kill, 'service' | 'container'>[] {
+  const stopping = new Set<string>();
+  const kills: Pick<Kill, 'service' | 'container'>[] = [];
+  for (const line of output.split('\n')) {
+    const [[unit, service, container] = []] = line.matchAll(UNIT);
+    if (unit === undefined) continue;
+    if (line.startsWith('Stopping ')) stopping.add(unit);
+    else if (line.startsWith('Stopped ')) stopping.delete(unit);
+    else if (!stopping.has(unit)) kills.push({ service, container });
+  }
+  return kills;
+}
+
 export interface MemoryWatch {
   /** Starts the memory guard. Does nothing the second time, or without systemd. */
   startGuard(): Promise<void>;
@@ -78,8 +95,8 @@ async function readKernelLog(isRecent: boolean): Promise<readonly Kill[]> {
   const startTicks = Number(readFileSync('/proc/1/stat', 'latin1').split(' ')[21]);
   const kills = parseKills(log).filter(({ at }) => at >= startTicks * TICK_MS);
   if (isRecent && !log.includes('task_memcg=')) {
-    const units = (await runAsRoot({ script: KILLED_UNITS, words: [] })).matchAll(UNIT);
-    for (const [, service, container] of units) kills.push({ at: sinceBoot(), process: '', service, container });
+    const units = parseKilledUnits(await runAsRoot({ script: KILLED_UNITS, words: [] }));
+    for (const unit of units) kills.push({ at: sinceBoot(), process: '', ...unit });
   }
   return kills;
 }
