@@ -8,5 +8,6 @@ export const api: Examples = {
 export const peer: Examples = {
   'holds.check': { what: 'the reboot' },
   'holds.read': {},
+  'holds.withdraw': { what: 'the reboot' },
   'holds.override-here': { dryRun: false },
 };

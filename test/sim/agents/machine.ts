@@ -240,8 +240,8 @@ export class SimMachine implements NetworkHost, FakeHost {
   }
 
   /** Calls a method of the API with the agent's own rights. */
-  api(method: string, input: object = {}) {
-    return this.inAgent(({ host }) => host.platformFor(features[0]!).api.call(method, input));
+  api(method: string, input: object = {}, options?: { signal: AbortSignal }) {
+    return this.inAgent(({ host }) => host.platformFor(features[0]!).api.call(method, input, options));
   }
 
   /** As root on this node, without an operator's key. `api` has the rights of the agent itself. */

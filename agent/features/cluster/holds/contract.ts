@@ -76,6 +76,13 @@ export const contract = {
       input: interruption,
       output: postponement.nullable(),
     },
+    'holds.withdraw': {
+      summary: 'Stop listing a cancelled change as waiting here.',
+      access: 'read',
+      touches: 'unprotected',
+      input: interruption.pick({ what: true }),
+      output: z.null(),
+    },
     'holds.read': {
       summary: 'The holds and waiting changes here.',
       access: 'read',

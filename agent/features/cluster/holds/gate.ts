@@ -65,6 +65,11 @@ export class Gate {
     return postponement;
   }
 
+  /** Forgets a change that was cancelled. */
+  withdraw(what: string): void {
+    this.#waiting.delete(what);
+  }
+
   waiting(now: Millis): readonly WaitingChange[] {
     return [...this.#waiting.values()].filter(({ expiresAt, isOverridden }) => !isOverridden && now <= expiresAt);
   }

@@ -40,27 +40,41 @@ export function start(platform: Platform): Service<'holds'> {
       ? checkHere(interruption)
       : rpc.call(node, 'holds.check', interruption, { signal }).catch(ifUnsupported(null));
 
+  /** A node that misses this forgets the change when its next check is overdue. */
+  const withdraw = (node: string, { what }: Interruption): void => {
+    if (node === members.self().aid) gate.withdraw(what);
+    else rpc.call(node, 'holds.withdraw', { what }).catch(() => undefined);
+  };
+
   return {
     provides: {
       check,
       async wait(node, interruption, { signal, onWait }) {
-        for (;;) {
-          const postponement = await check(node, interruption, signal);
-          if (postponement === null) return;
-          onWait?.(postponement);
-          await clock.sleep(postponement.retryMs, { signal });
+        try {
+          for (;;) {
+            const postponement = await check(node, interruption, signal);
+            if (postponement === null) return;
+            onWait?.(postponement);
+            await clock.sleep(postponement.retryMs, { signal });
+          }
+        } finally {
+          if (signal.aborted) withdraw(node, interruption);
         }
       },
       async forEachFree(nodes, interruption, signal, work) {
         const remaining = new Set(nodes);
-        for (;;) {
-          for (const node of remaining) {
-            if ((await check(node, interruption, signal)) !== null) continue;
-            await work(node);
-            remaining.delete(node);
+        try {
+          for (;;) {
+            for (const node of remaining) {
+              if ((await check(node, interruption, signal)) !== null) continue;
+              await work(node);
+              remaining.delete(node);
+            }
+            if (remaining.size === 0) return;
+            await clock.sleep(HOLD_LIMITS.retryMs, { signal });
           }
-          if (remaining.size === 0) return;
-          await clock.sleep(HOLD_LIMITS.retryMs, { signal });
+        } finally {
+          if (signal.aborted) for (const node of remaining) withdraw(node, interruption);
         }
       },
       waitingChangeOf(app) {
@@ -83,6 +97,10 @@ export function start(platform: Platform): Service<'holds'> {
     },
     rpc: {
       'holds.check': checkHere,
+      'holds.withdraw': ({ what }) => {
+        gate.withdraw(what);
+        return null;
+      },
       'holds.read': async () => {
         const situation = await observe();
         const waiting = gate.waiting(situation.now.mono);

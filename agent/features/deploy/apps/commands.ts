@@ -82,7 +82,7 @@ const verbs: readonly VerbSpec[] = [
       ['robonet app up', 'compose.yaml or docker-compose.yml in this folder'],
       ['robonet app up wiki/compose.yaml --dry-run', 'only show the difference'],
       ['robonet app up motors lidar', 'leave out the other services of the file'],
-      ['robonet app up --watch --on rover', 'while you edit its source'],
+      ['robonet app up --watch', 'while you edit its source'],
       ['robonet app up --from-docker', 'move in from Docker Compose; run it with `sudo -E`'],
     ],
     exits: [invalid, [EXIT.partlyFailed, 'the app runs, but an edited file may not have arrived'], ...deployExits],

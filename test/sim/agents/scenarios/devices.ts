@@ -121,6 +121,33 @@ export const scenarios: Record<string, Scenario> = {
     assert.deepEqual(zones, ['field', 'field', 'field']);
   },
 
+  async 'a narrower --on waits for the hold of the robot that it leaves out, and says that a pin ends'(world) {
+    await Owner.setUp(world, 2, 0);
+    const [a, b] = world.machines;
+    for (const robot of [a, b]) {
+      plug(robot, 'motors');
+      plug(robot, 'lidar', 1);
+    }
+    await sleep(4_000);
+    assert.equal((await deployRobot(world, 1)).code, 0);
+    await world.must('app pin rover --on a');
+    const { out, err } = await deployRobot(world, 1, 1, '--on', 'a', '--dry-run');
+    assert.match(out + err, /rover stops on b/);
+    assert.match(out + err, /The pin of a ends/);
+    await world.must('app unpin rover --on a');
+
+    const motors = containersOn(b).get('motors');
+    const isKept = (): boolean => containersOn(b).get('motors') === motors;
+    const release = b.locks.take('rover', 'container motors', isKept);
+    const deploying = deployRobot(world, 1, 1, '--on', 'a');
+    await sleep(60_000);
+    assert(isKept());
+    assert.match(await status(world), /the removal of rover waits for the hold/);
+    release();
+    assert(await world.until(() => b.programs('rover').length === 0, 30_000));
+    assert.equal((await deploying).code, 0);
+  },
+
   async 'a canary without its sensor proves only an update that leaves that container alone'(world) {
     await Owner.setUp(world, 2, 0);
     const [a, b] = world.machines;

@@ -106,6 +106,37 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(app.releases(), '-');
   },
 
+  async 'a hold keeps a global app on a node that it is no longer meant for'(world) {
+    await Owner.setUp(world, 2, 0);
+    const [, b] = world.machines;
+    for (const { name } of world.machines) await world.must(`node label ${name} role=rover`);
+    const app = new GlobalApp(world);
+    app.settings = 'needs: role=rover';
+    await succeeds(app.deploy());
+    const hold = holdApp(b, 'sensor');
+    await world.must('node label b role=spare');
+    await sleep(25_000);
+    assert(hold.isKept());
+    assert.match(await world.must('node holds'), /b: the removal of sensor waits for the hold/);
+    hold.release();
+    await reaches(world, app, '1,-');
+  },
+
+  async 'a cancelled restart no longer waits for its hold'(world) {
+    await globalApp(world, 2);
+    const [a, b] = world.machines;
+    holdHost(b);
+    const interrupt = new AbortController();
+    const input = { name: 'sensor', container: 'logger', node: 'b' };
+    const restarting = a.api('services.restart-container', input, { signal: interrupt.signal });
+    await sleep(5_000);
+    assert.match(await world.must('node holds'), /b: the restart of sensor waits/);
+    interrupt.abort();
+    await assert.rejects(restarting);
+    await sleep(2_000);
+    assert.doesNotMatch(await world.must('node holds'), /waits/);
+  },
+
   async 'a hold postpones a drain and a move, but no failover'(world) {
     await Owner.setUp(world, 3, 1);
     const [app] = world.apps;

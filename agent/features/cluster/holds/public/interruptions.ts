@@ -7,6 +7,11 @@ export function interruptionByMove(app: string): Interruption {
   return { what: `the move of ${app}`, app };
 }
 
+/** Of a global app, from a node that it is no longer meant for. */
+export function interruptionByRemoval(app: string): Interruption {
+  return { what: `the removal of ${app}`, app };
+}
+
 export function interruptionByRestart(app: string): Interruption {
   return { what: `the restart of ${app}`, app };
 }

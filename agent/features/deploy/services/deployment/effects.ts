@@ -5,7 +5,7 @@ import type { Effect } from '../public/deployment.ts';
 import type { AppSource } from '../public/source.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { isPrivileged, versionOf, withdraws, isGlobal } from '../public/versions.ts';
-import { isSelected } from '../cluster/nodes.ts';
+import { isSelected, matches } from '../cluster/nodes.ts';
 import { preferredNodes, withoutSecret } from '../cluster/rank-nodes.ts';
 import { reservedBytesOf } from '../placement/memory.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -25,6 +25,7 @@ export interface PlannedChange {
 export async function effectsOf(draft: Draft, change: PlannedChange): Promise<readonly Effect[]> {
   return [
     ...(await restarts(draft, change)),
+    ...singleNodes(draft, change),
     ...ports(draft, change),
     ...fallback(draft, change),
     ...outsideFiles(change),
@@ -63,6 +64,21 @@ async function whyAllRestart({ name, restore, parts }: Draft, node: string): Pro
   if (report === undefined) return undefined;
   const isAdopted = report.replicas.some((each) => each.name === name && each.restartsTogether === true);
   return isAdopted || report.specFormat === undefined ? 'release 0.2 started them' : undefined;
+}
+
+/** The nodes that lose their replica of a global app, or their pin, which ends with the approval of its version. */
+function singleNodes({ name, parts }: Draft, { spec, isUnchanged }: PlannedChange): readonly Effect[] {
+  if (isUnchanged || !isGlobal(spec) || spec.replicas === 0) return [];
+  const { replicas, versions, pinned = {} } = parts.records.placementOf(name);
+  const effect = (text: string): Effect => ({ kind: 'restart', level: 'notice', subject: name, text });
+  return replicas.flatMap(({ node: id }) => {
+    const node = parts.nodes.find(id);
+    if (node?.capabilities == null) return [];
+    if (!matches(node, spec)) return effect(`${name} stops on ${node.name}, which this version leaves out.`);
+    const kept = versions[pinned[id] ?? ''];
+    if (kept === undefined || !isPrivileged(kept) || !withdraws(spec, kept)) return [];
+    return effect(`The pin of ${node.name} ends, because its version loses its approval. That node is then updated.`);
+  });
 }
 
 function unmatchedSelectors({ parts }: Draft, { spec }: PlannedChange): readonly Effect[] {

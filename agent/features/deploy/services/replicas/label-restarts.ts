@@ -7,6 +7,7 @@ import type { Holds } from '#agent/features/cluster/holds/contract.ts';
 import { interruptionByRestart } from '#agent/features/cluster/holds/public/interruptions.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
+import { matches } from '../cluster/nodes.ts';
 import type { Assignment } from '../records/records.ts';
 import type { Replica } from './replica.ts';
 
@@ -25,18 +26,23 @@ export class LabelRestarts {
 
   /** Returns what the replica is assigned now. If `next` changes only the variables, a later restart applies it. */
   defer(replica: Replica, next: Assignment | undefined): Assignment | undefined {
-    const { name, version, variables } = replica.started ?? replica.assignment;
+    const { version, variables } = replica.started ?? replica.assignment;
     if (next?.version !== version || isDeepStrictEqual(next.variables, variables)) {
       this.#pending.delete(replica);
       return next;
     }
-    this.#pending.set(replica, next);
-    if (!this.#attended.has(replica)) {
-      this.#attended.add(replica);
-      const loop = this.#platform.health.loop(`restarting ${name} with the labels of its node`, LONG_ROUNDS);
-      loop.runUntilDone(() => this.#restartWhenFree(replica));
-    }
+    const isAboutToBeRemoved = !matches(this.#platform.members.self(), next.spec);
+    if (isAboutToBeRemoved) this.#pending.delete(replica);
+    else this.#schedule(replica, next);
     return { ...next, variables };
+  }
+
+  #schedule(replica: Replica, next: Assignment): void {
+    this.#pending.set(replica, next);
+    if (this.#attended.has(replica)) return;
+    this.#attended.add(replica);
+    const loop = this.#platform.health.loop(`restarting ${next.name} with the labels of its node`, LONG_ROUNDS);
+    loop.runUntilDone(() => this.#restartWhenFree(replica));
   }
 
   async #restartWhenFree(replica: Replica): Promise<void> {

@@ -336,7 +336,10 @@ export class LocalReplicas {
     const why = isSelected(platform.members.self(), spec)
       ? permissions.refusal(name, spec, author, isGlobal(spec) ? 1 : count)
       : 'it is not named by --on';
-    if (isGlobal(spec) && !matches(platform.members.self(), spec)) throw new Error(`this node lacks ${spec.needs}`);
+    // A replica whose removal waits for a hold is still repaired.
+    const isRunning = this.#replicas.get(name)?.started?.version === version;
+    if (isGlobal(spec) && !isRunning && !matches(platform.members.self(), spec))
+      throw new Error(`this node lacks ${spec.needs}`);
     if (why !== null) throw new Error(`this version may not run on this node: ${why}`);
   }
 

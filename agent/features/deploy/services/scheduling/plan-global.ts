@@ -139,11 +139,13 @@ class Step {
 
   /**
    * Removes the replicas on nodes that no longer match. A version that selects fewer nodes stops the other nodes only
-   * once it is proven.
+   * once it is proven. A postponed replica stays.
    */
   removeUnmatched(): void {
     const versions = [this.#target, ...this.#proven.slice(0, 1)];
-    this.#replicas = this.#replicas.filter(({ node }) => versions.some((each) => this.#situation.matches(node, each)));
+    this.#replicas = this.#replicas.filter(
+      ({ node, isPostponed }) => isPostponed === true || versions.some((each) => this.#situation.matches(node, each)),
+    );
   }
 
   /** Updates the replicas that are due. Only a version that would replace a proven version is rolled out in stages. */

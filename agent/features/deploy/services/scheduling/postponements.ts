@@ -2,7 +2,7 @@
  * Checks a node's holds before the leader updates or moves its replica, so that a node with a hold keeps no other node
  * waiting.
  */
-import { interruptionByMove } from '#agent/features/cluster/holds/public/interruptions.ts';
+import { interruptionByMove, interruptionByRemoval } from '#agent/features/cluster/holds/public/interruptions.ts';
 import type { Interruption } from '#agent/features/cluster/holds/public/schemas.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -37,7 +37,9 @@ export function withoutPostponedUpdate(
   return mustGo ? replica : { node, version, ...(undone && { undone }) };
 }
 
-const isMove = (name: string, { what }: Interruption): boolean => what === interruptionByMove(name).what;
+/** A removal counts as a move, because the node does not check its holds for either. */
+const isMove = (name: string, { what }: Interruption): boolean =>
+  [interruptionByMove(name), interruptionByRemoval(name)].some((each) => each.what === what);
 
 export class Postponements {
   readonly #parts: Parts;

@@ -27,7 +27,7 @@ import { type GlobalPlan, type GlobalSituation, planGlobal } from './plan-global
 import { canariesOf, selects } from '../records/node-selectors.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { Interruption } from '#agent/features/cluster/holds/public/schemas.ts';
-import { interruptionByMove } from '#agent/features/cluster/holds/public/interruptions.ts';
+import { interruptionByMove, interruptionByRemoval } from '#agent/features/cluster/holds/public/interruptions.ts';
 import { interruptionByUpdate } from '../cluster/interruptions.ts';
 import { Postponements, type Verdicts, withoutPostponedUpdate } from './postponements.ts';
 import { mayBeAway } from '#agent/platform/peers/absence.ts';
@@ -221,7 +221,8 @@ export class Scheduler {
       avoidable.map(({ node }) => {
         const next = versionOn(planned, node);
         const { records } = this.#parts;
-        return [node, next === undefined ? interruptionByMove(name) : interruptionByUpdate(records, name, next)];
+        const departure = records.isGlobal(name) ? interruptionByRemoval(name) : interruptionByMove(name);
+        return [node, next === undefined ? departure : interruptionByUpdate(records, name, next)];
       }),
     );
   }
