@@ -67,7 +67,7 @@ export const SERVICE_FIELDS: readonly ServiceField[] = [
     name: 'start-period',
     kind: 'duration',
     help: 'time to pass the first health check (a new service: 2m)',
-    expected: 'a duration from 1s to 1h',
+    expected: 'a duration from 1s to 24h',
     isForApps: true,
   },
   {
