@@ -109,10 +109,14 @@ export function checkValue(
   value: unknown,
 ): unknown {
   const entry = key.slice(name.length + 1);
-  if (entry === '__proto__' || !schema.safeParse(entrySchema === null ? value : { [entry]: value }).success)
+  const { error } = schema.safeParse(entrySchema === null ? value : { [entry]: value });
+  if (entry === '__proto__' || error !== undefined) {
+    const lacksNumber = error?.issues.some((issue) => issue.code === 'invalid_type' && issue.expected === 'number');
+    const fault = lacksNumber === true ? 'is not a number' : `is not allowed${entry === '' ? '' : ' under this name'}`;
     throw invalid(
-      `${key}: ${JSON.stringify(value).slice(0, 80)} is not allowed${entry === '' ? '' : ' under this name'}; expected ${schema.description ?? 'another form'}`,
+      `${key}: ${JSON.stringify(value).slice(0, 80)} ${fault}; expected ${schema.description ?? 'another form'}`,
     );
+  }
   // The agent's own settings are not parsed again.
   return name.includes('.') ? value : (entrySchema ?? schema).parse(value);
 }
