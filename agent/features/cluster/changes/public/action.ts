@@ -22,7 +22,7 @@ const STILL_PENDING = 'RN-ACT-004';
 
 interface Button<Result> extends ActionLook, Pick<ActionSteps, 'form'> {
   /** Further warnings, shown after the plan's own, from information that only the page has. */
-  readonly warnings?: readonly string[];
+  readonly warnings?: readonly string[] | ((values: Values) => Promise<readonly string[]>);
   /** Adds to the message of a finished change, for example a link. */
   readonly after?: (outcome: Outcome<Result>) => Partial<ActionResult>;
 }
@@ -50,7 +50,8 @@ export function changeAction<Given, Input, Resolved, Result>(
   const steps: ActionSteps = {
     async preview(values) {
       const plan = await planChange(api, change, inputOf(values));
-      return { id: idOf(plan), steps: stepSentences(plan), warnings: [...cautionsOf(plan), ...warnings] };
+      const own = typeof warnings === 'function' ? await warnings(values) : warnings;
+      return { id: idOf(plan), steps: stepSentences(plan), warnings: [...cautionsOf(plan), ...own] };
     },
     async run(context) {
       const given = inputOf(context.values);

@@ -1,67 +1,52 @@
 /** The buttons that rename and label nodes, and set their class. */
-import type { ChangeRequest } from '#agent/features/cluster/config/contract.ts';
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import { type Result, resultLines } from '#agent/features/cluster/config/public/await-change.ts';
+import { changeSettings } from '#agent/features/cluster/config/public/changes.ts';
+import type { ChangeInput } from '#agent/features/cluster/config/public/schemas.ts';
+import type { Outcome } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Values } from '#agent/platform/contract/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { type Chosen, chosenNodes, isOnline, namesOf } from '../panels/chosen-nodes.ts';
-
-type Edits = ChangeRequest['edits'];
+import { type Chosen, chosenNodes, chosenReferences, isOnline, namesOf } from '../panels/chosen-nodes.ts';
 
 export function renameAction(api: ApiCaller, node: NodeView): Action {
-  const nameIn = ({ name = '' }: Values): string => name.trim().replace(/\s+/g, '-');
-  const editsOf = (values: Values): Edits => [{ node: node.aid, key: 'name', value: nameIn(values) }];
-  return {
+  const inputOf = ({ name = '' }: Values): ChangeInput => ({
+    edits: [{ node: node.aid, key: 'name', value: name.trim().replace(/\s+/g, '-') }],
+  });
+  return changeAction(api, changeSettings, inputOf, {
     label: 'Rename',
-    method: 'config.change',
-    input: { edits: [{ node: node.aid, key: 'name' }] },
+    subject: node.aid,
     fields: [{ name: 'name', label: 'New name', value: node.name }],
-    async preview(values) {
-      if (nameIn(values) === node.name) return { steps: [] };
-      await api.call('config.change', { edits: editsOf(values), dryRun: true });
-      return {
-        steps: [`Rename ${node.name} to ${nameIn(values)}. Its apps, data and address stay as they are.`],
-        warnings: delayWarnings([node]),
-      };
+    warnings: ['Its apps, data and address stay as they are.', ...delayWarnings([node])],
+    after(outcome) {
+      const name = String(outcome.result?.change?.edits[0]?.to);
+      return { message: savedText(outcome, `${node.name} is being renamed to ${name}.`), link: { panel: 'nodes' } };
     },
-    async run({ values, callApproved }) {
-      await callApproved('config.change', { edits: editsOf(values) });
-      return { message: `${node.name} is being renamed to ${nameIn(values)}.`, link: { panel: 'nodes' } };
-    },
-  };
+  });
 }
 
 export function labelAction(api: ApiCaller, chosen: Chosen): Action {
-  const plan = async (values: Values): Promise<{ edits: Edits; step: string; nodes: readonly NodeView[] }> => {
-    const nodes = chosenNodes(await api.call('status', {}), chosen, values);
+  const inputOf = (values: Values): ChangeInput => {
     // The list shows a label as room=attic, so people also type it that way.
     const [key = '', joined = ''] = (values['key'] ?? '').split('=').map((part) => part.trim());
     const text = values['text']?.trim() || joined;
-    const edits = nodes.map(({ aid }) => ({ node: aid, key: `labels.${key}`, ...(text ? { text } : { value: null }) }));
-    const step = text
-      ? `Label ${namesOf(nodes)} with ${key}=${text}.`
-      : `Remove the label ${key} from ${namesOf(nodes)}.`;
-    return { edits, step, nodes };
+    const edit = { key: `labels.${key}`, ...(text ? { text } : { value: null }) };
+    return { edits: chosenReferences(chosen, values).map((node) => ({ node, ...edit })) };
   };
-  return {
+  return changeAction(api, changeSettings, inputOf, {
     label: 'Set a label',
     submit: 'Save',
-    method: 'config.change',
-    input: { edits: [chosen].flat().map((node) => ({ node, key: 'labels' })) },
+    subject: String(chosen),
     fields: [
       { name: 'key', label: 'Label', hint: 'Such as room or site.' },
       { name: 'text', label: 'Value', optional: true, value: '', hint: 'Such as attic. Empty removes the label.' },
     ],
-    async preview(values) {
-      const { edits, step, nodes } = await plan(values);
-      const { change } = await api.call('config.change', { edits, dryRun: true });
-      const steps = [step, 'Apps and settings that choose their nodes by this label follow it.'];
-      return change === null ? { steps: [] } : { steps, warnings: delayWarnings(nodes) };
-    },
-    async run({ values, callApproved }) {
-      await callApproved('config.change', { edits: (await plan(values)).edits });
-      return { message: 'The change of labels is saved.' };
-    },
-  };
+    warnings: async (values) => [
+      'Apps and settings that choose their nodes by this label follow it.',
+      ...delayWarnings(chosenNodes(await api.call('status', {}), chosen, values)),
+    ],
+    after: (outcome) => ({ message: savedText(outcome, 'The change of labels is saved.') }),
+  });
 }
 
 const CLASS_EFFECTS: Readonly<Record<string, string>> = {
@@ -72,34 +57,32 @@ const CLASS_EFFECTS: Readonly<Record<string, string>> = {
 };
 
 export function classAction(api: ApiCaller, chosen: Chosen): Action {
-  const plan = async (values: Values): Promise<{ edits: Edits; nodes: readonly NodeView[] }> => {
-    const nodes = chosenNodes(await api.call('status', {}), chosen, values);
-    return { nodes, edits: nodes.map(({ aid }) => ({ node: aid, key: 'class', text: values['class'] ?? '' })) };
-  };
+  const inputOf = (values: Values): ChangeInput => ({
+    edits: chosenReferences(chosen, values).map((node) => ({ node, key: 'class', text: values['class'] ?? '' })),
+  });
   const choices = [
     { value: 'edge', label: 'Edge: a robot, kiosk or sensor box' },
     { value: 'server', label: 'Server: always on' },
     { value: 'laptop', label: 'Laptop' },
     { value: 'auto', label: 'Detect it' },
   ];
-  return {
+  return changeAction(api, changeSettings, inputOf, {
     label: 'Set the class',
     submit: 'Save',
-    method: 'config.change',
-    input: { edits: [chosen].flat().map((node) => ({ node, key: 'class' })) },
+    subject: String(chosen),
     fields: [{ name: 'class', label: 'Class', value: 'edge', choices }],
-    async preview(values) {
-      const { edits, nodes } = await plan(values);
-      const { change } = await api.call('config.change', { edits, dryRun: true });
-      const wanted = values['class'] ?? '';
-      const steps = [`Set the class of ${namesOf(nodes)} to ${wanted}.`, CLASS_EFFECTS[wanted] ?? ''];
-      return change === null ? { steps: [] } : { steps, warnings: delayWarnings(nodes) };
-    },
-    async run({ values, callApproved }) {
-      await callApproved('config.change', { edits: (await plan(values)).edits });
-      return { message: 'The class is saved.' };
-    },
-  };
+    warnings: async (values) => [
+      CLASS_EFFECTS[values['class'] ?? ''] ?? '',
+      ...delayWarnings(chosenNodes(await api.call('status', {}), chosen, values)),
+    ],
+    after: (outcome) => ({ message: savedText(outcome, 'The class is saved.') }),
+  });
+}
+
+/** Adds to `saved` which nodes have the change, and any conflict with a node's own file. */
+function savedText({ result }: Outcome<Result>, saved: string): string {
+  const lines = result === undefined ? [] : resultLines(result);
+  return (result?.change == null ? lines : [saved, ...lines]).join(' ');
 }
 
 function delayWarnings(nodes: readonly NodeView[]): readonly string[] {

@@ -145,23 +145,25 @@ test.each([
   [{ key: 'room = attic', text: '' }, { text: 'attic' }],
   [{ key: 'room ', text: '' }, { value: null }],
 ])('the label %j is understood', async (values, edit) => {
-  const callApproved = vi.fn();
-  await labelAction(apiOf(voters()), ['b']).run({ values, callApproved });
-  expect(callApproved).toHaveBeenCalledWith('config.change', { edits: [{ node: 'b', key: 'labels.room', ...edit }] });
+  const api = apiOf(voters(), { 'changes.plan': () => ({ steps: [] }) });
+  await labelAction(api, ['b']).preview(values);
+  const input = { edits: [{ node: 'b', key: 'labels.room', ...edit }] };
+  expect(api.call.mock.calls[0].slice(0, 2)).toEqual(['changes.plan', { change: 'config.change', input }]);
 });
 
-test('the class button says what follows, and saves the class of each chosen node', async () => {
-  const api = apiOf(voters(DOWN), { 'config.change': () => ({ change: {} }) });
-  const { preview, run } = classAction(api, ['b', 'c']);
-  const values = { class: 'edge' };
+test("the class button shows the agent's plan and what follows, and saves the class of each chosen node", async () => {
+  const api = apiOf(voters(DOWN), { 'changes.plan': () => ({ steps: ['apply the class'] }) });
+  const { preview, run } = classAction(api, 'selected');
+  const values = { class: 'edge', selected: 'b,c' };
   const edits = ['b', 'c'].map((aid) => ({ node: aid, key: 'class', text: 'edge' }));
-  const { steps, warnings } = await preview(values);
-  expect(api.call).toHaveBeenLastCalledWith('config.change', { edits, dryRun: true });
-  expect(steps.join(' ')).toMatch(/to edge.*gives up its vote/);
-  expect(warnings).toEqual(['Offline, and changed only once back: c.']);
-  const callApproved = vi.fn();
-  await run({ values, callApproved });
-  expect(callApproved).toHaveBeenCalledWith('config.change', { edits });
+  const { id, steps, warnings } = await preview(values);
+  expect(steps).toEqual(['This will apply the class.']);
+  expect(warnings).toEqual([expect.stringContaining('gives up its vote'), 'Offline, and changed only once back: c.']);
+  api.call.mockImplementation(async (method) =>
+    method === 'changes.plan' ? { steps: ['apply the class'] } : { change: null },
+  );
+  expect(await run({ api, values, plan: id })).toMatchObject({ message: 'Nothing to change.' });
+  expect(api.call.mock.lastCall.slice(0, 2)).toEqual(['config.change', { edits }]);
 });
 
 test("an admin's restart of one node with a hold is a rollout, which can wait for it", async () => {

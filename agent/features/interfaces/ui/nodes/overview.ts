@@ -66,7 +66,7 @@ export const overviewPanel: CorePanel = {
         nodes.filter((node) => !isRemote(node)),
         metrics,
       ),
-      addNodeBlock(status),
+      addNodeBlock(api, status),
     ];
   },
 };

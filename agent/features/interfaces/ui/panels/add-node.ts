@@ -1,5 +1,6 @@
 /** The ways to add a machine to the mesh. */
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import { invite } from '#agent/features/cluster/members/public/admission-changes.ts';
 import { confirmNode } from '#agent/features/deploy/services/public/node-changes.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
@@ -7,12 +8,12 @@ import type { Action, ActionResult, Details } from '#agent/platform/contract/pan
 import { remoteInvitationWarning } from '#mesh/node/relay/invitation-advice.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
-const howToJoin = ({ token }: { readonly token: string }, warning = ''): ActionResult => ({
+const howToJoin = (token: string, warning = ''): ActionResult => ({
   message: `Run this on the new machine within an hour, and keep it secret. ${warning}`.trim(),
   code: `echo ${token} | robonet join --token-file -`,
 });
 
-export function addNodeBlock({ self }: StatusAnswer): Details {
+export function addNodeBlock(api: ApiCaller, { self }: StatusAnswer): Details {
   const peer = self.address === null ? '' : ` --peer ${self.address}`;
   return {
     kind: 'details',
@@ -29,27 +30,35 @@ export function addNodeBlock({ self }: StatusAnswer): Details {
         { text: `robonet join --expect ${self.fingerprint}${peer}`, code: true },
       ],
     ],
-    actions: [
+    actions: invitationActions(api),
+  };
+}
+
+function invitationActions(api: ApiCaller): readonly Action[] {
+  return [
+    changeAction(
+      api,
+      invite,
+      {},
       {
         label: 'Create an invitation',
-        method: 'invite',
-        input: {},
-        confirm: 'Whoever has the invitation can add one machine within the next hour.',
-        run: async ({ api }) => howToJoin(await api.call('invite', {})),
+        warnings: ['Whoever has the invitation can add one machine.'],
+        after: ({ message: token }) => howToJoin(token),
       },
+    ),
+    changeAction(
+      api,
+      invite,
+      { remote: true },
       {
         label: 'Invite a remote device',
-        method: 'invite',
-        input: { remote: true },
-        confirm:
-          'Whoever has the invitation can add one remote device within the next hour. It gets only the apps that are meant for it, which includes those for every node.',
-        run: async ({ callApproved }) => {
-          const invitation = await callApproved('invite', { remote: true });
-          return howToJoin(invitation, remoteInvitationWarning(invitation.token));
-        },
+        warnings: [
+          'Whoever has the invitation can add one remote device. It gets only the apps that are meant for it, which includes those for every node.',
+        ],
+        after: ({ message: token }) => howToJoin(token, remoteInvitationWarning(token)),
       },
-    ],
-  };
+    ),
+  ];
 }
 
 /** Returns the Confirm button. `node` is a node of the mesh, or the fingerprint of a waiting machine. */

@@ -1,5 +1,7 @@
 /** Machines that ask to join, and high-risk requests. */
 import { shortId } from '#agent/features/cluster/approvals/public/approval.ts';
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import { denyMachine } from '#agent/features/cluster/members/public/admission-changes.ts';
 import { pcTable } from '#agent/features/cluster/onboarding/public/pc-table.ts';
 import { ignoreFault } from '#core/errors/fault.ts';
 import type { Action, Notice, Table } from '#agent/platform/contract/panel.ts';
@@ -76,15 +78,13 @@ function machineRow(
     ],
     actions: [
       ...(former === undefined ? [add] : [restoreAction(api, aid), { ...add, label: 'Add as a new node', confirm }]),
-      {
+      changeAction(api, denyMachine, ({ reason = '' }) => ({ fingerprint, reason }), {
         label: 'Deny',
-        method: 'deny',
-        input: { fingerprint, reason: '' },
+        subject: fingerprint,
         confirm: `Refuse ${name} (${fingerprint})?`,
-        done: `${name} is refused.`,
         fields: REASON,
         danger: true,
-      },
+      }),
     ],
   };
 }

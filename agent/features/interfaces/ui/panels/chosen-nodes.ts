@@ -9,9 +9,12 @@ const NAMES_SHOWN = 5;
 /** The nodes that a button acts on: a list of names or IDs, or `selected` for the selected rows of a table. */
 export type Chosen = readonly string[] | 'selected';
 
-export function chosenNodes(status: StatusView, chosen: Chosen, { selected = '' }: Values): readonly NodeView[] {
-  const references = chosen === 'selected' ? selected.split(',').filter(Boolean) : chosen;
-  return references.map((reference) => findNode(status, reference));
+export function chosenReferences(chosen: Chosen, { selected = '' }: Values): readonly string[] {
+  return chosen === 'selected' ? selected.split(',').filter(Boolean) : chosen;
+}
+
+export function chosenNodes(status: StatusView, chosen: Chosen, values: Values): readonly NodeView[] {
+  return chosenReferences(chosen, values).map((reference) => findNode(status, reference));
 }
 
 /**
