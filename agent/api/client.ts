@@ -59,6 +59,8 @@ export interface AgentClient extends ApiCaller<ClientOptions> {
   hasChanged(): boolean;
   /** Records a change that no response shows, such as a local file that was written. */
   noteChange(): void;
+  /** Records that the calls so far have had no effect after all. */
+  noteNoChange(): void;
   /** Past events (at most `limit`, oldest first), then new ones until the signal or the agent ends the stream. */
   events(limit: number, signal?: AbortSignal): AsyncIterable<EventRecord>;
   /** Passes `events` to a callback. */
@@ -124,6 +126,9 @@ export function createClient(
     originOf: (id) => origins.get(id),
     hasChanged: () => hasChanged,
     noteChange,
+    noteNoChange() {
+      hasChanged = false;
+    },
     async *events(limit, signal) {
       for await (const line of exchange(
         target,

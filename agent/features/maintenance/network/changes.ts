@@ -5,7 +5,7 @@ import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { networkChange } from './kind.ts';
 import { type Change, outcomes } from './model/schemas.ts';
 import { checkPassword } from './model/settings.ts';
-import { planChange } from './plan.ts';
+import { checkOnNodes, planChange } from './plan.ts';
 
 /**
  * The placeholder for the Wi-Fi password in the request for a plan. The agent that plans must not learn the password;
@@ -29,6 +29,7 @@ export const changeNetwork = defineChange({
   },
   async plan(request, { api }) {
     const { input, steps, skipped, unreached, warnings } = await planChange(api, request);
+    await checkOnNodes(api, input);
     const readdressed = mayGetNewAddress(input.change) ? input.nodes : [];
     const consequences = await Promise.all(readdressed.map((node) => consequencesOf(api, node, 'readdress')));
     return {

@@ -25,6 +25,14 @@ export const contract = {
       input: z.strictObject({ nodes: nodes.default([]) }),
       output: z.array(nodeNetwork),
     },
+    'network.check': {
+      summary: 'Fails if the node would refuse this change, for example because the address is in use.',
+      role: 'admin',
+      risk: 'read',
+      touches: 'unprotected',
+      input: z.strictObject({ node: nodeReference, change }),
+      output: z.null(),
+    },
     'network.change': {
       summary: 'Start an operation that sets an address or a Wi-Fi network. A node that is cut off reverts it.',
       role: 'admin',
@@ -53,6 +61,13 @@ export const contract = {
       touches: 'unprotected',
       input: z.object({}),
       output: networkState,
+    },
+    'network.check-here': {
+      summary: 'Make the checks that precede a change on this node.',
+      access: 'read',
+      touches: 'unprotected',
+      input: z.object({ change }),
+      output: z.null(),
     },
     'network.last-trial': {
       summary: "The state of this node's last change.",

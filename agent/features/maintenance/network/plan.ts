@@ -64,6 +64,12 @@ export async function planChange(api: ApiCaller, request: ChangeRequest): Promis
   return { input, steps, skipped, unreached, warnings: isFixed ? [TRIAL, FIXED] : [TRIAL] };
 }
 
+/** Throws what a node would refuse before its trial. An agent of release 0.5 checks only when its turn comes. */
+export async function checkOnNodes(api: ApiCaller, { nodes, change }: ChangeInput): Promise<void> {
+  const checks = nodes.map(({ aid }) => api.call('network.check', { node: aid, change }).catch(ifUnsupported(null)));
+  await Promise.all(checks);
+}
+
 /**
  * Sorts the nodes with an active hold last. The nodes change one at a time, so a node that waits for a hold would delay
  * all later nodes.

@@ -1,9 +1,10 @@
 import { askMembers } from '#agent/platform/calls/ask-members.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
+import { MINUTE } from '#core/time/time.ts';
 import { refusal } from './model/errors.ts';
 import { networkChange, PASSWORD_LABEL } from './kind.ts';
-import { planChange } from './plan.ts';
+import { checkOnNodes, planChange } from './plan.ts';
 import { NETWORK } from './port.ts';
 import { rescueIfMoved } from './rescue.ts';
 import type { NetworkState } from './model/schemas.ts';
@@ -27,9 +28,15 @@ export function start(platform: Platform): Service<'network'> {
           network: value,
         }));
       },
+      'network.check': ({ node, change }, { signal }) =>
+        rpc.call(members.find(node).aid, 'network.check-here', { change }, { signal, timeoutMs: MINUTE }),
       'network.change': async ({ dryRun, ...request }, { principal }) => {
-        const { input, unreached: _unreached, ...plan } = await planChange(platform.as(principal).api, request);
-        if (dryRun) return { ...plan, operation: null };
+        const { api } = platform.as(principal);
+        const { input, unreached: _unreached, ...plan } = await planChange(api, request);
+        if (dryRun) {
+          await checkOnNodes(api, input);
+          return { ...plan, operation: null };
+        }
         const operations = await platform.use('operations');
         const { id } = await operations.start({ kind: networkChange.name, input }, principal);
         return { ...plan, operation: id };
@@ -44,6 +51,11 @@ export function start(platform: Platform): Service<'network'> {
             describing = undefined;
           });
         return describing;
+      },
+      'network.check-here': async ({ change }, { from }) => {
+        // A remote device must not learn which addresses of this site are in use. The change itself checks again.
+        if (from === members.self().aid || !isRemote(members.get(from))) await trials.check(change);
+        return null;
       },
       'network.last-trial': () => trials.last(),
       'network.try': async ({ node, id, change, password: sealed }) => {

@@ -33,6 +33,16 @@ export class Trials {
     return this.#own ?? this.#network.lastTrial();
   }
 
+  /** Throws what `start` would refuse, and changes nothing. An open trial only delays a change, and distorts the checks. */
+  check(change: Change): Promise<void> {
+    return this.#oneStart.run(async () => {
+      if (change.kind === 'add-wifi' || (await this.last())?.state === 'open') return;
+      const { name } = this.#platform.members.self();
+      const reach = await this.#reach(this.#peers(), []);
+      await this.#check(name, settingOf(name, change, reach.state, undefined), reach);
+    });
+  }
+
   /** Starts a trial of the change, and returns before the network changes. Repeating an ID does nothing. */
   start(id: string, change: Change, password: string | undefined): Promise<void> {
     return this.#oneStart.run(async () => {

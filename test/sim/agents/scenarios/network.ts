@@ -47,6 +47,17 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(a.network.settings.fixed, null);
   },
 
+  async 'a dry run refuses an address that is in use, and a refused change claims no earlier steps'(world) {
+    const [, b] = await setUp(world, 2);
+    await fails(world, 'node network address 10.77.0.11 --on b --dry-run', /10.77.0.11 is in use/);
+    // Another machine takes the address between the plan and the node's own check.
+    let checks = 0;
+    b.callFaults.add((name) => (name === 'network.isTaken' ? Promise.resolve(++checks > 1) : undefined));
+    const { err } = await world.robonet('node network address 10.77.0.50 --on b --yes', world.machines[0]);
+    assert.match(err, /10.77.0.50 is in use/);
+    assert.doesNotMatch(err, /earlier steps/);
+  },
+
   async 'a wrong password stops at the first node, and the next password can be stored ahead'(world) {
     const [a, b] = await setUp(world, 2);
     await fails(world, 'node network address 10.77.0.11 --on b --yes', /is in use/);

@@ -93,16 +93,16 @@ export function resultOf(
   throw fault.changedNothing && steps > 0 ? afterEarlierSteps(fault) : fault;
 }
 
+/** Whether it has stopped before it changed anything. */
+export const isUnbegun = ({ state, steps, error }: OperationView): boolean =>
+  state === 'stopped' && steps === 0 && error?.changedNothing === true;
+
 /**
  * Cancels an operation that stopped before it changed anything. Its author has seen the error and there is nothing to
  * resume, so `status` need not report it.
  */
-export async function dismissIfUnbegun(
-  client: Client,
-  { id, node, state, steps, error }: OperationView,
-): Promise<void> {
-  if (state === 'stopped' && steps === 0 && error?.changedNothing === true)
-    await client.call('operations.cancel', { id, node });
+export async function dismissIfUnbegun(client: Client, operation: OperationView): Promise<void> {
+  if (isUnbegun(operation)) await client.call('operations.cancel', { id: operation.id, node: operation.node });
 }
 
 /** The operation whose id begins with what the person has typed. */

@@ -10,7 +10,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { Signer } from '#mesh/driver/operator/signer.ts';
-import { dismissIfUnbegun, followOperation, resultOf, startOperation } from './client.ts';
+import { dismissIfUnbegun, followOperation, isUnbegun, resultOf, startOperation } from './client.ts';
 
 export interface WaitOptions extends Pick<OperateOptions, 'onData'> {
   /** Whether the user's key may sign a request that this call has made. */
@@ -26,10 +26,13 @@ export async function operate<Input>(
   { acceptLosses = [], privateData, onOmission, ...options }: OperateOptions & WaitOptions = {},
 ): Promise<unknown> {
   const signer = kind.isLocal === true ? undefined : await signerOf(client, context);
+  const hadChanged = client.hasChanged();
   const started = await startOperation(client, kind, input, { acceptLosses, privateData }, signer);
   const maySign = (origin: Call): boolean => follows(kind, { input, acceptLosses }, origin);
   const ended = await waitFor(client, started, context, { maySign, ...options });
   await dismissIfUnbegun(client, ended);
+  // Starting an operation is no earlier step of the command.
+  if (!hadChanged && isUnbegun(ended)) client.noteNoChange();
   return resultOf(ended, onOmission);
 }
 
