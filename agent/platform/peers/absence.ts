@@ -15,6 +15,9 @@ export const ABSENCE_KEYS = 'approved/absences/';
  */
 const EDGE_ABSENCE_MS = 10 * MINUTE;
 
+/** How long a reboot, or the restart for a new release, may take. */
+const RESTART_MS_MAX = 3 * MINUTE;
+
 interface Source {
   readonly members: Members;
   readonly store: { readonly raw: Pick<Store, 'local'> };
@@ -38,3 +41,8 @@ export const isOftenAway = (source: Source, node: NodeView): boolean =>
 
 export const isAway = (source: Source, node: string): boolean =>
   mayBeAway(source, node) && source.members.get(node)?.liveness !== 'up';
+
+/** Whether the node has stopped in order so recently that it may be restarting. `now` is the wall clock. */
+export function hasJustStopped({ liveness, lastSeen }: NodeView, now: Millis): boolean {
+  return liveness === 'stopped' && lastSeen !== null && now - lastSeen < RESTART_MS_MAX;
+}

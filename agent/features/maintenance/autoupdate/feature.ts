@@ -8,6 +8,7 @@ export const autoupdate: Feature = {
     'actions',
     'alerts',
     'approvals',
+    'board',
     'changes',
     'holds',
     'members',

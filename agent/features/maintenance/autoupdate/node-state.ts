@@ -1,9 +1,13 @@
 /** The saved state of this node's latest update of packages, and how it is reported. */
 import * as z from 'zod';
 import type { Problem } from '#agent/platform/feature.ts';
+import { fact } from '#agent/platform/health/obligation.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { hasJustStopped } from '#agent/platform/peers/absence.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import { baseline } from './baseline.ts';
 import { type NodeProgress, nodeProgress } from './contract.ts';
+import { systemStateOf } from './public/system-state.ts';
 import type { NodePolicy } from './records.ts';
 
 export const savedState = nodeProgress.extend({
@@ -48,6 +52,21 @@ export function problemOfCheck(failure: string, canUndo: boolean): Problem {
     text: `after an update of packages, ${failure}`,
     next: `Wait five minutes. If it lasts, the update ${canUndo ? 'is undone' : 'fails'}, and no further node gets it.`,
   };
+}
+
+/** An update reboots its node to finish, or to undo itself. `status` then advises no power cut. */
+export function restartProblems(members: readonly NodeView[], now: number): readonly Problem[] {
+  return members
+    .filter((node) => hasJustStopped(node, now) && systemStateOf(node).update?.state === 'running')
+    .map(({ aid, name }) => ({
+      code: 'UPDATE_RESTARTING',
+      severity: 'notice',
+      scope: 'mesh',
+      subject: name,
+      text: `${name} is restarting during an update of its packages`,
+      next: 'Leave it switched on.',
+      dependsOn: [fact('online', aid)],
+    }));
 }
 
 export function problemOf(state: State, policy: NodePolicy | undefined, node: string): Problem | undefined {

@@ -1,4 +1,5 @@
 /** The phases of this node's update. Each returns what changes in the saved state, and can be repeated. */
+import { withoutRefused, withoutSources } from '#agent/features/work/actions/public/update-omissions.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { MAINTENANCE_SKILL } from '#agent/platform/peers/selection.ts';
 import { type Download, PACKAGES, type Packages } from '#agent/platform/system/packages.ts';
@@ -59,6 +60,7 @@ export class NodeSteps {
     const earlier = await this.#trial.judge(signal);
     if (earlier?.wasInterrupted === false) throw stopped(earlier.text);
     const download = await this.#packages.download(state.packages ?? []);
+    if (download.skippedSources.length > 0) await this.#reportOmissions();
     const hasUpdates = download.count > 0 || download.isUnfinished;
     const { rejected } = state;
     if (download.count > 0 && rejected?.digest === download.digest)
@@ -89,12 +91,15 @@ export class NodeSteps {
     } catch (error) {
       return { phase: 'checking', failure: messageOf(error) };
     }
-    const text =
-      refused.length > 0
-        ? `${expected}, except ${refused.join(', ')}, which this PC's firmware would not start`
-        : expected;
+    if (refused.length > 0) await this.#reportOmissions();
+    const text = refused.length > 0 ? withoutRefused(expected, refused) : expected;
     if (!this.#packages.needsReboot()) return { phase: 'checking', text };
     return mayReboot ? { phase: 'rebooting', text } : { phase: 'checking', text: `${text}; a reboot is required` };
+  }
+
+  /** The feature `board` names in `status` what apt has left out. By itself, it would start only minutes later. */
+  async #reportOmissions(): Promise<void> {
+    await this.#platform.use('board').catch(ignoreFault);
   }
 
   async #beginAgain(state: State, signal: AbortSignal): Change {
@@ -189,9 +194,7 @@ const afterPreparation = ({ packages }: State): State['phase'] => (packages === 
 function outcomeOf(download: Download): string {
   const { skippedSources } = download;
   const packages = describePackages(download);
-  return skippedSources.length === 0
-    ? packages
-    : `${packages} (without the failing source ${skippedSources.slice(0, NAMES_SHOWN).join(', ')})`;
+  return skippedSources.length === 0 ? packages : withoutSources(packages, skippedSources.slice(0, NAMES_SHOWN));
 }
 
 function describePackages({ count, keptBack }: Download): string {

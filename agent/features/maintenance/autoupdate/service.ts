@@ -5,6 +5,7 @@ import { SYSTEM_LIMITS } from '#agent/platform/system/limits.ts';
 import { reportLateFailures, updateApp } from './app-update.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 import { nodeRollout } from './node-rollout.ts';
+import { restartProblems } from './node-state.ts';
 import { NodeUpdate } from './node-update.ts';
 import { takeTurn } from './ordered-update.ts';
 import { recordsOf } from './records.ts';
@@ -50,6 +51,10 @@ export function start(platform: Platform): Service<'autoupdate'> {
       'autoupdate.protection': () => planProtection(platform.machine),
       'autoupdate.update-here': ({ run, isUnattended }) => own.request(run, isUnattended),
     },
-    problems: () => [...own.problems(), ...problemsOfRun(platform)],
+    problems: () => [
+      ...own.problems(),
+      ...problemsOfRun(platform),
+      ...restartProblems(platform.members.list(), platform.clock.wall()),
+    ],
   };
 }

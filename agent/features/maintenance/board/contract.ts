@@ -40,6 +40,10 @@ export const contract = {
 } as const satisfies Contract;
 
 declare module '#agent/platform/contract/contract.ts' {
+  interface Provided {
+    /** Using it starts the feature, which then reports the problems of the system. */
+    board: Record<string, never>;
+  }
   interface Contracts {
     board: typeof contract;
   }

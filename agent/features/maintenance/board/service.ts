@@ -47,6 +47,7 @@ export async function start(platform: Platform): Promise<Service<'board'>> {
   });
 
   return {
+    provides: {},
     api: {
       'board.interfaces': ({ node }, { signal }) => rpc.call(node, 'board.report', { withPageSize: true }, { signal }),
     },

@@ -151,7 +151,7 @@ export const contract = {
     RELEASE_CHECK_FAILING:
       'the address that the mesh follows has never given a valid manifest, or none for most of a day',
     UPDATE_STOPPED: 'a release failed on one node, or two canaries went offline, so no further node installs it',
-    UPDATE_RESTARTING: 'a node is offline while it changes to a new release',
+    UPDATE_RESTARTING: 'a node is offline while it restarts for a new release or for new packages',
     UPDATE_DELAYED:
       'a node cannot download a release, went offline in its step, has taken over an hour, or waits for an offline voter',
     UPDATE_SKIPPED: 'a node cannot install a release by itself, or the update was cancelled before its turn',

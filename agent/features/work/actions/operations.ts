@@ -2,6 +2,7 @@ import { requestedSteps } from '#agent/features/cluster/members/public/rollout/r
 import type { OperationKind } from '#agent/platform/contract/operation.ts';
 import type { OperationSteps } from '#agent/platform/feature.ts';
 import { doneRequests, packageRollout, rebootRollout, type RolloutInput } from './public/rollouts.ts';
+import { omissionsIn } from './public/update-omissions.ts';
 
 function stepsOf(kind: OperationKind<RolloutInput>, action: string, verb: string, what: string): OperationSteps {
   return requestedSteps<RolloutInput, string[]>({
@@ -11,6 +12,7 @@ function stepsOf(kind: OperationKind<RolloutInput>, action: string, verb: string
     nodesOf: ({ nodes }) => nodes.map(({ aid }) => aid),
     batchOf: ({ nodesPerRequest }, ready) => ready.slice(0, nodesPerRequest),
     callFor: ({ packages, reason }, on) => ({ method: 'act', input: { action, words: packages, on, reason } }),
+    ...(action === 'update-packages' && { omissionsIn }),
     sequential: {
       schema: doneRequests,
       encode: ({ requests }) => requests,

@@ -26,6 +26,7 @@ export class FakeSystem {
   protection: Protection = 'none';
   repository: readonly Update[] = [];
   installed: readonly Update[] = [];
+  failingSources: readonly string[] = [];
   missingBytes = 0;
   state: UndoState = 'none';
   boots = 0;
@@ -150,7 +151,7 @@ export class FakeSystem {
             count: updates.length,
             keptBack: [],
             isUnfinished: this.isHalfInstalled,
-            skippedSources: [],
+            skippedSources: this.failingSources,
             digest: updates.map(({ name }) => name).join(),
           };
         });

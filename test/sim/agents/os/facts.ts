@@ -1,11 +1,11 @@
-/** The agent polls its hardware, which changes only between its runs. So each process reads each fact from the disk once, except those of pluggable devices. */
+/** The agent polls its hardware, which changes only between its runs. So each process reads each fact from the disk once, except those of pluggable devices and of apt. */
 import fs from 'node:fs';
 import { currentProcess, type Process } from './processes.ts';
 
 export const FACTS_FOLDER = '/facts';
 /** The agent reads one fact at a time. */
 const DESCRIPTOR = -2;
-const PLUGGABLE = /^\/facts\/(?:dev|sys\/bus\/usb|sys\/class\/tty)\b/;
+const PLUGGABLE = /^\/facts\/(?:dev|sys\/bus\/usb|sys\/class\/tty|var\/lib\/apt)\b/;
 
 const isFact = (path: unknown): boolean =>
   typeof path === 'string' && path.startsWith(FACTS_FOLDER) && !PLUGGABLE.test(path);

@@ -1,8 +1,11 @@
 /** Updates of the nodes' packages, their undo, and the watchdog. */
 import assert from 'node:assert/strict';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { MINUTE } from '#core/time/time.ts';
 import type { Update } from '../fakes/system.ts';
 import { interrupted, onEachSize } from '../interruption.ts';
+import { FACTS_FOLDER } from '../os/facts.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
 import { joinAsRemote } from '../remote-device.ts';
@@ -104,6 +107,37 @@ export const scenarios: Record<string, Scenario> = {
   ...onEachSize('autoupdate.nodes', outlastsCuts(SCHEDULED, 'autoupdate.nodes')),
   ...onEachSize('actions.update-packages', outlastsCuts(ORDERED), { quick: 1 }),
   ...onEachSize('actions.reboot', rebootsInSpiteOfCuts, { alone: ['reboot --all --dry-run', /would reboot a/] }),
+  async 'an update without a failing source exits with 2, and status names the source at once'(world) {
+    const a = await setUp(world, 1, 0, { name: 'lamp' });
+    a.system.failingSources = ['file:/srv/gone ./'];
+    mkdirSync(join(a.root, FACTS_FOLDER, 'var/lib/apt'), { recursive: true });
+    writeFileSync(join(a.root, FACTS_FOLDER, 'var/lib/apt/robonet-failed-sources'), 'file:/srv/gone ./\n');
+    const { code, out, err } = await world.robonet(ORDERED);
+    assert.equal(code, 2, out + err);
+    assert.match(err, /a left out the failing source file:\/srv\/gone/);
+    await sleep(2_000);
+    assert.match(await status(world), /the package source file:\/srv\/gone \.\/ failed/);
+  },
+  async 'status advises waiting for a node that reboots, and says when it has not come back'(world) {
+    await setUp(world, 3, 0, KERNEL);
+    const [a, ...others] = world.machines;
+    for (const { system } of others) system.installed = [{ ...KERNEL, breaks: 'agent' }];
+    void world.robonet('reboot --all', a);
+    assert(await world.until(() => others.some(({ agent }) => agent === undefined)));
+    await sleep(20_000);
+    const early = (await world.robonet('status', a)).out;
+    assert.match(early, /[bc] is rebooting/);
+    assert.doesNotMatch(early, /off and on|Power it on|forget/);
+    await sleep(3 * MINUTE);
+    assert.match((await world.robonet('status', a)).out, /[bc] is offline: it has not come back from its reboot/);
+  },
+  async 'status advises waiting for a node that a scheduled update reboots'(world) {
+    await setUp(world, 3, 0, { ...KERNEL, breaks: 'agent' });
+    void world.robonet(SCHEDULED);
+    assert(await world.until(() => world.machines.some(({ system }) => system.boots > 1), 20 * MINUTE));
+    await sleep(10_000);
+    assert.match(await status(world), /It is being updated: leave it switched on/);
+  },
   'a card repeats an installation that a power cut interrupted': outlastsCutInDpkg('full'),
   'another machine finishes an installation that a power cut interrupted': outlastsCutInDpkg('none'),
   'a kernel that panics is undone': undoes(SCHEDULED, 1, { breaks: 'kernel' }, 'the updated system did not start'),

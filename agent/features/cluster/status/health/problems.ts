@@ -1,5 +1,6 @@
 /** The problems that follow from a node's view of itself, of the mesh and of each member. Pure. */
 import type { OnlyCopies } from '../plain/data-safety.ts';
+import { hasJustStopped } from '#agent/platform/peers/absence.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
@@ -306,9 +307,11 @@ export function memberProblems(
   const offline = { explains: [fact('online', node.aid)], dependsOn: [fact('connected')] };
   if (lostRelay !== undefined) problems.push({ ...cutOffProblem(node, lostRelay), explains: offline.explains });
   else if (drain !== undefined) problems.push({ ...drainProblem(node, drain), ...(isGone(node) && offline) });
+  else if (isAwaitedFromReboot(status, node) && hasJustStopped(node, now))
+    problems.push({ ...rebootingProblem(node), ...offline });
   else if (isGone(node) && !isAsleep(node))
     problems.push({
-      ...offlineProblem(node, now, port, removalAdvice(status, node, onlyCopies)),
+      ...offlineProblem(node, now, port, removalAdvice(status, node, onlyCopies), isAwaitedFromReboot(status, node)),
       ...offline,
       plain: { step: STEPS_BY_PORT[port] },
     });
@@ -425,11 +428,30 @@ function forget(node: string, assumesOff: readonly string[]): Remedy {
   return remedy('discards', `node forget ${node}`, ['forget', { node }], { role: 'admin-key', assumesOff });
 }
 
+/** Whether the node has stopped in order during its turn in an approved reboot. */
+function isAwaitedFromReboot({ approvals }: StatusView, { aid, liveness }: NodeView): boolean {
+  const hasTurn = approvals.some(
+    ({ operation, phase, targets, outcomes }) =>
+      operation === 'reboot' && phase === 'certified' && targets[outcomes.length]?.aid === aid,
+  );
+  return hasTurn && liveness === 'stopped';
+}
+
+/** A power cut can damage a machine that is starting, so nothing advises one yet. */
+function rebootingProblem({ name }: NodeView): Problem {
+  const step = 'Leave it switched on, and look again in three minutes.';
+  return {
+    ...problem('NODE_DOWN', 'warning', `${name} is offline: it is rebooting`, step),
+    plain: { headline: `${name} is rebooting`, step },
+  };
+}
+
 function offlineProblem(
   { name, liveness, lastSeen }: NodeView,
   now: Millis,
   port: PortAnswer,
   removal: Advice | string,
+  hasRebooted: boolean,
 ): Problem {
   const down = (text: string, next: string): Problem =>
     problem('NODE_DOWN', 'warning', `${name} is offline${text}`, advise`${next}${removal}`);
@@ -439,6 +461,8 @@ function offlineProblem(
       ': its state disk is read-only or failing',
       'Look for disk errors there with `dmesg`, and reboot it to repair the disk.',
     );
+  if (hasRebooted)
+    return down(': it has not come back from its reboot', 'Check its power and network, and its screen if it has one.');
   if (liveness === 'stopped')
     return down(': its agent was stopped', 'Power it on, or run `sudo robonet agent start` on it.');
   const since =

@@ -28,7 +28,7 @@ export function systemUpdateAction(api: ApiCaller, chosen: Chosen, label = 'Upda
         { onOmission },
       );
       if (omissions.length > 0)
-        return { message: `Not all nodes were updated: ${omissions.join('; ')}.`, tone: 'warning' };
+        return { message: `Not everything was updated: ${omissions.join('; ')}.`, tone: 'warning' };
       if (nodes.length > OUTCOMES_SHOWN) return { message: `The system is updated on ${nodes.length} nodes.` };
       const views = await Promise.all(doneRequests.parse(result).map((request) => api.call('request', { request })));
       return {

@@ -1,7 +1,8 @@
 /** Decides which release is due, and each node's part in its rollout. Pure. */
 import { isOnline, type Participant, type RolloutPolicy } from '#agent/features/cluster/members/public/rollout/rule.ts';
+import { hasJustStopped } from '#agent/platform/peers/absence.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { LOST_MS, NODES_AT_ONCE, UPDATE_MS_MAX } from '../public/limits.ts';
+import { LOST_MS, NODES_AT_ONCE } from '../public/limits.ts';
 import { archOf } from '../install/rollout-plan.ts';
 import type { Records, Turn } from './records.ts';
 import { isNewer } from './verify.ts';
@@ -20,10 +21,6 @@ export const RELEASE_POLICY: RolloutPolicy = {
 export const isActive = ({ phase }: Pick<Turn, 'phase'>): boolean => phase === 'downloading' || phase === 'restarting';
 
 export const hasFailed = ({ phase }: Turn): boolean => phase === 'failed';
-
-export function hasJustStopped({ liveness, lastSeen }: NodeView, now: number): boolean {
-  return liveness === 'stopped' && lastSeen !== null && now - lastSeen < UPDATE_MS_MAX;
-}
 
 /**
  * Returns the steps of the current rollout. A repeated rollout inherits the steps in progress, so that a node on trial

@@ -11,7 +11,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
-import { isOftenAway } from '#agent/platform/peers/absence.ts';
+import { hasJustStopped, isOftenAway } from '#agent/platform/peers/absence.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { quoteWord } from '#provisioner/ssh/quoting.ts';
 import { CHECK_FAILURES_MAX, DOWNLOAD_FAILING_MS, INSTALL_MS_MAX } from '../public/limits.ts';
@@ -19,7 +19,6 @@ import type { NodeState, Source, UpdateStatus } from '../public/schemas.ts';
 import { describeSource, describeStop, describeUpdate } from './describe.ts';
 import {
   hasFailed,
-  hasJustStopped,
   isActive,
   isKnownOutdated,
   isOutdated,

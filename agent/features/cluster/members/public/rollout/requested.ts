@@ -2,10 +2,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import type { Call, OperationKind } from '#agent/platform/contract/operation.ts';
-import type { OperationSteps } from '#agent/platform/feature.ts';
+import type { OperationSteps, Platform } from '#agent/platform/feature.ts';
 import { isOftenAway } from '#agent/platform/peers/absence.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
+import type { CommandView } from '#mesh/ledger/command-view.ts';
 import { listOf, type Participant, type RolloutPolicy } from './rule.ts';
 import { rolloutSteps } from './steps.ts';
 
@@ -31,6 +32,8 @@ export interface RequestedRollout<Input, Sequential> {
   batchOf(input: Input, ready: readonly Participant[]): readonly Participant[];
   /** Returns the API call that makes the high-risk request for these nodes. */
   callFor(input: Input, nodes: readonly string[]): Call;
+  /** A noun phrase for each part that a node's outcome says it left out. */
+  readonly omissionsIn?: (outcome: string) => readonly string[];
   /**
    * Converts to and from the checkpoint format of release 0.5, from which agents of that release continue. It cannot
    * express a node that was passed over.
@@ -47,7 +50,7 @@ export interface RequestedRollout<Input, Sequential> {
  * IDs.
  */
 export function requestedSteps<Input, Sequential>(rollout: RequestedRollout<Input, Sequential>): OperationSteps {
-  const { kind, verb, what, sequential } = rollout;
+  const { kind, verb, what, sequential, omissionsIn } = rollout;
   const decode = (input: Input, checkpoint: RequestProgress | Sequential | undefined): RequestProgress => {
     if (checkpoint === undefined) return { requests: [], nodes: [] };
     return progressSchema.safeParse(checkpoint).data ?? sequential.decode(input, checkpoint as Sequential);
@@ -89,6 +92,12 @@ export function requestedSteps<Input, Sequential>(rollout: RequestedRollout<Inpu
           await (request === null ? save(next) : approved(request, origin, next));
         },
         faultOf: ({ at }) => new Fault('RN-ACT-003', `${what} has failed on ${listOf(at)}`),
+        omissions() {
+          if (omissionsIn === undefined) return [];
+          return done.requests
+            .flatMap((request) => outcomesOf(platform, request))
+            .flatMap(({ name, why }) => omissionsIn(why).map((part) => `${name} left out ${part}`));
+        },
         finish(left) {
           if (done.nodes.length > 0) return done.requests;
           const cause = left.length === 0 ? 'its nodes are no longer members' : `${listOf(left)} cannot be reached`;
@@ -97,6 +106,16 @@ export function requestedSteps<Input, Sequential>(rollout: RequestedRollout<Inpu
       };
     },
   });
+}
+
+/** Empty if the log no longer has the request. */
+function outcomesOf({ node }: Platform, request: string): CommandView['outcomes'] {
+  try {
+    return node.highRiskRequest(request).outcomes;
+  } catch (error) {
+    if (isFault(error)) return [];
+    throw error;
+  }
 }
 
 const requested = z.object({ request: z.string().nullable() });

@@ -23,6 +23,8 @@ export interface Snapshot<Input, Checkpoint = unknown> {
   /** Withdraws the step of a node that is still preparing, so that the node is due again. */
   withdraw?(node: string): Promise<unknown>;
   faultOf(stop: Stop): Fault;
+  /** A clause for each part that the finished nodes have left undone. */
+  omissions?(): readonly string[];
   /**
    * Called when the rollout ends, with the nodes that it left out. Returns the operation's result, or throws to stop
    * the operation.
@@ -161,7 +163,8 @@ function stepOf<Input, Checkpoint>(
     case 'stop':
       return { kind: 'stop', fault: snapshot.faultOf(move) };
     case 'done': {
-      const omissions = move.left.map((each) => `${each.node.name} was left out, because ${whyLeft(each)}`);
+      const leftOut = move.left.map((each) => `${each.node.name} was left out, because ${whyLeft(each)}`);
+      const omissions = [...leftOut, ...(snapshot.omissions?.() ?? [])];
       return { kind: 'done', result: snapshot.finish?.(move.left), omission: omissions.join('; ') || undefined };
     }
   }
