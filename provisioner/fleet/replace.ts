@@ -24,7 +24,7 @@ export interface Replacer {
    * host's new name, or undefined if it replaced no node.
    */
   replace(
-    sponsor: Pick<Sponsor, 'nodes' | 'sees' | 'close' | 'onlyCopiesOn' | 'planRestore' | 'restore'>,
+    sponsor: Pick<Sponsor, 'nodes' | 'sees' | 'close' | 'onlyCopiesOn' | 'dependenciesOf' | 'planRestore' | 'restore'>,
     host: Newcomer,
   ): Promise<string | undefined>;
 }
@@ -88,6 +88,7 @@ export function createReplacer(
     const whom = `${old.name} (${old.fingerprint})`;
     const onlyCopies = await sponsor.onlyCopiesOn(old.aid, signal);
     if (onlyCopies !== null) note(`${printable(onlyCopies)}; keep its disks connected`);
+    for (const text of await sponsor.dependenciesOf(old.aid, signal)) note(`without ${old.name}: ${printable(text)}`);
     const warning = onlyCopies === null ? '' : ` ${printable(onlyCopies)}.`;
     if (dryRun || own === undefined) {
       note(

@@ -195,6 +195,13 @@ export class Sponsor {
     return reply.kind === 'refused' && reply.code === ERROR_CODE.nodeHasOnlyCopies ? reply.message : null;
   }
 
+  /** What the plan of `robonet node close` says is lost or stops without the member. Empty for an agent of release 0.5. */
+  async dependenciesOf(aid: string, signal: AbortSignal): Promise<readonly string[]> {
+    const plan = z.object({ warnings: z.string().array().default([]) });
+    const reply = await this.#ask(['node', 'close', aid, '--dry-run'], plan, signal);
+    return reply.kind === 'reply' ? reply.value.warnings.filter((text) => /^(?:Lost|Stops): /.test(text)) : [];
+  }
+
   /** Closes an identity for good, with the approval that `robonet node close` needs. Returns why that was not confirmed, or null. */
   async close(aid: string, successor: string, signal: AbortSignal): Promise<string | null> {
     const ask = (...flags: readonly string[]): Promise<Reply<unknown> | null> =>

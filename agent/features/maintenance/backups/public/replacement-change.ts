@@ -27,10 +27,17 @@ export const replaceNode = defineChange({
   withoutSecrets: ({ key: _key, ...rest }) => rest,
   async plan({ node }, { api }) {
     const planned = await planReplacement(api, node);
-    const { steps, losses } = planned;
+    const { steps, losses, lostSecrets } = planned;
+    const { name } = planned.input.board;
     return {
       steps,
-      warnings: ['Go on only if you have re-flashed it yourself. Any machine can claim to be that board.'],
+      warnings: [
+        'Go on only if you have re-flashed it yourself. Any machine can claim to be that board.',
+        ...lostSecrets.map(
+          (secret) =>
+            `No other node can decrypt the secret ${secret}. Afterwards, run \`robonet secret set ${secret} --on ${name}\`.`,
+        ),
+      ],
       losses,
       lossText: describeOnlyCopies(planned.former?.name ?? planned.input.board.name, losses),
       resolved: planned,

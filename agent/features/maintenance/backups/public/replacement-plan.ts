@@ -25,6 +25,8 @@ export interface ReplacementPlan {
   readonly losses: readonly DataLoss[];
   /** True if the recovery key is needed, because only a backup may still have the private values of an app. */
   readonly needsKey: boolean;
+  /** The secrets that only the former identity could decrypt, and that no backup returns. */
+  readonly lostSecrets: readonly string[];
   /** The steps of the plan, each worded to complete "Would …". */
   readonly steps: readonly string[];
 }
@@ -83,7 +85,8 @@ export async function planReplacement(api: ApiCaller<ClientOptions>, reference: 
     writes: writesOf(board, apps, passwords),
   };
   const { losses = [] } = former === undefined ? {} : await lossesOfDeparture(api, 'close', former);
-  return { input, former, losses, steps, needsKey: passwords.length > 0 };
+  const lostSecrets = lost.filter((each) => !passwords.includes(each));
+  return { input, former, losses, lostSecrets, steps, needsKey: passwords.length > 0 };
 }
 
 /** Returns the former node that this machine replaces. Throws unless that node is known and switched off. */

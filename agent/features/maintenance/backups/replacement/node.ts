@@ -102,7 +102,9 @@ export async function restoreSecret(context: Context, secret: string): Promise<v
   const { input, platform, signal } = context;
   const app = appOfSecret(secret);
   if (app === undefined)
-    throw new Fault(errors['RN-BACKUP-019'], 'no online node can read them', { next: 'Set them again.' });
+    throw new Fault(errors['RN-BACKUP-019'], 'no online node can read them', {
+      next: `Set them again with \`robonet secret set ${secret} --on ${input.board.name}\`.`,
+    });
   let cause = 'the backup lacks them';
   try {
     const { from } = await platform.api.call('backups.locate', { app });
