@@ -263,8 +263,9 @@ interface ServiceHooks {
   /**
    * Returns this feature's things that depend on the node, and how the change would affect them. The node may be this
    * one, or be offline. `status` calls it for each offline node, so it must be cheap (docs/internals/dependencies.md).
+   * `alsoOff` holds the identities of the nodes that go off with it, which can take nothing over.
    */
-  consequences?(node: NodeView, change: NodeChange): readonly Consequence[];
+  consequences?(node: NodeView, change: NodeChange, alsoOff: readonly string[]): readonly Consequence[];
   /** How to restore a service's data from outside the mesh, if this feature can. A clause, such as "restore … with COMMAND". */
   restoreAdvice?(service: string, state: 'lost' | 'damaged'): Advice | undefined;
   /** Where the mesh's backups are. `host` is a node's name. */
@@ -411,7 +412,7 @@ export interface Platform extends AgentEnvironment {
    * Collects from this agent's features how a change of the node would affect them. A plan calls `status.consequences`
    * instead, which adds data with no other copy and queries the node itself.
    */
-  consequences(node: NodeView, change: NodeChange): readonly Consequence[];
+  consequences(node: NodeView, change: NodeChange, alsoOff?: readonly string[]): readonly Consequence[];
   restoreAdvice(service: string, state: 'lost' | 'damaged'): Advice | undefined;
   backupFolders(): readonly { readonly host: string; readonly path: string }[];
   metrics(): readonly Sample[];

@@ -16,6 +16,7 @@ export function askFeatures(
   { running, unavailable, self }: Answerers,
   node: NodeView,
   change: NodeChange,
+  alsoOff: readonly string[] = [],
 ): readonly Consequence[] {
   const unknown = (feature: string, cause: string): Consequence =>
     unknownConsequence(
@@ -25,7 +26,7 @@ export function askFeatures(
     );
   const answers = [...running].flatMap(([{ name }, service]) => {
     try {
-      return service.consequences?.(node, change) ?? [];
+      return service.consequences?.(node, change, alsoOff) ?? [];
     } catch (error) {
       return [unknown(name, messageOf(error))];
     }

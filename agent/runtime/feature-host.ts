@@ -225,7 +225,7 @@ export class FeatureHost {
       announce: (part) => this.#announcer.set(feature.name, part),
       problems: (only) => this.#problems(only),
       obligations: () => this.#obligations(),
-      consequences: (member, change) => askFeatures(this.#answerers(), member, change),
+      consequences: (member, change, alsoOff) => askFeatures(this.#answerers(), member, change, alsoOff),
       backupFolders: () => [...this.#running.values()].flatMap((service) => service.backupFolders?.() ?? []),
       restoreAdvice: (name, state) =>
         [...this.#running.values()].flatMap((service) => service.restoreAdvice?.(name, state) ?? [])[0],

@@ -53,7 +53,7 @@ function parsed(parse: () => unknown): unknown {
 }
 
 /** Shortens an error's cause for a phone's screen, and drops the technical detail in brackets. */
-const gistOf = (cause: string): string => cause.replace(/ \(.*/s, '').replace(/^(.{140}).+/s, '$1…');
+const gistOf = (cause: string): string => cause.replace(/ \(.*|\.$/s, '').replace(/^(.{140}).+/s, '$1…');
 
 /** Returns why a running operation cannot go on, or undefined if it can, or if its node is offline. */
 function obstacleOf(

@@ -43,7 +43,7 @@ export const contract = {
       summary: 'What this node knows to depend on itself.',
       access: 'read',
       touches: 'unprotected',
-      input: z.object({ change }),
+      input: z.object({ change, alsoOff: z.array(z.string()).readonly().optional() }),
       output: consequences,
     },
     'status.report': {
@@ -123,7 +123,11 @@ export const contract = {
       role: 'viewer',
       risk: 'read',
       touches: 'unprotected',
-      input: z.strictObject({ node: nodeReference, change }),
+      input: z.strictObject({
+        node: nodeReference,
+        change,
+        alsoOff: z.array(nodeReference).optional().describe('the nodes that go off with it'),
+      }),
       output: consequences,
     },
     'status.features': {

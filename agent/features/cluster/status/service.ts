@@ -192,12 +192,13 @@ export function start(platform: Platform): Service<'status'> {
       },
     },
     overview: () => acceptedOverview(platform),
-    consequences: (member, change) => [
-      ...voteConsequences(platform.members.list(), member, change),
-      ...relays.consequences(member, change),
+    consequences: (member, change, alsoOff) => [
+      ...voteConsequences(platform.members.list(), member, change, alsoOff),
+      ...relays.consequences(member, change, alsoOff),
     ],
     rpc: {
-      'status.own-consequences': ({ change }) => localConsequences(platform, platform.members.self(), change),
+      'status.own-consequences': ({ change, alsoOff }) =>
+        localConsequences(platform, platform.members.self(), change, alsoOff),
       'status.report': ({ bytesMax, meshUptimeMs, knownCodes }, { from }) => {
         checks.noteMeshUptime(platform.members.find(from), meshUptimeMs);
         return fitted(ownReport(), bytesMax, knownCodes);
@@ -218,8 +219,8 @@ export function start(platform: Platform): Service<'status'> {
       },
       'status.allow-absence': (input, { principal }) => expected.set(input, principal),
       'status.absences': () => expected.list(),
-      'status.consequences': ({ node: reference, change }, { signal }) =>
-        collectConsequences(platform, reference, change, signal),
+      'status.consequences': ({ node: reference, change, alsoOff }, { signal }) =>
+        collectConsequences(platform, reference, change, signal, alsoOff),
       'status.features': () => platform.featuresInUse(),
       'status.availability': () => platform.availability(),
       'status.overview': () => platform.overview(),

@@ -6,13 +6,18 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Directory } from './directory.ts';
 import type { Publication } from './public/publication.ts';
 
-export function nameConsequences(directory: Directory, node: NodeView, change: NodeChange): readonly Consequence[] {
+export function nameConsequences(
+  directory: Directory,
+  node: NodeView,
+  change: NodeChange,
+  alsoOff: readonly string[],
+): readonly Consequence[] {
   if (change === 'readdress') return [];
   const isProxy = directory.recordOf(node.aid) !== undefined;
   // A node that was shut down has no record as a proxy, but the names of its own ports still lead to it.
   const serves = ({ service, backends }: Publication): boolean =>
     service === null && backends.length > 0 ? backends.some((backend) => backend.node === node.aid) : isProxy;
-  const others = directory.online().filter((proxy) => proxy.node !== node.aid);
+  const others = directory.online().filter((proxy) => proxy.node !== node.aid && !alsoOff.includes(proxy.node));
   const needsNode = (publication: Publication): boolean =>
     serves(publication) && directory.candidates(publication, publication.address, others).length === 0;
   const affected = directory.publications().filter(needsNode);

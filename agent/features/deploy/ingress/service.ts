@@ -190,8 +190,8 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
       'ingress.key': ({ kind, fingerprint }, { from }) => gateway.keys.share(kind, fingerprint, from),
       'ingress.authority': ({ name }) => gateway.certificates.authorityOf(name),
     },
-    consequences: (node, change) => [
-      ...nameConsequences(directory, node, change),
+    consequences: (node, change, alsoOff) => [
+      ...nameConsequences(directory, node, change, alsoOff),
       ...(node.self && gateway.servesDns ? [dnsConsequence(node, change)] : []),
     ],
     obligations: () => listObligations(platform, gateway),

@@ -297,7 +297,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       ...forecastProblems(diskGuard.forecasts()),
       ...kills.problems(local.report().replicas.map(({ name }) => name)),
     ],
-    consequences: (node, change) => appConsequences(parts, node, change),
+    consequences: (node, change, alsoOff) => appConsequences(parts, node, change, alsoOff),
     obligations: () => obligations.list(local.report()),
     metrics: () => samples(local.report()),
     operations: { 'services.prepare-node': (input) => preparation.perform(input) },

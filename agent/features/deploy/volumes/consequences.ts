@@ -2,27 +2,42 @@
 import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import { type Consequence, isPermanent, type NodeChange } from '#agent/platform/health/consequence.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { canMove } from './holder.ts';
 import { isOnline, nameOf, type Parts } from './parts.ts';
 import { isEmpty, type VolumeSet } from './records.ts';
 import { whyPinned } from './views.ts';
 
-export function volumeConsequences(parts: Parts, node: NodeView, change: NodeChange): readonly Consequence[] {
+export function volumeConsequences(
+  parts: Parts,
+  node: NodeView,
+  change: NodeChange,
+  alsoOff: readonly string[] = [],
+): readonly Consequence[] {
   if (change === 'readdress') return [];
   const sets = parts.sets.local.list('').entries.filter(({ value }) => !isEmpty(value));
   const held = sets.filter(({ value }) => value.holder === node.aid);
   const copied = sets.filter(({ value }) => value.standbys.includes(node.aid)).map(({ key }) => key);
   return [
-    ...held.flatMap(({ key, value }) => holderConsequences(parts, key, value, change)),
-    ...(copied.length === 0 ? [] : [standbyConsequence(copied, node, change)]),
+    ...held.flatMap(({ key, value }) => holderConsequences(parts, key, value, change, alsoOff)),
+    ...(copied.length === 0 ? [] : [standbyConsequence(parts, copied, node, change)]),
   ];
 }
 
-function holderConsequences(parts: Parts, name: string, record: VolumeSet, change: NodeChange): readonly Consequence[] {
+function holderConsequences(
+  parts: Parts,
+  name: string,
+  record: VolumeSet,
+  change: NodeChange,
+  alsoOff: readonly string[],
+): readonly Consequence[] {
   const holder = nameOf(parts, record.holder);
   const volume = { kind: 'volume', name };
-  const [standby] = canMove(record) ? record.standbys.filter((node) => isOnline(parts, node)) : [];
+  const online = canMove(record) ? record.standbys.filter((node) => isOnline(parts, node)) : [];
+  const standby = online.find((node) => !alsoOff.includes(node));
+  if (standby === undefined && online.length > 0)
+    return stoppedApp(parts, name, holder, 'each node with a copy of its volumes goes off too');
   if (standby === undefined) {
     const why =
       record.standbys.length > 0 && canMove(record) ? 'its standbys are offline' : whyPinned(parts, name, record);
@@ -56,8 +71,14 @@ function stoppedApp(parts: Parts, name: string, holder: string, why: string): re
   return [{ kind: 'app', name, impact: 'stops', text, facts: [fact('serving', name), fact('storing', name)] }];
 }
 
-function standbyConsequence(names: readonly string[], node: NodeView, change: NodeChange): Consequence {
+function standbyConsequence(parts: Parts, names: readonly string[], node: NodeView, change: NodeChange): Consequence {
+  const standby = { kind: 'standby', name: node.name, impact: 'degrades' } as const;
+  const staying = parts.platform.members.list().filter((member) => member.aid !== node.aid && !isRemote(member));
+  if (change !== 'stop' && staying.length === 1) {
+    const text = `the volumes of ${namesOf(names)} keep only one copy, because no node remains for a second`;
+    return { ...standby, text, next: 'Add a node, or make sure that you have a backup.' };
+  }
   const until = change === 'stop' ? `${node.name} returns` : 'another node has received one';
   const text = `the volumes of ${namesOf(names)} have one copy fewer until ${until}`;
-  return { kind: 'standby', name: node.name, impact: 'degrades', text };
+  return { ...standby, text };
 }

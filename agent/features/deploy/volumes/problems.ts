@@ -229,7 +229,9 @@ export class Problems {
       (record.isPaused
         ? 'its agent stopped without handing them over'
         : 'no reachable copy is known to be recent enough');
-    const text = `service ${service} waits for ${holder}, which holds its volumes: ${why}`;
+    const mayStillRun = needsNoLease(record) && memberOf(parts, record.holder)?.liveness === 'down';
+    const doubt = mayStillRun ? `. If ${holder} has only lost its network, the service still runs there` : '';
+    const text = `service ${service} waits for ${holder}, which holds its volumes: ${why}${doubt}`;
     return [
       {
         ...problem,

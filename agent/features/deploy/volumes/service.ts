@@ -325,7 +325,7 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       ...nestingProblems(local.all().map(({ set }) => set)),
       ...recovery.problems(),
     ],
-    consequences: (node, change) => volumeConsequences(parts, node, change),
+    consequences: (node, change, alsoOff) => volumeConsequences(parts, node, change, alsoOff),
     obligations: () => problems.obligations(),
     metrics: () => [...samples(parts, local), ...pool.budget.samples()],
     stop: async () => {

@@ -60,6 +60,7 @@ export const contract = {
       'No current key opens the secrets of a backup: the mesh has no recovery key, or has replaced it since the last run.',
     BACKUP_WITHOUT_RESTIC: 'A node cannot run restic, so a backup reads all of its files after any change.',
     BACKUP_DRILL_FAILED: 'An app did not become healthy when a drill started it from its backup.',
+    BACKUP_UNREACHABLE: 'The node that has a backup is offline, so the backup can neither run nor be restored.',
     BACKUP_UNFINISHED: 'The first run of a backup is under way or was interrupted, so the backup is not complete.',
     RESTORE_NEEDED: 'The store is empty, and has no record of the files that a backup holds.',
     RESTORE_RUNNING: 'A node is restoring a backup.',

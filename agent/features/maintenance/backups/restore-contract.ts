@@ -25,7 +25,11 @@ export const restoreContract = {
       risk: 'read',
       touches: 'unprotected',
       input: z.strictObject(restoreRequest.pick({ from: true, app: true, on: true }).partial().shape),
-      output: z.object({ from: z.string(), node: z.object({ aid: z.string(), name: z.string() }).nullable() }),
+      output: z.object({
+        from: z.string(),
+        node: z.object({ aid: z.string(), name: z.string() }).nullable(),
+        offlineNode: z.string().optional().describe('the node that has the backup, if no online node can read it'),
+      }),
     },
     'backups.plan-restore': {
       summary: "Have that node plan a restore. Needs an admin's key.",

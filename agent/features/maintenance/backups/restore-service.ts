@@ -141,7 +141,9 @@ async function locate(
     if (Array.isArray(files) && files.length > 0) return { from: path, node: { aid, name } };
   }
   const host = online.find(({ name }) => hosts.includes(name));
-  return { from: path, node: host === undefined ? null : { aid: host.aid, name: host.name } };
+  if (host !== undefined) return { from: path, node: { aid: host.aid, name: host.name } };
+  const offline = members.list().find(({ name, self, liveness }) => hosts.includes(name) && !self && liveness !== 'up');
+  return { from: path, node: null, ...(offline && { offlineNode: offline.name }) };
 }
 
 export function restoreProblems({ platform, restores }: Parts): Problem[] {

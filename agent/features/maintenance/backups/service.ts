@@ -53,11 +53,12 @@ import {
 import { BACKUP_MISSING, backupObligations, FILES, type Holdings, missingProblem } from './reports/obligations.ts';
 import { acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
+import { isOftenAway } from '#agent/platform/peers/absence.ts';
 import { type ExportPolicy, listState, readBlob, readBlobHere } from './state/exporter.ts';
 import { isRemoteAddress } from './storage/address.ts';
 import { holdLock } from './target/target-lock.ts';
 import { dataPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
-import { backupConsequences } from './reports/consequences.ts';
+import { backupConsequences, unreachableProblems } from './reports/consequences.ts';
 
 const NOTIFICATION_CHARACTERS_MAX = 1_000;
 const CHECK_MS = 10 * SECOND;
@@ -339,7 +340,8 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       ...registry.list().flatMap((backup) => {
         const problem = problemOf(backup, clock.wall());
         const host = members.list().find(({ name }) => name === backup.host);
-        if (problem === undefined || host === undefined) return problem ?? [];
+        if (host === undefined) return problem ?? [];
+        if (problem === undefined) return unreachableProblems(backup, host, isOftenAway(platform, host));
         return [{ ...problem, dependsOn: [fact('online', host.aid), ...(problem.dependsOn ?? [])] }];
       }),
       ...(lostFiles === undefined ? [] : [lostFilesProblem(lostFiles)]),
@@ -348,13 +350,13 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       ...missingProblem(holdings(), clock.wall()),
       ...serviceKeys().flatMap((name) => drillProblem(name, registry.drillOf(name))),
     ],
-    consequences: (node, change) => {
+    consequences: (node, change, alsoOff) => {
       const runnersOf = (path: string): readonly string[] =>
         registry
           .schedules()
           .filter((schedule) => schedule.path === path && schedule.host === ANY_NODE)
           .flatMap((schedule) => scheduler.runnersOf(schedule))
-          .filter((aid) => members.get(aid) !== undefined);
+          .filter((aid) => members.get(aid) !== undefined && !alsoOff.includes(aid));
       return backupConsequences({ all: registry.list(), runnersOf }, node, change);
     },
     obligations: () => backupObligations(holdings(), clock.wall()),

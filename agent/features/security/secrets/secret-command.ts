@@ -32,11 +32,27 @@ export async function set(invocation: Invocation, context: VerbContext): Promise
   );
   const envelope = seal(name, await readValue(invocation.text('file'), signal), readers);
   const steps = [`store the secret ${name} for ${readers.map((reader) => reader.name).join(', ')}`];
+  const stored = (await client.call('secrets.list', {}, { signal })).find((secret) => secret.name === name);
+  const warnings = stored === undefined ? [] : replacementWarnings(stored, readers);
   const run = async (): Promise<undefined> => {
     await approved(client, { ...(await client.call('secrets.set', { name, envelope })), value: null }, context);
     return printStored(await findSecret(client, name), context);
   };
-  return runLocalChange({ plan: { steps }, run }, invocation, context);
+  return runLocalChange({ plan: { steps, warnings }, run }, invocation, context);
+}
+
+/** The new readers replace the old ones, which is easily mistaken for adding one. */
+function replacementWarnings(
+  { name, nodes, dependants }: SecretView,
+  readers: readonly { readonly name: string }[],
+): readonly string[] {
+  const dropped = nodes.filter((node) => !readers.some((reader) => reader.name === node));
+  const losses = dropped.map((node) => {
+    const users = dependants.filter((dependant) => dependant.endsWith(` on ${node}`));
+    const effect = users.length === 0 ? '' : ` It was used by ${users.join(', ')}, which cannot get it any more.`;
+    return `${node} will no longer be able to read ${name}.${effect} To keep that node, add --on ${node}.`;
+  });
+  return [`This replaces the present value of ${name}.`, ...losses];
 }
 
 function printStored(secret: SecretView, { output }: VerbContext): undefined {

@@ -21,6 +21,7 @@ export function storeConsequences(
   storage: StorageNode | undefined,
   node: NodeView,
   change: NodeChange,
+  alsoOff: readonly string[] = [],
 ): readonly Consequence[] {
   if (storage === undefined || change === 'readdress') return [];
   const store = storage.unlocked;
@@ -28,10 +29,15 @@ export function storeConsequences(
     const text = `the node that was asked lacks the store's key, so it cannot say which ${WHAT} are only on ${node.name}`;
     return [unknownConsequence('objects', text, 'Run `robonet store status` on a verified node.')];
   }
-  return [...fileConsequences(store, node, change), ...keyConsequences(store, node, change)];
+  return [...fileConsequences(store, node, change, alsoOff), ...keyConsequences(store, node, change)];
 }
 
-function fileConsequences(store: Unlocked, node: NodeView, change: NodeChange): readonly Consequence[] {
+function fileConsequences(
+  store: Unlocked,
+  node: NodeView,
+  change: NodeChange,
+  alsoOff: readonly string[],
+): readonly Consequence[] {
   const storing = store.env.members().filter(({ isGateway }) => !isGateway);
   if (!storing.some(({ id }) => id === node.aid)) return [];
   const hasOtherNode = store.cluster.reachable().some(({ id, isGateway }) => id !== node.aid && !isGateway);
@@ -41,6 +47,12 @@ function fileConsequences(store: Unlocked, node: NodeView, change: NodeChange): 
     const text = `some ${WHAT} have no known copy on another node than ${node.name}`;
     return [{ ...FILES, impact: isPermanent(change) ? 'loses' : 'stops', text, next: 'See `robonet store status`.' }];
   }
+  if (storing.some(({ id }) => alsoOff.includes(id))) {
+    const text = `${WHAT} whose copies are all on the nodes that go off cannot be read until one of those returns`;
+    return [{ ...FILES, impact: 'degrades', text }];
+  }
+  if (change !== 'stop' && store.env.members().length === 2)
+    return [{ ...FILES, impact: 'degrades', text: `${WHAT} keep only one copy, because no node remains for a second` }];
   const until = change === 'stop' ? `${node.name} returns` : 'another node has received one';
   return [{ ...FILES, impact: 'degrades', text: `some ${WHAT} have one copy fewer until ${until}` }];
 }

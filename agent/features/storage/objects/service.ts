@@ -389,7 +389,7 @@ export function start(platform: Platform): Service<'objects'> {
         ? []
         : [{ name: 'objectsAtRisk', value: status.degraded, text: `store: ${summary(status)}` }];
     },
-    consequences: (node, change) => storeConsequences(lifecycle.engine?.node, node, change),
+    consequences: (node, change, alsoOff) => storeConsequences(lifecycle.engine?.node, node, change, alsoOff),
     drain: (node) => holdingsOn(platform, lifecycle.engine?.node.unlocked, node),
     metrics: () => (lifecycle.engine === undefined ? [] : metricsOf(lifecycle.engine.node)),
     stop: () => {

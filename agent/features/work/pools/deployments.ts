@@ -118,14 +118,16 @@ export class Deployments {
       });
   }
 
-  consequences(node: NodeView, change: NodeChange): readonly Consequence[] {
+  consequences(node: NodeView, change: NodeChange, alsoOff: readonly string[]): readonly Consequence[] {
     const { store, members } = this.#platform;
     const pools = deploymentsIn(store)
       .local.list('')
       .entries.filter(({ key }) => !isTemporary(key))
       .map(({ key: name, value }) => ({
         name,
-        nodes: members.list().filter((member) => obstaclesOf(member, value).length === 0),
+        nodes: members
+          .list()
+          .filter((member) => !alsoOff.includes(member.aid) && obstaclesOf(member, value).length === 0),
       }));
     return poolConsequences(pools, node, change);
   }

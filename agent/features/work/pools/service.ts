@@ -161,7 +161,7 @@ export function start(platform: Platform): Service<'pools'> {
         ...problem,
         scope: 'mesh',
       })),
-    consequences: (node, change) => deployments.consequences(node, change),
+    consequences: (node, change, alsoOff) => deployments.consequences(node, change, alsoOff),
     metrics: () => (server.local()?.views() ?? []).filter(({ name }) => !isTemporary(name)).flatMap(samplesOf),
   };
 }

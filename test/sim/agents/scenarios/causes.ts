@@ -50,6 +50,31 @@ export const scenarios: Record<string, Scenario> = {
     assert(!labelsOf(await noticesOn(a)).includes('Restore the backup'));
   },
 
+  async 'a restore and status say that the node with the backup is offline'(world) {
+    await Owner.setUp(world, 3, 0);
+    const [a, b] = world.machines;
+    await deployApp(world, 'wiki');
+    await world.must('backup run /srv/backup --system-disk --every 24h --on b');
+    world.faults.begin(world.machines);
+    b.powerCut();
+    await sleep(45_000);
+    const { code, err } = await world.robonet('backup restore wiki --dry-run', a);
+    assert.match(err, /the backup in \/srv\/backup is on b, which is offline/);
+    assert.equal(code, 69);
+    assert.match((await world.robonet('status', a)).out, /can neither run nor be restored while b is offline/);
+  },
+
+  async 'status says that a pinned app may still run on a node that is silent'(world) {
+    await Owner.setUp(world, 2, 0);
+    const [a, b] = world.machines;
+    await deployApp(world, 'wiki', 'on: [b]');
+    world.faults.begin(world.machines);
+    world.network.cuts.add((...ends) => ends.includes(b));
+    await sleep(90_000);
+    assert.equal(b.programs('wiki').length, 1);
+    assert.match((await problemOf(a, 'VOLUME_WAITING')).text, /the service still runs there/);
+  },
+
   async 'a device names its removed relay, until the port leads to another member'(world) {
     const { a, b } = await setUpRelay(world);
     b.powerCut();

@@ -3,12 +3,14 @@
  * page, and has announced whatever `status` newly reports after the change.
  */
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodePage } from '#agent/features/interfaces/ui/nodes/node.ts';
 import { panels as networkPanels } from '#agent/features/maintenance/network/panels.ts';
 import { plugStick, stickPath } from '#test/kit/usb-stick.ts';
 import { addDeviceBehind, deployApp, statusOn } from '../dependent-mesh.ts';
 import { FACTS_FOLDER } from '../os/facts.ts';
+import { SHARED_FOLDER } from '../os/files.ts';
 import { sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
 import { preview } from '../page.ts';
@@ -119,6 +121,7 @@ const ANNOUNCEMENTS = {
   OBJECT_REDUNDANCY: () => /stored files/,
   NAME_UNSERVED: () => /printer\.local/,
   BACKUP_FAILED: () => /the backup to \S+ on c ends/,
+  BACKUP_UNREACHABLE: () => /the backup to \S+ on c (?:can neither run nor be restored|ends)/,
   BACKUP_MISSING: () => /no other backup remains/,
   SECRET_EXPOSED: ({ text }) => new RegExp(/the secret \S+/.exec(text)[0]),
   WORKFLOW_SUSPENDED: () => /until an admin takes it over: workflow tidy/,
@@ -197,6 +200,49 @@ export const scenarios: Record<string, Scenario> = {
     for (const way of ['reboot', 'drain', 'readdress', 'close', 'bar']) await mesh.checkPlan(way);
     await mesh.checkAnnounced('shutdown', () => c.shutDown());
     await mesh.checkAnnounced('forget');
+  },
+
+  async 'a plan knows that the nodes of one shutdown cannot take over from each other'(world) {
+    await Owner.setUp(world, 3, 0);
+    await deployApp(world, 'wiki');
+    await sleep(5_000);
+    const planOf = async (targets) => {
+      const { out, err } = await world.robonet(`shutdown ${targets} --dry-run`);
+      return out + err;
+    };
+    const whole = await planOf('--all');
+    assert.match(whole, /Stops: the whole mesh is off[^]*Stops: wiki does not run/);
+    assert.doesNotMatch(whole, /Moves:|At risk:/);
+    await world.must('voters remove c --yes');
+    const { holder } = (await world.machines[0].api('volumes.list'))[0];
+    const pair = await planOf(holder === 'c' ? '--on c --on a --on b' : '--on a --on b');
+    assert.match(pair, /Stops: wiki does not run/);
+    assert.doesNotMatch(pair, /Moves:/);
+  },
+
+  async 'retiring the last but one node says that one copy remains, and repeats its losses at the end'(world) {
+    await Owner.setUp(world, 2, 0);
+    const [a] = world.machines;
+    await deployApp(world, 'wiki');
+    if ((await a.api('volumes.list'))[0].holder === 'b') await world.must('volume move wiki --to a');
+    await world.must(`backup run ${BACKUP} --system-disk --every 24h --on b`);
+    world.faults.begin(world.machines);
+    await sleep(5_000);
+    const { out, err } = await world.robonet('node retire b --yes', a);
+    assert.match(out, /b is no longer a member/);
+    assert.match(err, /the volumes of wiki keep only one copy/);
+    assert.match(err.trim().split('\n').at(-1), /^Lost: /);
+  },
+
+  async 'setting a secret for another node says which node loses it'(world) {
+    await Owner.setUp(world, 2, 0);
+    writeFileSync(`${SHARED_FOLDER}/password`, 'quince');
+    const line = `secret set db --file ${SHARED_FOLDER}/password --on`;
+    await world.must(`${line} b`);
+    for (const words of ['a --dry-run', 'a']) {
+      const { out, err } = await world.robonet(`${line} ${words}`);
+      assert.match(out + err, /replaces the present value of db[^]*b will no longer be able to read db/);
+    }
   },
 
   async 'status reports only what a retirement announced (long)'(world) {

@@ -3,6 +3,7 @@ import type { Change, Outcome, Plan, Runner } from '#agent/platform/changes/chan
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Call } from '#agent/platform/contract/operation.ts';
 import { parseInput } from './plan.ts';
+import { lossReminders } from './wording.ts';
 
 /**
  * Runs a confirmed plan, and returns its outcome. `runnerWith` gets a signal that is aborted when the change has ended,
@@ -33,7 +34,10 @@ export async function applyChange<Given, Input, Resolved, Result>(
       callApproved,
       operate: (kind, input, options) => runner.operate(kind, input, { acceptLosses, onOmission, ...options }),
     });
-    return { ...outcome, skipped: [...(plan.skipped ?? []), ...omissions, ...(outcome.skipped ?? [])] };
+    const skipped = [...(plan.skipped ?? []), ...omissions, ...(outcome.skipped ?? [])];
+    // After minutes of progress, the plan has scrolled out of sight.
+    const reminders = outcome.hasFailed === true ? [] : lossReminders(plan);
+    return { ...outcome, skipped, ...(reminders.length > 0 && { hints: [...reminders, ...(outcome.hints ?? [])] }) };
   } finally {
     ending.abort();
   }

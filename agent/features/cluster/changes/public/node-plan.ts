@@ -23,14 +23,17 @@ export function consequencesOf(
   api: ApiCaller,
   { aid, name }: Pick<NodeView, 'aid' | 'name'>,
   change: NodeChange,
+  alsoOff: readonly string[] = [],
 ): Promise<readonly Consequence[]> {
   const text = `this agent is too old to say what depends on ${name}`;
   const unknown = unknownConsequence(name, text, 'Run `robonet update --everywhere`.');
-  return api.call('status.consequences', { node: aid, change }).catch((error: unknown) => {
-    // Nothing depends on a node that is no member, such as one that leaves before it has finished joining.
-    if (isFault(error, NO_SUCH_NODE)) return [];
-    return ifUnsupported([unknown])(error);
-  });
+  return api
+    .call('status.consequences', { node: aid, change, ...(alsoOff.length > 0 && { alsoOff: [...alsoOff] }) })
+    .catch((error: unknown) => {
+      // Nothing depends on a node that is no member, such as one that leaves before it has finished joining.
+      if (isFault(error, NO_SUCH_NODE)) return [];
+      return ifUnsupported([unknown])(error);
+    });
 }
 
 /**

@@ -25,6 +25,11 @@ function consequenceText({ impact, text, next }: Consequence): string {
   return next === undefined ? sentence : `${sentence} ${next}`;
 }
 
+/** Repeats after a change what its plan announced as lost. */
+export function lossReminders({ consequences = [] }: ShownPlan): string[] {
+  return consequences.filter(({ impact }) => impact === 'loses').map(consequenceText);
+}
+
 /** Returns the sentence about the data that a plan loses, without a full stop, or undefined if it loses nothing. */
 export function lossTextOf({ losses = [], lossText }: ShownPlan): string | undefined {
   if (losses.length === 0) return undefined;

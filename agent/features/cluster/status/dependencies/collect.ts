@@ -26,11 +26,13 @@ export async function collectConsequences(
   reference: string,
   change: NodeChange,
   signal: AbortSignal,
+  companions: readonly string[] = [],
 ): Promise<readonly Consequence[]> {
   const node = platform.members.find(reference);
+  const alsoOff = companions.map((each) => platform.members.find(each).aid).filter((aid) => aid !== node.aid);
   const [known, reported] = await Promise.all([
-    localConsequences(platform, node, change),
-    askNode(platform, node, change, signal),
+    localConsequences(platform, node, change, alsoOff),
+    askNode(platform, node, change, alsoOff, signal),
   ]);
   return mergedConsequences([...known, ...reported]);
 }
@@ -40,9 +42,10 @@ export async function localConsequences(
   platform: Platform,
   node: NodeView,
   change: NodeChange,
+  alsoOff: readonly string[] = [],
 ): Promise<readonly Consequence[]> {
   const holdings = isPermanent(change) ? await platform.workloads.holdings(node.aid) : [];
-  const answers = platform.consequences(node, change);
+  const answers = platform.consequences(node, change, alsoOff);
   const onlyCopies = holdings.filter(mayBeOnlyCopy).map((holding) => onlyCopyConsequence(holding, node, answers));
   return mergedConsequences([...onlyCopies, ...answers]);
 }
@@ -67,6 +70,7 @@ async function askNode(
   { members, rpc }: Platform,
   node: NodeView,
   change: NodeChange,
+  alsoOff: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly Consequence[]> {
   if (node.self) return [];
@@ -76,7 +80,12 @@ async function askNode(
   }
   if (change === 'ban' || node.liveness !== 'up') return [];
   try {
-    return await rpc.call(node.aid, 'status.own-consequences', { change }, { signal, timeoutMs: ASK_TIMEOUT_MS });
+    return await rpc.call(
+      node.aid,
+      'status.own-consequences',
+      { change, alsoOff },
+      { signal, timeoutMs: ASK_TIMEOUT_MS },
+    );
   } catch (error) {
     if (signal.aborted) throw error;
     const isOlder = isUnsupportedByPeer(error);

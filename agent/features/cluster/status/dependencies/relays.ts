@@ -78,9 +78,10 @@ export class Relays {
     return cutOff;
   }
 
-  consequences(node: NodeView, change: NodeChange): readonly Consequence[] {
+  consequences(node: NodeView, change: NodeChange, alsoOff: readonly string[]): readonly Consequence[] {
     const { members, settings } = this.#platform;
-    const isOtherWayIn = (relay: string): boolean => relay !== node.aid && isOnline(members.get(relay));
+    const isOtherWayIn = (relay: string): boolean =>
+      relay !== node.aid && !alsoOff.includes(relay) && isOnline(members.get(relay));
     const devices = [...this.#relaysByDevice()]
       .filter(([, relays]) => relays.includes(node.aid) && !relays.some(isOtherWayIn))
       .flatMap(([aid]) => members.get(aid) ?? []);

@@ -1,6 +1,13 @@
 import { expect, test } from 'vitest';
 import { voteConsequences } from './votes.ts';
 
+test('voters that go off together are counted together, and give one answer', () => {
+  const members = ['a', 'b', 'c'].map((name) => ({ aid: name, name, voter: true, liveness: 'up' }));
+  const answer = voteConsequences(members, members[0], 'stop', ['b']);
+  expect(answer).toMatchObject([{ impact: 'stops', text: expect.stringMatching(/^while a\W+(and )?b are off/) }]);
+  expect(voteConsequences(members, members[1], 'stop', ['a'])).toEqual(answer);
+});
+
 /** Each word is a member: `v` votes, and `-` is offline. The first is taken out. */
 test.each([
   ['m v v v', 'stop', undefined],

@@ -10,7 +10,7 @@ export const APP_WORDINGS: Wordings = {
   SERVICE_DEGRADED: [
     '{apps} {lacks|lack} a node to run on',
     UNKNOWN,
-    'Switch all nodes on, or see what the app needs.',
+    'See what the app needs. If a node is off, switch it on.',
   ],
   SERVICE_STALLED: ['The latest version of {apps} is not running', UNKNOWN],
   SERVICE_FILLS_DISK: ['{apps} took too much disk space', 'roboNet has stopped it, and kept what it had saved.'],

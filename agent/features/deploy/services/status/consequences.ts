@@ -11,9 +11,14 @@ import type { Parts } from '../cluster/parts.ts';
 import { followedDevicesOf, lackedDevices } from '../placement/devices.ts';
 import type { Assignment } from '../records/records.ts';
 
-export function appConsequences(parts: Parts, node: NodeView, change: NodeChange): readonly Consequence[] {
+export function appConsequences(
+  parts: Parts,
+  node: NodeView,
+  change: NodeChange,
+  alsoOff: readonly string[],
+): readonly Consequence[] {
   if (change === 'readdress') return [];
-  const others = parts.platform.members.online().filter(({ aid }) => aid !== node.aid);
+  const others = parts.platform.members.online().filter(({ aid }) => aid !== node.aid && !alsoOff.includes(aid));
   const assigned = parts.nodes.assignedTo(node.aid);
   // After a failover, an app may wait on another node for the device that is plugged into this node.
   const waiting = parts.records
@@ -22,7 +27,7 @@ export function appConsequences(parts: Parts, node: NodeView, change: NodeChange
     .filter(({ name }) => !assigned.some((app) => app.name === name))
     .filter(({ spec }) => spec.replicas > 0 && spec.mode !== 'global' && followedDevicesOf(spec).length > 0)
     .filter(({ spec }) => hasDevices(node, spec) && !others.some((other) => hasDevices(other, spec)));
-  return [...assigned, ...waiting].map((app) => consequenceFor(parts, app, { node, change, others }));
+  return [...assigned, ...waiting].map((app) => consequenceFor(parts, app, { node, change, alsoOff, others }));
 }
 
 type App = Pick<Assignment, 'name' | 'spec'>;
@@ -32,6 +37,7 @@ const hasDevices = (node: NodeView, spec: App['spec']): boolean => lackedDevices
 interface Situation {
   readonly node: NodeView;
   readonly change: NodeChange;
+  readonly alsoOff: readonly string[];
   /** The members that stay online. */
   readonly others: readonly NodeView[];
 }
@@ -62,7 +68,7 @@ function consequenceFor(parts: Parts, assignment: App, situation: Situation): Co
 function whyNoMove(
   { platform, nodes, volumes }: Parts,
   { name, spec }: App,
-  { node, change }: Situation,
+  { node, change, alsoOff }: Situation,
   free: readonly NodeView[],
 ): string | undefined {
   const onlyDevice = followedDevicesOf(spec).find((device) =>
@@ -72,12 +78,12 @@ function whyNoMove(
   if (spec.on.length === 1) return `it is pinned to ${node.name}`;
   if (volumes.holderOf(name, spec)?.canMove === false) return `a volume of it is only on ${node.name}`;
   const [first, ...more] = free.filter((other) => isSelected(other, spec));
-  if (first === undefined) return 'no other node that may run it is online';
+  if (first === undefined) return `no other node that may run it ${alsoOff.length > 0 ? 'stays' : 'is'} online`;
   if ([first, ...more].every((other) => nodes.obstacles(other, name, spec).length > 0))
     return `no other node can take it (${first.name}: ${nodes.obstacles(first, name, spec).join(', ')})`;
   if (change !== 'stop') return undefined;
   if (spec.failover === 'manual') return 'its failover is manual';
-  const staying = platform.members.list().filter(({ aid }) => aid !== node.aid);
+  const staying = platform.members.list().filter(({ aid }) => aid !== node.aid && !alsoOff.includes(aid));
   const hasQuorum = (quorumMargin({ mesh: platform.node.ownStatus().mesh, nodes: staying }) ?? 0) >= 0;
   return hasQuorum ? undefined : 'too few voters stay online to move it';
 }

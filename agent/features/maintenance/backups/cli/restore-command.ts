@@ -63,7 +63,9 @@ export async function restoreBackup(
   context: VerbContext,
 ): Promise<number | undefined> {
   const isDryRun = invocation.flag('dryRun');
-  if (isDryRun) await clientFor(invocation).checkRole('objects.restore', context.signal);
+  // Without --from, the first call is `backups.locate`, which needs a higher role.
+  const isLocated = invocation.text('from') === undefined;
+  if (isDryRun && !isLocated) await clientFor(invocation).checkRole('objects.restore', context.signal);
   const app = invocation.text('app') ?? invocation.text('volume')?.split('/')[0];
   if (app !== undefined && invocation.argument(0) !== undefined)
     throw new Fault('RN-CLI-001', '--app and --volume take no name of an object');

@@ -3,11 +3,12 @@ import { posix } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
 import { readRecoveryFile, type RecoveryFile } from '#agent/features/storage/objects/public/recovery-file.ts';
 import { rethrowLocal } from '#agent/features/storage/objects/public/transfer.ts';
-import { isFault } from '#core/errors/fault.ts';
+import { ignoreFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { recoveryFileOfMesh } from './key-command.ts';
+import { readerOf } from '../public/located.ts';
 import { type OpenBackup, requireBackup } from '../target/open-backup.ts';
 import { openOnNode, openTarget, type Target, type TargetAccess } from '../target/target.ts';
 
@@ -76,11 +77,7 @@ async function findTarget(
 
 async function nodeWithDisk(from: string, invocation: Invocation): Promise<string | undefined> {
   const on = invocation.text('on');
-  try {
-    return (await clientFor(invocation).call('backups.locate', { from, on })).node?.name ?? on;
-  } catch (error) {
-    // A backup can be listed without an agent.
-    if (isFault(error)) return on;
-    throw error;
-  }
+  // A backup can be listed without an agent.
+  const located = await clientFor(invocation).call('backups.locate', { from, on }).catch(ignoreFault);
+  return (located && readerOf(located))?.name ?? on;
 }

@@ -10,6 +10,7 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, faultFromReport, ignoreFault, isFault } from '#core/errors/fault.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { Signer } from '#mesh/driver/operator/signer.ts';
+import { readerOf } from './located.ts';
 import { restoreKind } from './restore-kind.ts';
 import { emptyReport, type RestoreEvent, type RestoreReport, type RestoreSummary } from './restore.ts';
 import { DAMAGED, errors, isTargetFault } from '../storage/errors.ts';
@@ -150,7 +151,7 @@ export async function planOnNode(
   { node: chosen, ...input }: Omit<InputOf<Api['backups.plan-restore']>, 'node'> & { node?: string | undefined },
 ): Promise<{ node: string; id: string; summary: RestoreSummary }> {
   const { from } = input.request;
-  const node = chosen ?? (await api.call('backups.locate', { from })).node?.aid;
+  const node = chosen ?? readerOf(await api.call('backups.locate', { from }))?.aid;
   if (node === undefined) throw new Fault(errors['RN-BACKUP-004'], `no online node can read ${from}`);
   const { plan, end } = await collect(api.stream('backups.plan-restore', { node, ...input }), () => undefined);
   if (plan === undefined || end !== null) throw end ?? new Fault(errors['RN-BACKUP-011'], 'the node made no plan');

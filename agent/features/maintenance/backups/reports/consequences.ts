@@ -1,10 +1,11 @@
 /** What happens to the backups whose disk or credentials a node has when it is taken out. Pure. */
 import { type Consequence, isPermanent, type NodeChange } from '#agent/platform/health/consequence.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Destination } from '../model/schemas.ts';
 import { isRemoteAddress } from '../storage/address.ts';
-import { titleOf } from './report.ts';
+import { labelOf, titleOf } from './report.ts';
 
 export interface Backups {
   readonly all: readonly Destination[];
@@ -36,4 +37,22 @@ export function backupConsequences(backups: Backups, node: NodeView, change: Nod
       next: `${hasDisk ? 'Keep that disk. ' : ''}Schedule a backup on another node.`,
     };
   });
+}
+
+/** Says that a good backup is out of reach, before its next run is overdue. `host` is the node that has its disk. */
+export function unreachableProblems(backup: Destination, host: NodeView, mayBeAway: boolean): readonly Problem[] {
+  const isOffline = !host.self && (host.liveness === 'down' || host.liveness === 'stopped');
+  if (!isOffline || mayBeAway || backup.schedule === null || backup.lastGood === null) return [];
+  return [
+    {
+      code: 'BACKUP_UNREACHABLE',
+      severity: 'notice',
+      scope: 'mesh',
+      subject: titleOf(backup),
+      title: labelOf(backup),
+      text: `${titleOf(backup)} can neither run nor be restored while ${host.name} is offline`,
+      next: `Bring ${host.name} back online.`,
+      dependsOn: [fact('online', host.aid)],
+    },
+  ];
 }

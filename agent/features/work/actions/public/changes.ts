@@ -11,6 +11,14 @@ import type { ActAnswer } from './request.ts';
 /** Matches the reasons that agents give for skipping a node that cannot be reached. */
 const UNREACHABLE = /offline|reach/;
 
+const WHOLE_MESH_OFF: Consequence = {
+  kind: 'mesh',
+  name: 'mesh',
+  impact: 'stops',
+  text: 'the whole mesh is off, with its apps, files and backups',
+  next: 'Only somebody at the machines can switch them on again.',
+};
+
 export const actOnNodes = defineChange({
   name: 'actions.act',
   summary: 'Reboot or shut down nodes, restart a system service on them, or update their packages.',
@@ -41,9 +49,15 @@ export const actOnNodes = defineChange({
   run: (answer, context) => performAction(context.input, answer, context),
 });
 
-async function consequencesOfStops(api: ApiCaller, { targets }: ActAnswer): Promise<readonly Consequence[]> {
-  const ofEach = await Promise.all(targets.map((target) => consequencesOf(api, target, 'stop')));
-  return mergedConsequences(ofEach.flat());
+/** Nodes reboot one at a time, but those that are shut down end up off together. */
+async function consequencesOfStops(api: ApiCaller, { action, targets }: ActAnswer): Promise<readonly Consequence[]> {
+  const together = action === 'shutdown' && targets.length > 1 ? targets.map(({ aid }) => aid) : [];
+  const ofEach = await Promise.all(targets.map((target) => consequencesOf(api, target, 'stop', together)));
+  const consequences = mergedConsequences(ofEach.flat());
+  if (together.length === 0) return consequences;
+  const { nodes } = await api.call('status', {});
+  const isMeshLeft = nodes.some(({ aid, self, liveness }) => (self || liveness === 'up') && !together.includes(aid));
+  return isMeshLeft ? consequences : [WHOLE_MESH_OFF, ...consequences.filter(({ kind }) => kind === 'app')];
 }
 
 export const changes = [actOnNodes];
