@@ -66,6 +66,7 @@ export const outputs = defineOutputs({
       id: text,
       steps,
       sentence: text.optional().describe('after a correction, the whole sentence to pass to `language.run`'),
+      ignored: z.array(text).optional().describe('words of a question that the plan does not account for'),
       summary: text,
       targets: z.array(name),
       risk: text,
@@ -99,6 +100,7 @@ export const outputs = defineOutputs({
     templates: z.array(z.strictObject({ template: text, changes: flag })),
     lists: z.record(text, z.array(text)),
     words: z.array(text).optional(),
+    phrasings: z.array(text).optional().describe('broader templates, for a language model'),
     menu: z.array(z.strictObject({ topic: text, label: text, template: text })).optional(),
   }),
 });

@@ -24,11 +24,12 @@ export const documents = {
 
 export const outputs = defineOutputs({
   ask: z.array(queryOutcome),
+  // The other fields of a query's declaration are for roboNet's own clients, and are not published.
   'queries.installed': z.array(
-    z.object({
+    z.looseObject({
       name: text,
       summary: text,
-      columns: z.array(z.object({ name: text, unit: text, text })),
+      columns: z.array(z.looseObject({ name: text, unit: text, text })),
       tookMsMax: count,
     }),
   ),
