@@ -55,6 +55,8 @@ import type { Holding, Workloads } from './workloads/workloads.ts';
 
 import type * as z from 'zod';
 import type { FeatureStore } from './store/store.ts';
+import type { JsonOf } from './documents/shared.ts';
+import type { overviewItem, serviceAvailability } from './documents/status.ts';
 
 /** The help topics in order: each heading, and its word in `robonet help TOPIC`. */
 export const HELP_TOPICS = {
@@ -211,22 +213,10 @@ export interface Sample {
 }
 
 /** A mesh-wide figure under the headline of `robonet status`, such as `{ name: 'tasks', value: 3, text: '3 tasks running' }`. */
-export interface OverviewItem {
-  readonly name: string;
-  readonly value: number;
-  readonly text: string;
-  /** Detail lines. If present, `text` gets a line of its own, and `--verbose` prints these lines instead. */
-  readonly lines?: readonly string[];
-}
+export type OverviewItem = JsonOf<typeof overviewItem>;
 
 /** Which node failures a service survives, for `robonet status`. */
-export interface Availability {
-  readonly service: string;
-  /** Names of the nodes of which any one may fail. */
-  readonly survives: readonly string[];
-  /** The description that is printed after the service's name. */
-  readonly text: string;
-}
+export type Availability = JsonOf<typeof serviceAvailability>;
 
 export interface NodeApp {
   readonly name: string;

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { API_VERSION, ERROR_TRAILER, INPUT_HEADER, STREAM_ERRORS_HEADER, STREAM_TYPES } from '#agent/api/protocol.ts';
 import { documents as statusDocuments } from '#agent/features/cluster/status/public/documents.ts';
-import { taskView } from '#agent/features/work/tasks/documents.ts';
+import { taskView } from '#agent/features/work/tasks/public/outputs.ts';
 import { mesh } from '#agent/platform/documents/mesh.ts';
 import { node } from '#agent/platform/documents/node.ts';
 import { command } from '#agent/platform/documents/waiting.ts';

@@ -1,6 +1,14 @@
 /** Field schemas that all JSON documents share, so that each field has the same description everywhere. */
 import * as z from 'zod';
 
+/** Makes a type read-only at every depth. An optional field may be absent but not `undefined`, as in JSON. */
+type Json<Value> = Value extends object
+  ? { readonly [Key in keyof Value]: Json<Exclude<Value[Key], undefined>> }
+  : Value;
+
+/** The type of the values that a schema describes. Import the schema with `import type`, so that it is not loaded. */
+export type JsonOf<Schema> = Json<z.output<Schema>>;
+
 export const text = z.string();
 
 export const flag = z.boolean();

@@ -14,10 +14,10 @@ import type { Preview } from '#mesh/ledger/request-progress.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 
 const targets = z.array(nodeReference).max(APPROVAL_LIMITS.targetsMax);
-const operator = z.strictObject({
+export const operator = z.strictObject({
   name: z.string().regex(OPERATOR_NAME),
   role: z.enum(OPERATOR_ROLES),
-  key: z.string().max(64),
+  key: z.string().max(64).describe('the public key'),
 });
 const operation = z.strictObject({
   name: z.string().max(100),
@@ -92,7 +92,10 @@ export const contract = {
       risk: 'read',
       touches: 'unprotected',
       input: z.strictObject({ request: requestNumber }),
-      output: z.custom<{ readonly entry: string; readonly transaction?: string }>(),
+      output: z.strictObject({
+        entry: text,
+        transaction: text.optional().describe('the store transaction that it names'),
+      }),
     },
     'approvals.endorse': {
       summary: "Submit an admin's signed confirmation or cancellation.",
@@ -120,7 +123,7 @@ export const contract = {
       risk: 'read',
       touches: 'unprotected',
       input: nothing,
-      output: z.custom<readonly OperatorView[]>(),
+      output: z.array(operator).readonly(),
     },
     'approvals.add-operator': {
       summary: 'Add an operator.',

@@ -4,12 +4,7 @@ import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { defineOutputs, requested } from '#agent/platform/documents/outputs.ts';
 import { count, documentOf, fieldsOf, flag, text } from '#agent/platform/documents/shared.ts';
 import { command, risk } from '#agent/platform/documents/waiting.ts';
-
-const operator = z.strictObject({
-  name: text,
-  role: z.enum(['admin', 'user', 'viewer']),
-  key: text.describe('the public key'),
-});
+import { operator } from './contract.ts';
 
 export const documents = {
   operators: documentOf('operators', { operators: z.array(operator) }).describe('`operator list`'),
@@ -72,11 +67,6 @@ export const outputs = defineOutputs({
     admins: count.optional().describe('how many admins must sign, if more than one'),
     waitingFor: text.nullable().describe('what it would wait for after approval'),
   }),
-  'approvals.entry': z.strictObject({
-    entry: text,
-    transaction: z.string().optional().describe('the store transaction that it names'),
-  }),
-  'approvals.operators': z.array(operator),
   'approvals.add-operator': requested(z.unknown()),
   'approvals.revoke-operator': requested(z.unknown()),
   drill: requested(z.null()),

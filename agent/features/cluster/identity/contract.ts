@@ -9,6 +9,7 @@ import { NEXT_KEY_CHARACTERS_MAX } from '#mesh/hcth/next-key.ts';
 import type { ClosedView, Ordered } from '#mesh/node/state/views.ts';
 import { LOSES_ONLY_COPIES } from '#agent/features/cluster/members/public/errors.ts';
 import { barInput, forgetNextKeyInput, unbarInput } from './public/inputs.ts';
+import { aid, count } from '#agent/platform/documents/shared.ts';
 
 /** This node's own identity, safe to print. */
 export interface IdentityView {
@@ -61,7 +62,7 @@ export const contract = {
         document: z.string().min(2).max(IDENTITY_DOCUMENT_CHARACTERS_MAX).nullable().default(null),
         dryRun: z.boolean().default(false),
       }),
-      output: z.custom<{ readonly rotation: number; readonly aid: string }>(),
+      output: z.strictObject({ rotation: count.describe('rotation number'), aid }),
     },
     'identity-document': {
       summary: 'The public document of an identity.',

@@ -13,6 +13,7 @@ import {
   text,
   wall,
 } from '#agent/platform/documents/shared.ts';
+import { contract } from './contract.ts';
 
 export const documents = {
   barred: documentOf('barred', { node: z.strictObject({ aid, fingerprint, name }), reason: text }).describe(
@@ -49,8 +50,7 @@ export const documents = {
     replaces: z.array(closed).describe('closed identities that this node replaced'),
   }).describe('`identity show`'),
   rotation: documentOf('rotation', {
-    rotation: count.describe('rotation number'),
-    aid,
+    ...contract.api.rotate.output.shape,
     recovered: z.literal(true).optional().describe('signed with the next key only'),
   }).describe('`identity rotate`, `identity recover`'),
   'robonet-identity': documentOf('robonet-identity', {
@@ -80,7 +80,6 @@ export const documents = {
 
 export const outputs = defineOutputs({
   identity: fieldsOf(documents.identity),
-  rotate: fieldsOf(documents.rotation).omit({ recovered: true }),
   'identity-document': documents['robonet-identity'],
   'export-next-key': documents['robonet-identity'],
   bar: requested(namedIdentity),

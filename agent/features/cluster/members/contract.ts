@@ -192,7 +192,7 @@ export const contract = {
       risk: 'read',
       touches: 'unprotected',
       input: z.strictObject({ node: nodeReference }),
-      output: z.custom<{ readonly rttMs: number }>(),
+      output: z.strictObject({ rttMs: z.number() }),
     },
   },
 } as const satisfies Contract;

@@ -126,5 +126,4 @@ export const outputs = defineOutputs({
   forget: requested(node),
   close: requested(closed),
   trust: fieldsOf(documents.trust.options[1]).omit({ file: true }),
-  ping: z.strictObject({ rttMs: millis }),
 });

@@ -103,7 +103,7 @@ export const contract = {
       safeguard: 'transient',
       timeline: 'report a failed card or update',
       input: z.strictObject({ about: z.enum(SUBJECTS), text: z.string().min(1).max(REPORT_CHARACTERS_MAX) }),
-      output: z.custom<{ readonly heard: number }>(),
+      output: z.strictObject({ heard: z.number().describe('nodes that recorded the event, including this one') }),
     },
     blink: {
       summary: 'Flash the LED of a node.',
@@ -113,7 +113,7 @@ export const contract = {
       safeguard: 'transient',
       timeline: 'flash the LED of {node}',
       input: z.strictObject({ node: nodeReference }),
-      output: z.custom<{ readonly name: string; readonly signs: string }>(),
+      output: z.strictObject({ name: z.string(), signs: z.string().describe('the visible signal') }),
     },
   },
   events: {

@@ -1,10 +1,10 @@
 /** What the onboarding commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
-import { defineOutputs } from '#agent/platform/documents/outputs.ts';
-import { count, documentOf, fieldsOf, flag, name, text } from '#agent/platform/documents/shared.ts';
+import { documentOf, flag, name, text } from '#agent/platform/documents/shared.ts';
 import { command, pending, request } from '#agent/platform/documents/waiting.ts';
 import { roleView } from './colonize/assignment.ts';
 import { pcView } from './public/pcs.ts';
+import { contract } from './contract.ts';
 
 export const documents = {
   requests: documentOf('requests', {
@@ -22,10 +22,8 @@ export const documents = {
       .describe('cards with an unused invitation whose boards have not been seen'),
     pcs: z.array(pcView).optional().describe('PCs that have started from the network'),
   }).describe('`requests`'),
-  reported: documentOf('reported', {
-    heard: count.describe('nodes that recorded the event, including this one'),
-  }).describe('`invite failed`'),
-  blink: documentOf('blink', { name: text, signs: text.describe('the visible signal') }).describe('`blink NODE`'),
+  reported: documentOf('reported', contract.api.report.output.shape).describe('`invite failed`'),
+  blink: documentOf('blink', contract.api.blink.output.shape).describe('`blink NODE`'),
   seed: documentOf('seed', {
     state: z.enum(['followed', 'bad', 'missing']),
     reason: text.nullable().optional().describe('why the seed is invalid'),
@@ -48,5 +46,3 @@ export const documents = {
     role: roleView.optional().describe('the role that moves between nodes'),
   }).describe('`colonize`'),
 } as const;
-
-export const outputs = defineOutputs({ report: fieldsOf(documents.reported), blink: fieldsOf(documents.blink) });

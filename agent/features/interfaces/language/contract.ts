@@ -3,7 +3,9 @@ import * as z from 'zod';
 import type { Graph } from '#agent/features/work/workflows/public/plans/graph.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nothing } from '#agent/platform/contract/inputs.ts';
-import type { AskedChange, PageTarget, Cell } from '#agent/platform/contract/vocabulary.ts';
+import type { AskedChange, PageTarget } from '#agent/platform/contract/vocabulary.ts';
+import type { JsonOf } from '#agent/platform/documents/shared.ts';
+import type { sentenceResult, speechGrammar } from './documents.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 
 export interface SentencePlan {
@@ -47,32 +49,10 @@ export type Interpretation =
       readonly page?: PageTarget;
     };
 
-export interface SentenceResult {
-  readonly id: string;
-  /** The answer, as one plain sentence. */
-  readonly answer: string;
-  /** Details with formatted values, exceptions first. The keys are the headings. */
-  readonly rows: readonly Readonly<Record<string, Cell>>[];
-  /**
-   * The ID of the high-risk request that the sentence made, or null if it made none. Follow it with the `request`
-   * method.
-   */
-  readonly request: string | null;
-}
+export type SentenceResult = JsonOf<typeof sentenceResult>;
 
 /** The sentences to offer to a speech recogniser. The parser accepts many more. */
-export interface SpeechGrammar {
-  /** Lower-case templates with `(either|or)`, `[optional]` and `{list}`. `changes` marks those that need confirmation. */
-  readonly templates: readonly { readonly template: string; readonly changes: boolean }[];
-  /** The spoken entries of each list, such as `node: ['pi attic']`. The parser accepts them in this form. */
-  readonly lists: Readonly<Record<string, readonly string[]>>;
-  /** Further words that the parser accepts, for a recogniser that does not need whole templates. */
-  readonly words?: readonly string[];
-  /** Broader templates, for a language model. Not each of their sentences has a plan, and a list may be missing. */
-  readonly phrasings?: readonly string[];
-  /** One plain template for each operation of a feature. The order does not depend on the mesh, and a list may be empty. */
-  readonly menu?: readonly { readonly topic: string; readonly label: string; readonly template: string }[];
-}
+export type SpeechGrammar = JsonOf<typeof speechGrammar>;
 
 const sentence = z.string().max(LIMITS.charactersMax);
 

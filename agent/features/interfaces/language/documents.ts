@@ -59,6 +59,39 @@ const change = z
   .optional()
   .describe('the change that it asks for, as `changes.plan` takes it');
 
+export const sentenceResult = z.strictObject({
+  id: text,
+  answer: text.describe('one plain sentence'),
+  rows: answerRows.describe('details with formatted values, exceptions first; the keys are the headings'),
+  request: requestId,
+});
+
+export const speechGrammar = z.strictObject({
+  templates: z.array(
+    z.strictObject({
+      template: text.describe('in lower case, with `(either|or)`, `[optional]` and `{list}`'),
+      changes: flag.describe('its sentences need confirmation'),
+    }),
+  ),
+  lists: z
+    .record(text, z.array(text))
+    .describe('the spoken entries of each list, such as `"node": ["pi attic"]`; the parser accepts them in this form'),
+  words: z
+    .array(text)
+    .optional()
+    .describe('further words that the parser accepts, for a recogniser that does not need whole templates'),
+  phrasings: z
+    .array(text)
+    .optional()
+    .describe('broader templates, for a language model; some sentences have no plan, and a list may be missing'),
+  menu: z
+    .array(z.strictObject({ topic: text, label: text, template: text }))
+    .optional()
+    .describe(
+      'one plain template for each operation of a feature, in an order that does not depend on the mesh; a list may be empty',
+    ),
+});
+
 export const outputs = defineOutputs({
   'language.plan': z.union([
     z.strictObject({
@@ -90,17 +123,6 @@ export const outputs = defineOutputs({
       change,
     }),
   ]),
-  'language.run': z.strictObject({
-    id: text,
-    answer: text.describe('one plain sentence'),
-    rows: answerRows,
-    request: requestId,
-  }),
-  'language.grammar': z.strictObject({
-    templates: z.array(z.strictObject({ template: text, changes: flag })),
-    lists: z.record(text, z.array(text)),
-    words: z.array(text).optional(),
-    phrasings: z.array(text).optional().describe('broader templates, for a language model'),
-    menu: z.array(z.strictObject({ topic: text, label: text, template: text })).optional(),
-  }),
+  'language.run': sentenceResult,
+  'language.grammar': speechGrammar,
 });

@@ -141,7 +141,7 @@ export const contract = {
         digest: z.string().regex(/^[0-9a-f]{128}$/),
         offset: z.int().min(0),
       }),
-      output: z.custom<{ readonly data: string }>(),
+      output: z.strictObject({ data: z.string().describe('base64') }),
     },
   },
   events: {

@@ -1,9 +1,8 @@
 /** What the update commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
 import { defineOutputs, requested } from '#agent/platform/documents/outputs.ts';
-import { party } from '#agent/platform/documents/results.ts';
 import { documentOf, flag, name, text } from '#agent/platform/documents/shared.ts';
-import { offerSchema } from './install/offer.ts';
+import { offerBySchema } from './install/offer.ts';
 import { updateStatus } from './public/schemas.ts';
 
 const release = z.strictObject({ version: text, build: text });
@@ -31,6 +30,5 @@ export const documents = {
 
 export const outputs = defineOutputs({
   'push-agent': requested(z.null()),
-  releases: z.array(z.strictObject({ node: party, offer: offerSchema })),
-  'release-read': z.strictObject({ data: text.describe('base64') }),
+  releases: z.array(offerBySchema),
 });

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { text } from '#agent/platform/documents/shared.ts';
+import { fingerprint, text } from '#agent/platform/documents/shared.ts';
 import { TASK_LIMITS } from '#agent/features/work/tasks/public/limits.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { address, nothing, requestNumber } from '#agent/platform/contract/inputs.ts';
@@ -39,7 +39,7 @@ export const contract = {
       safeguard: 'transient',
       timeline: 'create a federation card',
       input: z.strictObject({ doors: z.array(address).max(FEDERATION_LIMITS.endpointsMax) }),
-      output: z.custom<{ readonly card: string; readonly fingerprint: string }>(),
+      output: z.strictObject({ card: text, fingerprint }),
     },
     'federation-read': {
       summary: 'Decode the card or fingerprint of another mesh.',

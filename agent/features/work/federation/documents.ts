@@ -14,6 +14,7 @@ import {
   text,
   wall,
 } from '#agent/platform/documents/shared.ts';
+import { contract } from './contract.ts';
 
 const askedSite = z.strictObject({
   id: text,
@@ -78,7 +79,9 @@ export const documents = {
       .describe('meshes that asked to federate and have not been added'),
     asked: z.array(askedSite).describe("this mesh's requests to others, newest first"),
   }).describe('`federation`'),
-  'federation-card': documentOf('federation-card', { card: text, fingerprint }).describe('`federation card`'),
+  'federation-card': documentOf('federation-card', contract.api['federation-card'].output.shape).describe(
+    '`federation card`',
+  ),
   'federation-set': documentOf('federation-set', {
     name: text,
     fingerprint,
@@ -91,7 +94,6 @@ export const documents = {
 
 export const outputs = defineOutputs({
   federation: fieldsOf(documents.federation),
-  'federation-card': fieldsOf(documents['federation-card']),
   'federation-read': documents.federation.shape.sites.element.pick({
     aid: true,
     fingerprint: true,

@@ -95,14 +95,23 @@ export const answer = z.object({
 });
 export type Answer = z.infer<typeof answer>;
 
-export type ChatEvent =
-  | { readonly kind: 'waiting'; readonly reason: string }
-  /** A striker has begun to answer. With `canContinue`, a failover can usually keep the text so far. */
-  | { readonly kind: 'start'; readonly node: string; readonly model: string; readonly canContinue?: boolean }
-  | { readonly kind: 'text'; readonly text: string; readonly isReasoning: boolean }
-  /** The request moved to another striker. With `restarts`, the caller must discard the text so far. */
-  | { readonly kind: 'failover'; readonly why: string; readonly restarts: boolean }
-  | { readonly kind: 'done'; readonly answer: Answer };
+const chatEvent = z.union([
+  z.strictObject({ kind: z.literal('waiting'), reason: z.string() }),
+  z.strictObject({
+    kind: z.literal('start'),
+    node: z.string(),
+    model: z.string(),
+    canContinue: z.boolean().optional().describe('a failover can usually keep the text so far'),
+  }),
+  z.strictObject({ kind: z.literal('text'), text: z.string(), isReasoning: z.boolean() }),
+  z.strictObject({
+    kind: z.literal('failover'),
+    why: z.string().describe('why the request moved to another striker'),
+    restarts: z.boolean().describe('the caller must discard the text so far'),
+  }),
+  z.strictObject({ kind: z.literal('done'), answer }),
+]);
+export type ChatEvent = z.infer<typeof chatEvent>;
 
 export const verdict = z.object({
   text: z.string().nullable().describe("the majority's answer; null without a majority"),
@@ -215,7 +224,7 @@ export const contract = {
       timeline: 'prompt language models',
       isFrequent: true,
       input: z.strictObject({ request: chatRequest, ...requestOptions.shape }),
-      output: z.custom<ChatEvent>(),
+      output: chatEvent,
       streams: 'items',
     },
     'forge.jury': {

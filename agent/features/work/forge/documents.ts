@@ -1,6 +1,4 @@
-import * as z from 'zod';
-import { defineOutputs } from '#agent/platform/documents/outputs.ts';
-import { documentOf, flag, text } from '#agent/platform/documents/shared.ts';
+import { documentOf } from '#agent/platform/documents/shared.ts';
 import { answer, batchItem, endpointView, strikerList, strikerView, usageReport, verdict } from './contract.ts';
 
 export const documents = {
@@ -12,13 +10,3 @@ export const documents = {
   'forge-usage': documentOf('forge-usage', usageReport.shape).describe('`forge usage`'),
   'forge-api': documentOf('forge-api', endpointView.shape).describe('`forge api`'),
 } as const;
-
-export const outputs = defineOutputs({
-  'forge.chat': z.union([
-    z.strictObject({ kind: z.literal('waiting'), reason: text }),
-    z.strictObject({ kind: z.literal('start'), node: text, model: text, canContinue: flag.optional() }),
-    z.strictObject({ kind: z.literal('text'), text, isReasoning: flag }),
-    z.strictObject({ kind: z.literal('failover'), why: text, restarts: flag.describe('the text so far is void') }),
-    z.strictObject({ kind: z.literal('done'), answer }),
-  ]),
-});

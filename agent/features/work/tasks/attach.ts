@@ -5,22 +5,14 @@ import type { TaskOutput } from './public/task-output.ts';
 import { coalesce } from './coalesce.ts';
 import { TASK_LIMITS as LIMITS } from './public/limits.ts';
 import type { Peers } from './public/peers.ts';
-import { isOver, type Task, type TaskView } from './public/task.ts';
+import { isOver, type Task } from './public/task.ts';
 import { TranscriptReader } from './public/transcript.ts';
+import type { JsonOf } from '#agent/platform/documents/shared.ts';
+import type { sharedOutput, taskResult } from './public/outputs.ts';
 
-export interface SharedOutput {
-  readonly id: string;
-  /** The task's next item of output; null after its last item. */
-  readonly item: TaskOutput | null;
-}
+export type SharedOutput = JsonOf<typeof sharedOutput>;
 
-export interface TaskResult {
-  readonly task: TaskView;
-  readonly stdout: string;
-  readonly stderr: string;
-  /** True if the output reached the stored limit, so that the rest is missing. */
-  readonly truncated: boolean;
-}
+export type TaskResult = JsonOf<typeof taskResult>;
 
 /**
  * The output size at which a client's node opens the stream for live output. Small tasks then need no stream, and large

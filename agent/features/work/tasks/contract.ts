@@ -246,7 +246,7 @@ export const contract = {
       timeline: 'send input to tasks',
       isFrequent: true,
       input: z.strictObject({ task: taskNumber, offset: z.int().min(0), data: z.base64().nullable() }),
-      output: z.custom<{ readonly taken: boolean }>(),
+      output: z.strictObject({ taken: z.boolean().describe('if false, send it again') }),
     },
     'task-cancel': {
       summary: 'Cancel a task.',

@@ -8,6 +8,8 @@ import type { Term } from '#mesh/routing/terms.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { TASK_LIMITS as LIMITS } from './public/limits.ts';
 import { atLeastOne, type Share } from './public/waves.ts';
+import type { JsonOf } from '#agent/platform/documents/shared.ts';
+import type { placement } from './public/outputs.ts';
 
 const taskFacts = (node: NodeView): NodeFacts => factsFor(node, 'task');
 
@@ -31,19 +33,7 @@ export interface SetConstraints extends Omit<PlacementConstraints, 'on'> {
 }
 
 /** The placement as the API returns it. */
-export interface PlacementView {
-  /** The candidate nodes, best first. */
-  readonly candidates: readonly {
-    readonly aid: string;
-    readonly name: string;
-    readonly score: number;
-    readonly merits: Readonly<Record<string, number>>;
-    readonly busyPercent: number | null;
-  }[];
-  /** The number of nodes that meet all needs. */
-  readonly fitting: number;
-  readonly deciding: string;
-}
+export type PlacementView = JsonOf<typeof placement>;
 
 /** Requests a node's load in percent. Resolves with null if the node does not respond, which excludes it. */
 export type AskBusy = (node: NodeFacts, withinMs?: number) => Promise<number | null>;

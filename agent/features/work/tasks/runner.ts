@@ -15,7 +15,8 @@ import type { Access } from './grants.ts';
 import { markerOf, withOutputs } from './public/result-files.ts';
 import { MASKED, secretMask } from './public/secret-mask.ts';
 import { commandFor, type Skills } from './skills.ts';
-import { interrupted, type Task, type TaskEnd, type TaskOrder } from './public/task.ts';
+import { interrupted, type Task, type TaskOrder } from './public/task.ts';
+import type { TaskEnd } from './public/task-states.ts';
 
 interface Running {
   readonly child: Execution;

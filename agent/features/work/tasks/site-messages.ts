@@ -1,7 +1,7 @@
 /** The task calls between meshes (F-14 to F-16). No response has free text, which could name a node. */
 import * as z from 'zod';
 import { orderFields } from './public/order.ts';
-import { TASK_STATES } from './public/task.ts';
+import { TASK_STATES } from './public/task-states.ts';
 
 const id = z.string().regex(/^[0-9a-f]{16}$/);
 const count = z.int().min(0);

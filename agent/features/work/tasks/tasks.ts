@@ -54,6 +54,8 @@ import {
   type TaskView,
 } from './public/task.ts';
 import type { Launch } from '#agent/platform/workloads/workloads.ts';
+import type { JsonOf } from '#agent/platform/documents/shared.ts';
+import type { runAnswer, taskReading } from './public/outputs.ts';
 
 export interface TasksOptions {
   readonly mesh: TaskMesh;
@@ -87,17 +89,10 @@ export type RunRequest = Omit<TaskOrder, 'id' | 'attempt'> &
   SchedulingOptions & { readonly dryRun: boolean; readonly federated?: 'offload' | 'any' | undefined };
 
 /** The response to a run request: the ranked nodes, and the started or queued task. `task` is null in a dry run. */
-export interface RunAnswer {
-  readonly placement: PlacementView;
-  readonly task: TaskView | null;
-}
+export type RunAnswer = JsonOf<typeof runAnswer>;
 
 /** The task, and its output from the requested offset. */
-export interface TaskReading {
-  readonly task: TaskView;
-  /** Base64 of a transcript's bytes. */
-  readonly output: string;
-}
+export type TaskReading = JsonOf<typeof taskReading>;
 
 export class Tasks {
   readonly server: TaskServer;

@@ -4,6 +4,7 @@ import { defineOutputs } from '#agent/platform/documents/outputs.ts';
 import { found, queryOutcome, steps } from '#agent/platform/documents/results.ts';
 import { documentOf, flag, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
 import { approvalView, logView, runView, workflowView } from './contract.ts';
+import { scheduleDraft } from './public/outputs.ts';
 import { runRecord } from './public/records.ts';
 
 const scheduleFields = {
@@ -62,14 +63,7 @@ export const documents = {
 const schedule = z.strictObject(scheduleFields);
 
 export const outputs = defineOutputs({
-  'schedule-draft': z.strictObject({
-    nextAt: wall,
-    targets: z.array(name).describe('the nodes that it selects now'),
-    risk: text,
-    needed: z.number().nullable().describe('approvals for each run'),
-    voters: z.number(),
-    asksOthers: flag.describe('another node must approve each run'),
-  }),
+  'schedule-draft': scheduleDraft,
   'schedule-add': schedule,
   schedules: z.array(schedule),
   schedule: z.strictObject({

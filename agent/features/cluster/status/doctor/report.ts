@@ -1,20 +1,10 @@
 /** The findings of `doctor`, one for each check, in the order of the checks. */
+import type { JsonOf } from '#agent/platform/documents/shared.ts';
+import type { doctorReport } from '../public/outputs.ts';
 
-export type FindingLevel = 'ok' | 'notice' | 'warning' | 'critical';
+export type DoctorReport = JsonOf<typeof doctorReport>;
 
 /** The result of one check. */
-export interface Finding {
-  /** Stable name of the question: `interface`, `multicast-out`, `multicast-in`, `multicast-peer`, `unicast`, `pair`, `clock`, `version`, `identity`, `disk`, `mesh`, `timing`, `commands`, `plugins`, `condition`, `problem`. */
-  readonly check: string;
-  /** What the finding is about: an interface, a peer's name or address, or a path. */
-  readonly subject: string;
-  readonly level: FindingLevel;
-  readonly text: string;
-  /** What to do; null where nothing needs doing. */
-  readonly next: string | null;
-}
+export type Finding = DoctorReport['findings'][number];
 
-export interface DoctorReport {
-  readonly findings: readonly Finding[];
-  readonly tookMs: number;
-}
+export type FindingLevel = Finding['level'];

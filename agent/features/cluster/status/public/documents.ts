@@ -4,19 +4,13 @@ import * as z from 'zod';
 import { barred, closed, mesh } from '#agent/platform/documents/mesh.ts';
 import { node } from '#agent/platform/documents/node.ts';
 import { defineOutputs } from '#agent/platform/documents/outputs.ts';
-import { count, documentOf, fieldsOf, flag, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
+import { count, documentOf, fieldsOf, flag, name, text, wall } from '#agent/platform/documents/shared.ts';
+import { overviewItem, serviceAvailability } from '#agent/platform/documents/status.ts';
 import { command, pending, request } from '#agent/platform/documents/waiting.ts';
+import { agent, doctorReport, raft, sandbox } from './outputs.ts';
 import { OBLIGATION_STATES, remedySchema, expectedAbsences } from './report.ts';
 
-const availability = z.array(z.strictObject({ service: z.string(), survives: z.array(z.string()), text: z.string() }));
-
-const finding = z.strictObject({
-  check: text,
-  subject: text,
-  level: z.enum(['ok', 'notice', 'warning', 'critical']),
-  text,
-  next: text.nullable(),
-});
+const availability = z.array(serviceAvailability);
 
 const deed = z.strictObject({
   what: text.describe('type of the log entry (`token`, `admit`, …) or command (`invite`, …)'),
@@ -33,31 +27,6 @@ const strangers = z.strictObject({
   turnedAway: count.describe('refused attempts from that machine'),
   firstAt: wall,
   lastAt: wall,
-});
-
-const raft = z.strictObject({
-  role: z.enum(['leader', 'follower', 'learner']).describe('a learner follows the log without a vote'),
-  term: count,
-  commitIndex: count,
-  lease: wall.nullable().describe('expiry of the leader lease; null if this node holds none or is the only voter'),
-});
-
-const sandbox = z.strictObject({
-  available: flag,
-  walls: z.array(text).describe('the plugin sandbox available on this node'),
-  reason: text.nullable().describe('why no sandbox is available'),
-});
-
-const agent = z.strictObject({
-  version: text,
-  build: text,
-  pid: count,
-  uptimeMs: millis,
-  port: count,
-  stateDirectory: text,
-  configuration: text.nullable(),
-  interfaces: z.array(z.strictObject({ name: text, used: flag, text })),
-  rssBytes: count,
 });
 
 const problem = z.strictObject({
@@ -193,8 +162,7 @@ export const documents = {
     data: z.record(text, z.union([text, z.number(), flag, z.null()])),
   }).describe('`events`: one per line'),
   doctor: documentOf('doctor', {
-    findings: z.array(finding),
-    tookMs: millis,
+    ...doctorReport.shape,
     healthy: flag.describe('no critical finding'),
   }).describe('`doctor`'),
 } as const;
@@ -205,8 +173,8 @@ export const outputs = defineOutputs({
   status: statusOutput,
   'status.checked': statusOutput,
   'status.availability': availability,
-  'status.overview': z.array(z.strictObject({ name: text, value: z.number(), text, lines: z.array(text).optional() })),
+  'status.overview': z.array(overviewItem),
   events: z.array(fieldsOf(documents.event)),
   'heal-report': z.strictObject({ report: documents['heal-report'].shape.split }),
-  doctor: fieldsOf(documents.doctor).omit({ healthy: true }),
+  doctor: doctorReport,
 });

@@ -1,21 +1,8 @@
 import type { PendingBoard } from '#agent/features/cluster/discovery/public/pending-board.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
-import type { RaftView, SandboxView } from './agent-views.ts';
+import type { AgentView, RaftView, SandboxView } from './agent-views.ts';
 import type { FederatedMesh } from './federated.ts';
 import type { Verdict } from './verdict.ts';
-
-/** What is true of the agent process itself. */
-export interface AgentView {
-  readonly version: string;
-  readonly build: string;
-  readonly pid: number;
-  readonly uptimeMs: number;
-  readonly port: number;
-  readonly stateDirectory: string;
-  readonly configuration: string | null;
-  readonly interfaces: readonly { readonly name: string; readonly used: boolean; readonly text: string }[];
-  readonly rssBytes: number;
-}
 
 /** What `robonet status --json` shows. */
 export type StatusAnswer = StatusView &

@@ -3,6 +3,7 @@
  * the release arrives. Pure.
  */
 import * as z from 'zod';
+import { aid, type JsonOf, name } from '#agent/platform/documents/shared.ts';
 import { fromHex } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { readSignature, type ReleaseKey, signatureFault } from '#core/node/minisign.ts';
@@ -24,10 +25,9 @@ export const offerSchema = z.strictObject({
 export type Offer = z.infer<typeof offerSchema>;
 
 /** An offer and the node that makes it. */
-export interface OfferBy {
-  readonly node: { readonly aid: string; readonly name: string };
-  readonly offer: Offer;
-}
+export const offerBySchema = z.strictObject({ node: z.strictObject({ aid, name }), offer: offerSchema });
+
+export type OfferBy = JsonOf<typeof offerBySchema>;
 
 /** A release and when it was signed (see {@link signedAt}). */
 export type Dated = Release & { readonly signedAt: number };

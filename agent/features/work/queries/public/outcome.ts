@@ -1,6 +1,5 @@
-import type { AnswerRows } from './answer-rows.ts';
+import type { queryOutcome } from '#agent/platform/documents/results.ts';
+import type { JsonOf } from '#agent/platform/documents/shared.ts';
 
 /** The result of a query from one node: its rows, an error (`failed`), or no response (`silent`). */
-export type Outcome =
-  | ({ readonly kind: 'answered'; readonly aid: string; readonly name: string } & AnswerRows)
-  | { readonly kind: 'failed' | 'silent'; readonly aid: string; readonly name: string; readonly why: string };
+export type Outcome = JsonOf<typeof queryOutcome>;

@@ -6,7 +6,8 @@ import * as z from 'zod';
 import { jsonOf } from '#core/bytes/json.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { commandWords, orderFields } from './order.ts';
-import { TASK_STATES, type TaskView } from './task.ts';
+import type { TaskView } from './task.ts';
+import { TASK_STATES } from './task-states.ts';
 
 const id = z.string().regex(/^[0-9a-f]{16}$/);
 const count = z.int().min(0);

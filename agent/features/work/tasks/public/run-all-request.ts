@@ -1,4 +1,6 @@
-import type { Party, TaskOrder, TaskView } from './task.ts';
+import type { TaskOrder } from './task.ts';
+import type { JsonOf } from '#agent/platform/documents/shared.ts';
+import type { runAllAnswer } from './outputs.ts';
 
 /** A request to run one command on all selected nodes. */
 export type RunAllRequest = Omit<TaskOrder, 'id' | 'attempt'> & {
@@ -9,7 +11,4 @@ export type RunAllRequest = Omit<TaskOrder, 'id' | 'attempt'> & {
 };
 
 /** The started tasks, and the nodes that refused. */
-export interface RunAllAnswer {
-  readonly tasks: readonly TaskView[];
-  readonly refused: readonly (Party & { readonly why: string; readonly isSilent: boolean })[];
-}
+export type RunAllAnswer = JsonOf<typeof runAllAnswer>;

@@ -5,6 +5,9 @@ import type { Millis } from '#core/time/time.ts';
 import { TASK_LIMITS } from './limits.ts';
 import type { orderFields } from './order.ts';
 import { type Stream, Transcript } from './transcript.ts';
+import type { JsonOf } from '#agent/platform/documents/shared.ts';
+import type { cancelled, taskView } from './outputs.ts';
+import type { TaskEnd, TaskState } from './task-states.ts';
 
 /** A file that is placed in the working directory before the command starts. */
 export type GivenFile = NonNullable<TaskOrder['files']>[number];
@@ -23,15 +26,6 @@ export interface TaskOrder extends Readonly<z.infer<z.ZodObject<typeof orderFiel
   /** The attempt number. It starts at 1, and increases each time the task's node is lost. */
   readonly attempt: number;
 }
-
-const ENDS = ['done', 'cancelled', 'timeout', 'overflow', 'unknown'] as const;
-
-/**
- * The states of a task. `unknown` means that the node that ran it stopped responding, which alone never allows a rerun.
- */
-export const TASK_STATES = ['waiting', 'running', ...ENDS] as const;
-export type TaskState = (typeof TASK_STATES)[number];
-export type TaskEnd = (typeof ENDS)[number];
 
 /** Whether the task has reached a final state. */
 export function isOver({ state }: { readonly state: TaskState }): boolean {
@@ -59,34 +53,12 @@ export interface Party {
 }
 
 /** The result of cancelling a task. */
-export interface Cancelled<View = TaskView> {
+export interface Cancelled<View = TaskView> extends Omit<JsonOf<typeof cancelled>, 'task'> {
   readonly task: View;
-  /** Unreachable nodes that may still run the task. They stop it when they return, and their results are refused. */
-  readonly unreached: readonly Party[];
 }
 
 /** A task as the API returns it. */
-export interface TaskView {
-  readonly id: string;
-  readonly command: readonly string[];
-  readonly state: TaskState;
-  /** The node that runs the task or, while the task waits, the node that queues it. */
-  readonly node: Party;
-  /** The submitting node. */
-  readonly by: Party;
-  /** The exit code, or 128 plus the signal number. Null while the task runs or if the code is unknown. */
-  readonly exitCode: number | null;
-  /** Why the task was stopped or lost; null if it is unfinished or exited by itself. */
-  readonly reason: string | null;
-  /** When the task started, in Unix milliseconds; its submission time while it waits. */
-  readonly startedAt: Millis;
-  readonly tookMs: Millis | null;
-  readonly outputBytes: number;
-  /** The attempt number, starting at 1. The task's output is that of its latest attempt. */
-  readonly attempt: number;
-  /** The queue position, from 1; null if it is not queued. */
-  readonly position: number | null;
-}
+export type TaskView = JsonOf<typeof taskView>;
 
 /**
  * Returns a local copy of a remote task, without output yet. Implausible values from the remote node, such as a future

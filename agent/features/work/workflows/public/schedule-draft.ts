@@ -1,18 +1,8 @@
-import type { Millis } from '#core/time/time.ts';
+import type { JsonOf } from '#agent/platform/documents/shared.ts';
+import type { scheduleDraft } from './outputs.ts';
 
 /** The preview of a schedule. */
-export interface Draft {
-  readonly nextAt: Millis;
-  /** The names of the nodes that the schedule selects now. */
-  readonly targets: readonly string[];
-  /** The risk class of the schedule's action; `none` for a query. */
-  readonly risk: string;
-  /** The number of approvals that each run needs; null for a query, or with too few voters. */
-  readonly needed: number | null;
-  readonly voters: number;
-  /** True if another node must approve each run. */
-  readonly asksOthers: boolean;
-}
+export type Draft = JsonOf<typeof scheduleDraft>;
 
 export function isScheduleName(name: string): boolean {
   return /^schedule-[0-9a-f]{16}$/.test(name);
