@@ -86,6 +86,14 @@ describe.skipIf(!existsSync('/usr/bin/apt-get') || process.getuid() !== 0)('apt'
     expect(existsSync(join(root, 'var/lib/apt/robonet-failed-sources'))).toBe(false);
   });
 
+  test('a source without a Release file works, although apt fails to fetch its compressed lists', async () => {
+    const { root, publish, apt } = system();
+    await publish(`package lamp 1 true; dpkg -i *.deb; package lamp 2 true
+      echo 'Acquire::GzipIndexes true; Acquire::Languages none;' >>apt.conf
+      echo 'deb file:${root}/gone old main' >>etc/apt/sources.list`);
+    expect(await apt.download([])).toMatchObject({ count: 1, skippedSources: [`file:${root}/gone old`] });
+  });
+
   test('a shim that refuses the firmware is left out until its next version', async () => {
     const { root, sh, publish, apt } = system();
     await publish(`package lamp 1 true; package shim-signed 1 true; dpkg -i *.deb; package lamp 2 true

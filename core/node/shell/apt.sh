@@ -64,11 +64,15 @@ require() {
 # Reads the output of `apt-get update`, and prints `works` or `fails`, the address and the suite of each source.
 judge_sources() {
   awk '
-    /^(Hit|Get|Err):[0-9]+ / {
+    /^(Hit|Get|Ign|Err):[0-9]+ / {
       suite = $3
       if ($4 != "InRelease" && $4 != "Release" && suite !~ /\/$/) sub(/\/.*/, "", suite)
-      if ($1 ~ /^Err/) state[$2 " " suite] = "fails"
-      else if (!(($2 " " suite) in state)) state[$2 " " suite] = "works"
+      source = $2 " " suite
+      # apt tries each numbered file in several compressions, so only the last line about a file counts.
+      file = substr($1, 5) " " source
+      if ($1 ~ /^Err/) failed[file] = source
+      else delete failed[file]
+      if ($1 ~ /^(Hit|Get)/) state[source] = "works"
     }
     # An expired or altered Release file is fetched, and then refused.
     /^E: / {
@@ -78,7 +82,10 @@ judge_sources() {
           state[source] = "fails"
       }
     }
-    END { for (source in state) print state[source], source }'
+    END {
+      for (file in failed) state[failed[file]] = "fails"
+      for (source in state) print state[source], source
+    }'
 }
 
 # apt_folder SETTING: prints the folder with a slash at its end.
