@@ -177,8 +177,9 @@ describe('what is signed', () => {
   });
 
   test('Q-1: a reason is cut behind a whole character', () => {
-    expect(cutReason('ä'.repeat(100))).toBe('ä'.repeat(80));
-    expect(cutReason(`${'x'.repeat(158)}€`)).toBe('x'.repeat(158));
+    expect(cutReason('ä'.repeat(100))).toBe(`${'ä'.repeat(78)}…`);
+    expect(cutReason('ä'.repeat(80))).toBe('ä'.repeat(80));
+    expect(cutReason(`${'x'.repeat(158)}€`)).toBe(`${'x'.repeat(157)}…`);
   });
 });
 

@@ -198,15 +198,17 @@ export function requestText(id: Uint8Array): string {
   return hex(id.subarray(0, 4));
 }
 
-/** Truncates a reason to the byte limit at a character boundary. */
+const ELLIPSIS_BYTES = 3;
+
+/** Truncates a reason to the byte limit at a character boundary, and marks the cut with an ellipsis. */
 export function cutReason(reason: string): string {
   let cut = '';
   let bytes = 0;
   for (const character of reason) {
     const point = character.codePointAt(0) ?? 0;
     bytes += point < 0x80 ? 1 : point < 0x800 ? 2 : point < 0x1_0000 ? 3 : 4;
-    if (bytes > LIMITS.reasonBytesMax) break;
-    cut += character;
+    if (bytes > LIMITS.reasonBytesMax) return `${cut}…`;
+    if (bytes <= LIMITS.reasonBytesMax - ELLIPSIS_BYTES) cut += character;
   }
-  return cut;
+  return reason;
 }
