@@ -38,6 +38,8 @@ export async function personaliseFolder(
   const replaced = replacedInvitation(before, plan.seed);
   const name = plan.name ?? 'card';
   for (const warning of plan.warnings) output.note(`warning: ${warning}`);
+  const discardsCode = before.setup_code !== undefined && before.setup_code !== plan.seed.setup_code;
+  if (discardsCode) output.note("warning: this command discards the card's earlier set-up code");
   if (invocation.flag('dryRun')) {
     sayWould(
       context,

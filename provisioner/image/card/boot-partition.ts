@@ -13,6 +13,8 @@ export interface BootPartition {
   readonly names: readonly string[];
   /** Returns a file's text, or an empty string if the file does not exist. */
   read(name: string): Promise<string>;
+  /** Returns a file's bytes, or no bytes if the file does not exist. */
+  readBytes(name: string): Promise<Uint8Array>;
   write(files: ReadonlyMap<string, string | Readable>): Promise<void>;
 }
 
@@ -34,8 +36,7 @@ export async function mountedPartition(folder: string): Promise<BootPartition> {
   const names = (await readdir(folder).catch(fail)).map((name) => name.toLowerCase());
   const staged = (name: string): string => join(folder, `${name}.robonet-new`);
   return {
-    names,
-    read: async (name) => (names.includes(name) ? decodeText(await readFile(join(folder, name)).catch(fail)) : ''),
+    ...readerOf(names, (name) => readFile(join(folder, name)).catch(fail)),
     // Nothing is replaced until everything is on the card, so a full card keeps the user's files.
     write: async (files) => {
       try {
@@ -53,18 +54,32 @@ export async function imagePartition(disk: string): Promise<BootPartition> {
   const fat = fatOf(disk, (await partitionsOf(disk)).fatAt);
   const names = (await useTool(['mdir', '-b', '-i', fat, '::/'])).toLowerCase().replaceAll('::/', '').split('\n');
   return {
-    names,
-    read: async (name) => (names.includes(name) ? await useTool(['mtype', '-i', fat, `::/${name}`]) : ''),
+    ...readerOf(names, (name) =>
+      withTemporaryFile(name, async (copy) => {
+        await useTool(['mcopy', '-i', fat, `::/${name}`, copy]);
+        return readFile(copy);
+      }),
+    ),
     write: async (files) => {
-      const work = await mkdtemp(join(tmpdir(), 'robonet-card-'));
-      try {
-        for (const [name, content] of files) {
-          await writeFile(join(work, name), content, { mode: 0o600 });
-          await useTool(['mcopy', '-o', '-i', fat, join(work, name), '::/']);
-        }
-      } finally {
-        await rm(work, { recursive: true, force: true });
-      }
+      for (const [name, content] of files)
+        await withTemporaryFile(name, async (copy) => {
+          await writeFile(copy, content, { mode: 0o600 });
+          await useTool(['mcopy', '-o', '-i', fat, copy, '::/']);
+        });
     },
   };
+}
+
+function readerOf(names: readonly string[], load: BootPartition['readBytes']): Omit<BootPartition, 'write'> {
+  const readBytes = async (name: string): Promise<Uint8Array> => (names.includes(name) ? load(name) : new Uint8Array());
+  return { names, readBytes, read: async (name) => decodeText(await readBytes(name)) };
+}
+
+async function withTemporaryFile<T>(name: string, use: (path: string) => Promise<T>): Promise<T> {
+  const folder = await mkdtemp(join(tmpdir(), 'robonet-card-'));
+  try {
+    return await use(join(folder, name));
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
 }

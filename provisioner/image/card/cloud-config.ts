@@ -1,5 +1,5 @@
 /** Edits a cloud-init file and keeps the rest of it. cloud-init reads YAML 1.1, so existing scalars are never reinterpreted and new text is quoted. */
-import { type Document, isMap, isScalar, isSeq, parseDocument, YAMLMap, YAMLSeq } from 'yaml';
+import { type Document, isMap, isScalar, isSeq, parseDocument, visit, YAMLMap, YAMLSeq } from 'yaml';
 import { Fault } from '#core/errors/fault.ts';
 import { ENCODING_ADVICE, splitLines, UNDECODABLE } from '#core/node/text-encoding.ts';
 import { formatProblems } from '#core/node/user-files/problem.ts';
@@ -8,17 +8,21 @@ import { parseYaml } from '#core/node/user-files/yaml-source.ts';
 export type ConfigPath = readonly (string | number)[];
 
 export class CloudConfig {
+  /** The text that was parsed. It differs from the given text only if cloud-init would misread that. */
+  readonly readableText: string;
   readonly #name: string;
   readonly #document: Document;
 
   constructor(name: string, text: string) {
     this.#name = name;
     const lines = splitLines(text);
-    const { errors } = parseYaml(text);
+    const { errors, text: normalised } = parseYaml(text);
     if (errors.length > 0) throw unusable(formatProblems(name, errors));
     if (text.includes(UNDECODABLE))
       throw unusable(`${name}:${lines.findIndex((line) => line.includes(UNDECODABLE)) + 1}: ${ENCODING_ADVICE}`);
-    this.#document = parseDocument(lines.join('\n'), { schema: 'failsafe' });
+    // Normalising also changes block scalars, such as the user's scripts, so it is done only where it is needed.
+    this.readableText = hasPastedSyntax(lines.join('\n')) ? normalised : text;
+    this.#document = parseDocument(splitLines(this.readableText).join('\n'), { schema: 'failsafe' });
     if (isBlank(this.#document.contents)) this.#document.contents = new YAMLMap();
     if (!isMap(this.#document.contents)) throw unusable(`${name} does not consist of \`key: value\` lines`);
   }
@@ -30,6 +34,10 @@ export class CloudConfig {
 
   set(path: ConfigPath, value: unknown): void {
     this.#put(path, nodeOf(value));
+  }
+
+  remove(path: ConfigPath): void {
+    if (this.#document.hasIn(path)) this.#document.deleteIn(path);
   }
 
   /** Adds text to a list unless it is there. */
@@ -55,6 +63,18 @@ export class CloudConfig {
     const key = String(path.at(-1));
     parent.set(/^[a-z][\w-]{5,}$/.test(key) ? key : nodeOf(key), node);
   }
+}
+
+/** Whether no-break spaces or Markdown code fences, as pasted from a web page, are part of the text's YAML syntax. */
+function hasPastedSyntax(text: string): boolean {
+  const document = parseDocument(text, { schema: 'failsafe' });
+  let isPasted = document.errors.length > 0;
+  visit(document, {
+    Scalar: (_, { type, source = '' }) => {
+      if (type === 'PLAIN' && /(?:^|[:-])\u00a0/.test(source)) isPasted = true;
+    },
+  });
+  return isPasted;
 }
 
 function nodeOf(value: unknown): unknown {

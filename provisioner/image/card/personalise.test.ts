@@ -27,7 +27,7 @@ async function prepare(folder: string, seed: Seed, agent = Readable.from(['agent
 }
 
 it('the command needs no other program and keeps what Imager set', () => {
-  const folder = card({ 'robonet.yaml': 'labels: {room: attic}\n' });
+  const folder = card({ 'robonet.yaml': 'labels: {room: attic}\nsetup_code: plum-kettle-47\n' });
   const before = contents(folder);
   writeFileSync(join(root, 'robonet-linux-arm64.gz'), gzipSync('agent'));
   const words = [
@@ -42,7 +42,9 @@ it('the command needs no other program and keeps what Imager set', () => {
   ];
   const run = (flag: string) =>
     spawnSync(process.execPath, [...words, flag], { env: { PATH: '', HOME: root }, encoding: 'utf8' });
-  expect(run('--dry-run').stdout).toContain(join(folder, 'user-data'));
+  const dryRun = run('--dry-run');
+  expect(dryRun.stdout).toContain(join(folder, 'user-data'));
+  expect(dryRun.stderr).toContain("discards the card's earlier set-up code");
   expect(contents(folder)).toEqual(before);
   expect(JSON.parse(run('--json').stdout)).toMatchObject({ cards: [{ name: 'kitchen', place: folder, mesh: 'home' }] });
   const after = contents(folder);
@@ -91,6 +93,53 @@ it.each([
   ['#cloud-config\nbootcmd: echo\n', 'must be a list'],
 ])('refuses %j', async (text, message) => {
   await expect(prepare(card({ 'user-data': text }), {})).rejects.toThrow(message);
+});
+
+it.each(['network-config', 'meta-data', 'config.txt'])('%s is converted from UTF-16', async (name) => {
+  const folder = card({ [name]: Buffer.from(`\ufeff${IMAGER_CARD[name]}`, 'utf16le') });
+  expect((await prepare(folder, {}))[name]).toBe(IMAGER_CARD[name]);
+});
+
+it.each([
+  ['network-config', 'network:\n\tversion: 2\n', 'network-config:2:1'],
+  ['network-config', Buffer.from('network:\n  Café: 1\n', 'latin1'), 'network-config:2: the text is not in a Unicode'],
+  ['meta-data', 'instance-id\n', 'meta-data does not consist of'],
+])('an unreadable %s is refused without --wifi too', async (name, content, message) => {
+  await expect(prepare(card({ [name]: content }), {})).rejects.toThrow(message);
+});
+
+it.each(['network-config', 'user-data'])('no-break spaces that indent %s become spaces', async (name) => {
+  const pasted = IMAGER_CARD[name].replaceAll(/^ +/gm, (indent) => '\u00a0'.repeat(indent.length));
+  expect(yaml((await prepare(card({ [name]: pasted }), {}))[name])).toMatchObject(yaml(IMAGER_CARD[name]));
+});
+
+it('a block of text in user-data keeps its no-break spaces and code fences', async () => {
+  const text = '#cloud-config\nfinal_message: |\n  ```\n  \u00a0done\n';
+  expect(yaml((await prepare(card({ 'user-data': text }), {}))['user-data'])).toMatchObject(yaml(text));
+});
+
+it('an emptied network-config gets a warning', async () => {
+  const partition = await mountedPartition(card({ 'network-config': '' }));
+  expect((await planCard(partition, {})).warnings).toEqual([
+    expect.stringContaining('network-config on the card is empty'),
+  ]);
+  expect((await planCard(partition, { wifi: { country: 'NO', network: 'Home' } })).warnings).toEqual([]);
+});
+
+const password = 'new password';
+const sae = { 'key-management': 'sae', password };
+it.each([
+  ['{hidden: true, band: 5GHz, password: old}', { password }, { hidden: true, band: '5GHz', password }],
+  ['{hidden: false, password: old}', {}, { hidden: false, auth: { 'key-management': 'none' } }],
+  ['{auth: {key-management: sae, password: old}}', { password }, { hidden: true, auth: sae }],
+  ['{auth: {key-management: sae, password: old}}', { password, security: 'auto' }, { hidden: true, password }],
+  ['{password: old}', { password, security: 'wpa3' }, { hidden: true, auth: sae }],
+  ['', { password }, { hidden: true, password }],
+])('the known network %j with the credentials %j keeps its other settings', async (known, credentials, expected) => {
+  const text = `version: 2\nwifis:\n  wlan0:\n    access-points:\n      "Home": ${known}\n`;
+  const wifi = { country: 'NO', network: 'Home', ...credentials };
+  const after = await prepare(card({ 'network-config': text }), { wifi });
+  expect(yaml(after['network-config']).wifis.wlan0['access-points']).toEqual({ Home: expected });
 });
 
 it('a card from Imager 1 is refused, or gets a warning if Imager left no trace', async () => {

@@ -1,7 +1,7 @@
 /** The changes to a Raspberry Pi OS card. What Imager or the user configured stays, unless the seed sets the same thing. */
 import { isMap, isSeq } from 'yaml';
 import { Fault } from '#core/errors/fault.ts';
-import { splitLines } from '#core/node/text-encoding.ts';
+import { detectEncoding, splitLines } from '#core/node/text-encoding.ts';
 import type { Seed } from '#provisioner/seed/seed.ts';
 import type { SeedWifi } from '#provisioner/seed/wifi.ts';
 import type { BootPartition } from './boot-partition.ts';
@@ -27,7 +27,7 @@ export async function raspberryPiOsChanges(partition: BootPartition, seed: Seed)
   const cmdline = editCmdline(await partition.read('cmdline.txt'), seed.wifi?.country);
   const wifiCountry = /ieee80211_regdom=([A-Z]{2})\b/.exec(cmdline)?.[1];
   const enableSsh = seed.ssh_key !== undefined || (await partition.read(SETUP_NAME)).includes(ENABLE_SSH);
-  const files = new Map([[SETUP_NAME, setupScript({ wifiCountry, enableSsh })]]);
+  const files = new Map([[SETUP_NAME, setupScript({ wifiCountry, enableSsh })], ...(await repairedFiles(partition))]);
   if (partition.names.includes('cmdline.txt')) files.set('cmdline.txt', cmdline);
   if (seed.wifi !== undefined)
     files.set('network-config', editNetwork(await partition.read('network-config'), seed.wifi));
@@ -38,13 +38,34 @@ export async function raspberryPiOsChanges(partition: BootPartition, seed: Seed)
 }
 
 /**
+ * Returns new text for the files that the board could not read as an editor saved them. Throws if a cloud-init file has
+ * an error that only the user can correct. One unreadable file can make cloud-init ignore the others too.
+ */
+async function repairedFiles(partition: BootPartition): Promise<ReadonlyMap<string, string>> {
+  const files = new Map<string, string>();
+  for (const name of ['config.txt', 'meta-data', 'network-config']) {
+    const text = await partition.read(name);
+    const readableText = name === 'config.txt' ? text : new CloudConfig(name, text).readableText;
+    const isUtf16 = detectEncoding(await partition.readBytes(name)) !== 'utf-8';
+    if (isUtf16 || readableText !== text) files.set(name, readableText);
+  }
+  return files;
+}
+
+/**
  * Checks for an SD card written by Raspberry Pi Imager 1, which silently fails to customise this system. Throws if the
- * settings are only in firstrun.sh, and returns a warning if there are none at all.
+ * settings are only in firstrun.sh, and returns a warning if there are none at all, or if network-config was emptied.
  */
 async function checkImagerSettings(partition: BootPartition, seed: Seed): Promise<readonly string[]> {
   const hasSettings = async (name: string, key: string): Promise<boolean> =>
     new RegExp(`^[^#\\n]*\\b(?:${key})["']?\\s*:`, 'm').test(await partition.read(name));
-  if (await hasSettings('user-data', 'hostname|users?')) return [];
+  if (await hasSettings('user-data', 'hostname|users?')) {
+    const isEmptied =
+      partition.names.includes('network-config') && (await partition.read('network-config')).trim() === '';
+    return isEmptied && seed.wifi === undefined
+      ? ['network-config on the card is empty, so the board needs a network cable. For Wi-Fi, add --wifi']
+      : [];
+  }
   if (partition.names.includes(FIRST_RUN))
     throw new Fault(
       'RN-PROV-073',
@@ -93,7 +114,7 @@ function ensureLoginUser(config: CloudConfig): ConfigPath {
   return isSeq(users) && isMap(users.items[0]) ? ['users', 0] : [];
 }
 
-function editNetwork(text: string, { country, network, password, security }: SeedWifi): string {
+function editNetwork(text: string, wifi: SeedWifi): string {
   const config = new CloudConfig('network-config', text);
   const root = config.get(['version']) === undefined ? ['network'] : [];
   if (config.get([...root, 'version']) === '1')
@@ -107,13 +128,22 @@ function editNetwork(text: string, { country, network, password, security }: See
   if (config.get(root) === undefined) useDhcp([...root, 'ethernets', 'eth0']);
   if (config.get(wlan) === undefined) useDhcp(wlan);
   config.set([...root, 'version'], 2);
-  config.set([...wlan, 'regulatory-domain'], country);
-  const secured = security === 'wpa3' ? { auth: { 'key-management': 'sae', password } } : { password };
-  config.set(
-    [...wlan, 'access-points', network],
-    password === undefined ? { auth: { 'key-management': 'none' } } : secured,
-  );
+  config.set([...wlan, 'regulatory-domain'], wifi.country);
+  editAccessPoint(config, [...wlan, 'access-points', wifi.network], wifi);
   return config.toString();
+}
+
+/** Sets a network's credentials, and keeps the other settings that the card has for it. */
+function editAccessPoint(config: CloudConfig, path: ConfigPath, { password, security }: SeedWifi): void {
+  // `hidden` probes for the name, which finds hidden and visible networks alike.
+  if (config.get([...path, 'hidden']) === undefined) config.set([...path, 'hidden'], true);
+  const wasWpa3 = config.get([...path, 'auth', 'key-management']) === 'sae';
+  const isWpa3 = security === undefined ? wasWpa3 : security === 'wpa3';
+  config.remove([...path, 'auth']);
+  config.remove([...path, 'password']);
+  if (password === undefined) config.set([...path, 'auth'], { 'key-management': 'none' });
+  else if (isWpa3) config.set([...path, 'auth'], { 'key-management': 'sae', password });
+  else config.set([...path, 'password'], password);
 }
 
 /**
