@@ -308,7 +308,7 @@ test('a manager rolls a service back, removes it and reinstalls it', async () =>
   for (const seconds of ['1', '2'])
     await attic.client.call('services.apply', { name: 'nap', spec: { command: ['sleep', seconds], replicas: 0 } });
   expect(await manager.press({ panel: 'apps', item: 'nap' }, 'Roll back')).toEqual({ message: 'nap is stopped.' });
-  await manager.press({ panel: 'apps', item: 'nap' }, 'Remove');
+  expect(await manager.press({ panel: 'apps', item: 'nap' }, 'Remove')).toMatchObject({ message: 'Removed nap.' });
   await manager.press({ panel: 'catalog' }, 'Reinstall');
   expect(await attic.client.call('services.list', { name: 'nap' })).toMatchObject([
     { spec: { command: ['sleep', '1'] } },

@@ -5,6 +5,8 @@ import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import { defineChange, methodChange, type Runner } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { findMember } from '#agent/platform/peers/selection.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { isFault } from '#core/errors/fault.ts';
 import { spreading, spreadingOf } from './operations.ts';
 import type { SpreadMove } from './schemas.ts';
 import { stopService, unconfirmedStopText } from './stop.ts';
@@ -20,6 +22,8 @@ export async function conditionOfStop(api: ApiCaller, name: string): Promise<str
   } catch (error) {
     // An older agent protects no service.
     if (isUnsupportedByPeer(error)) return '';
+    // A manager may not request an approval, and needs none for the apps that it may stop.
+    if (isFault(error, ERROR_CODE.operatorNotPermitted)) return '';
     throw error;
   }
 }
