@@ -204,12 +204,12 @@ test('--as-of names a generation that it passes over because of a date in the fu
   await store('backup', folder);
   await putWithClockOff(40 * 86_400_000, 'doc', 'second');
   await store('backup', folder);
-  const restore = () => store('restore', '--from', folder, '--as-of', new Date().toISOString(), '--dry-run');
+  const restore = () => store('restore', '--from', folder, '--as-of', new Date(Date.now()).toISOString(), '--dry-run');
   expect(await restore()).toMatchObject({ code: 2, out: expect.stringContaining('generation 2: dated in the future') });
   await put('doc', 'third');
   await store('backup', folder);
   expect(await restore()).toMatchObject({ code: 0, err: expect.stringContaining('restoring generation 3') });
-  expect((await store('get', 'f/doc', '-', '--as-of', new Date().toISOString())).out).toBe('third');
+  expect((await store('get', 'f/doc', '-', '--as-of', new Date(Date.now()).toISOString())).out).toBe('third');
 });
 
 test('--as-of does not trust a generation that is dated before an earlier one', async () => {

@@ -18,8 +18,13 @@ const drilled = (ok) => record({ good }).then(() => [{ name: 'notes', ok, text: 
 beforeAll(async () => {
   mesh = await startAgents(['attic']);
   [attic] = mesh.agents;
-  await attic.client.call('services.apply', { name: 'notes', spec: { command: ['true'], replicas: 0 } });
-}, 60_000);
+  // This call loads the services feature through Vite's module runner, which is slow while its cache is empty.
+  await attic.client.call(
+    'services.apply',
+    { name: 'notes', spec: { command: ['true'], replicas: 0 } },
+    { timeoutMs: 0 },
+  );
+});
 
 afterAll(async () => {
   await mesh.stop();

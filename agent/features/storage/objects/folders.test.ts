@@ -179,7 +179,7 @@ test('a folder is restored as of a time, to a local folder and in place', async 
   sh('mkdir notes; echo one > notes/changed; echo two > notes/deleted; echo three > notes/same');
   await store('put', path('notes'));
   await sleep(5);
-  const then = new Date().toISOString();
+  const then = new Date(Date.now()).toISOString();
   await sleep(5);
   sh('echo later > notes/changed; rm notes/deleted; echo added > notes/added');
   await store('put', path('notes'), '--mirror');
@@ -203,7 +203,7 @@ test('a name without a version from that time is reported and not deleted', asyn
   sh('mkdir aged; echo one > aged/freed; echo two > aged/same');
   await store('put', path('aged'));
   await sleep(5);
-  const then = new Date().toISOString();
+  const then = new Date(Date.now()).toISOString();
   await sleep(5);
   sh('echo later > aged/freed; echo added > aged/added');
   await store('put', path('aged'));
@@ -233,7 +233,7 @@ test('--as-of names an object that was purged since, and accepts its restored co
   sh('mkdir held; echo one > held/purged; echo two > held/same');
   await store('put', path('held'));
   await sleep(5);
-  const then = new Date().toISOString();
+  const then = new Date(Date.now()).toISOString();
   await sleep(5);
   await store('rm', '--purge', 'held/purged').finally(() => held.mockRestore());
   expect(await store('restore', 'held', '--as-of', then)).toMatchObject({
