@@ -1,5 +1,5 @@
 /** Edits a cloud-init file and keeps the rest of it. cloud-init reads YAML 1.1, so existing scalars are never reinterpreted and new text is quoted. */
-import { type Document, isMap, isScalar, isSeq, parseDocument, visit, YAMLMap, YAMLSeq } from 'yaml';
+import { type Document, isMap, isScalar, isSeq, parseDocument, type Scalar, visit, YAMLMap, YAMLSeq } from 'yaml';
 import { Fault } from '#core/errors/fault.ts';
 import { ENCODING_ADVICE, splitLines, UNDECODABLE } from '#core/node/text-encoding.ts';
 import { formatProblems } from '#core/node/user-files/problem.ts';
@@ -12,6 +12,10 @@ export class CloudConfig {
   readonly readableText: string;
   readonly #name: string;
   readonly #document: Document;
+  /** How each scalar of the given text was typed. Scalars that an edit added are absent. */
+  readonly #typed = new Map<unknown, { readonly source: string; readonly offset: number }>();
+  readonly #parsedText: string;
+  #isEdited = false;
 
   constructor(name: string, text: string) {
     this.#name = name;
@@ -22,9 +26,20 @@ export class CloudConfig {
       throw unusable(`${name}:${lines.findIndex((line) => line.includes(UNDECODABLE)) + 1}: ${ENCODING_ADVICE}`);
     // Normalising also changes block scalars, such as the user's scripts, so it is done only where it is needed.
     this.readableText = hasPastedSyntax(lines.join('\n')) ? normalised : text;
-    this.#document = parseDocument(splitLines(this.readableText).join('\n'), { schema: 'failsafe' });
+    this.#parsedText = splitLines(this.readableText).join('\n');
+    this.#document = parseDocument(this.#parsedText, { schema: 'failsafe' });
+    visit(this.#document, {
+      Scalar: (_, node) => {
+        const [offset = 0, end = 0] = node.range ?? [];
+        this.#typed.set(node, { source: this.#parsedText.slice(offset, end), offset });
+      },
+    });
     if (isBlank(this.#document.contents)) this.#document.contents = new YAMLMap();
     if (!isMap(this.#document.contents)) throw unusable(`${name} does not consist of \`key: value\` lines`);
+  }
+
+  get isEdited(): boolean {
+    return this.#isEdited;
   }
 
   /** Returns the value at a path: a scalar's text, a collection's YAML node, or undefined if it is missing or blank. */
@@ -32,12 +47,58 @@ export class CloudConfig {
     return isBlank(this.#document.getIn(path, true)) ? undefined : this.#document.getIn(path);
   }
 
+  /** Returns the keys of the mapping at a path, or none if there is no mapping. */
+  keys(path: ConfigPath): readonly string[] {
+    return this.#keyNodes(path).map((key) => String(key.value));
+  }
+
+  /** Returns the scalar at a path as it was typed, with quotes and escapes. Empty if it was not in the given text. */
+  source(path: ConfigPath): string {
+    return this.#typed.get(this.#document.getIn(path, true))?.source ?? '';
+  }
+
+  /** Like `source`, for the path's last key. */
+  keySource(path: ConfigPath): string {
+    return this.#typed.get(this.#keyNode(path))?.source ?? '';
+  }
+
+  /** Prefixes a message with the file's name and the line of the path's last key. */
+  located(path: ConfigPath, message: string): string {
+    const key = this.#typed.get(this.#keyNode(path));
+    if (key === undefined) return `${this.#name}: ${message}`;
+    return `${this.#name}:${this.#parsedText.slice(0, key.offset).split('\n').length}: ${message}`;
+  }
+
+  refusal(path: ConfigPath, message: string): Fault {
+    return unusable(this.located(path, message));
+  }
+
+  /** Quotes the scalar at a path if cloud-init would not read it as text, as with `01234567` or `NO`. */
+  keepAsText(path: ConfigPath): void {
+    if (this.get(path) !== undefined) this.#quoteUnlessText(this.#document.getIn(path, true));
+  }
+
+  /** Like `keepAsText`, for the path's last key. */
+  keepKeyAsText(path: ConfigPath): void {
+    this.#quoteUnlessText(this.#keyNode(path));
+  }
+
+  /** Replaces the path's last key, which must be in quotes. */
+  rename(path: ConfigPath, name: string): void {
+    const key = this.#keyNode(path);
+    if (key === undefined) return;
+    key.value = name;
+    this.#isEdited = true;
+  }
+
   set(path: ConfigPath, value: unknown): void {
     this.#put(path, nodeOf(value));
   }
 
   remove(path: ConfigPath): void {
-    if (this.#document.hasIn(path)) this.#document.deleteIn(path);
+    if (!this.#document.hasIn(path)) return;
+    this.#document.deleteIn(path);
+    this.#isEdited = true;
   }
 
   /** Adds text to a list unless it is there. */
@@ -45,7 +106,9 @@ export class CloudConfig {
     if (this.get(path) === undefined) this.#put(path, new YAMLSeq());
     const list = this.get(path);
     if (!isSeq(list)) throw unusable(`${this.#name}: ${path.join('.')} must be a list`);
-    if (!list.items.some((item) => isScalar(item) && item.value === text)) list.add(nodeOf(text));
+    if (list.items.some((item) => isScalar(item) && item.value === text)) return;
+    list.add(nodeOf(text));
+    this.#isEdited = true;
   }
 
   toString(): string {
@@ -55,13 +118,31 @@ export class CloudConfig {
       .replace(/[\x7f-\x9f]/g, (character) => `\\x${character.charCodeAt(0).toString(16)}`);
   }
 
+  #keyNodes(path: ConfigPath): readonly Scalar[] {
+    const map = this.get(path);
+    return isMap(map) ? map.items.map(({ key }) => key).filter((key) => isScalar(key)) : [];
+  }
+
+  #keyNode(path: ConfigPath): Scalar | undefined {
+    return this.#keyNodes(path.slice(0, -1)).find((key) => key.value === path.at(-1));
+  }
+
+  #quoteUnlessText(node: unknown): void {
+    if (!isScalar(node) || node.type !== 'PLAIN') return;
+    const { contents } = parseDocument(String(node.value), { version: '1.1' });
+    if (isScalar(contents) && typeof contents.value === 'string') return;
+    node.type = 'QUOTE_DOUBLE';
+    this.#isEdited = true;
+  }
+
   #put(path: ConfigPath, node: unknown): void {
+    this.#isEdited = true;
     const parentPath = path.slice(0, -1);
     if (this.get(parentPath) === undefined) this.#put(parentPath, new YAMLMap());
     const parent = this.get(parentPath);
     if (!isMap(parent)) throw unusable(`${this.#name}: ${parentPath.join('.')} must consist of \`key: value\` lines`);
     const key = String(path.at(-1));
-    parent.set(/^[a-z][\w-]{5,}$/.test(key) ? key : nodeOf(key), node);
+    parent.set(/^[a-z][\w-]{5,}$/.test(key) ? parseDocument(key).contents : nodeOf(key), node);
   }
 }
 

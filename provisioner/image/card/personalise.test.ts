@@ -18,6 +18,11 @@ afterAll(() => rmSync(root, { recursive: true }));
 const card = (changes = {}) => writeBootFolder(mkdtempSync(join(root, 'card ')), { ...IMAGER_CARD, ...changes });
 const contents = (folder: string) =>
   Object.fromEntries(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
+const withWifi = (settings: string) => ({
+  'network-config': `version: 2\nwifis:\n  renderer: NetworkManager\n  wlan0:\n    ${settings.replaceAll('\n', '\n    ')}\n`,
+});
+const withNetworks = (networks: string) => withWifi(`access-points:\n  ${networks.replaceAll('\n', '\n  ')}`);
+const REPAIRED = { ...IMAGER_CARD, 'network-config': IMAGER_CARD['network-config'].replace('\\xe2\\x80\\x99', '’') };
 const yaml = (text?: string) => parse(text!, { version: '1.1' });
 
 async function prepare(folder: string, seed: Seed, agent = Readable.from(['agent'])) {
@@ -50,7 +55,7 @@ it('the command needs no other program and keeps what Imager set', () => {
   const after = contents(folder);
   expect(yaml(after['user-data'])).toEqual({ ...yaml(before['user-data']), bootcmd: [BOOT_COMMAND] });
   expect(after).toMatchObject({
-    'network-config': before['network-config'],
+    'network-config': REPAIRED['network-config'],
     'meta-data': before['meta-data'],
     'cmdline.txt': `${before['cmdline.txt'].replace(';i=rpi-imager-1', '')} cgroup_enable=memory\n`,
   });
@@ -69,7 +74,7 @@ it('options add to the settings, and a second run changes nothing', async () => 
     hostname: 'no',
     user: { name: 'owner', sudo: null, ssh_authorized_keys: seed.ssh_key },
   });
-  const known = yaml(IMAGER_CARD['network-config']).network.wifis.wlan0['access-points'];
+  const known = yaml(REPAIRED['network-config']).network.wifis.wlan0['access-points'];
   expect(yaml(after['network-config']).network.wifis.wlan0).toMatchObject({
     'regulatory-domain': 'NO',
     'access-points': { ...known, on: { password: '01234567' } },
@@ -97,7 +102,7 @@ it.each([
 
 it.each(['network-config', 'meta-data', 'config.txt'])('%s is converted from UTF-16', async (name) => {
   const folder = card({ [name]: Buffer.from(`\ufeff${IMAGER_CARD[name]}`, 'utf16le') });
-  expect((await prepare(folder, {}))[name]).toBe(IMAGER_CARD[name]);
+  expect((await prepare(folder, {}))[name]).toBe(REPAIRED[name]);
 });
 
 it.each([
@@ -110,7 +115,7 @@ it.each([
 
 it.each(['network-config', 'user-data'])('no-break spaces that indent %s become spaces', async (name) => {
   const pasted = IMAGER_CARD[name].replaceAll(/^ +/gm, (indent) => '\u00a0'.repeat(indent.length));
-  expect(yaml((await prepare(card({ [name]: pasted }), {}))[name])).toMatchObject(yaml(IMAGER_CARD[name]));
+  expect(yaml((await prepare(card({ [name]: pasted }), {}))[name])).toMatchObject(yaml(REPAIRED[name]));
 });
 
 it('a block of text in user-data keeps its no-break spaces and code fences', async () => {
@@ -124,6 +129,80 @@ it('an emptied network-config gets a warning', async () => {
     expect.stringContaining('network-config on the card is empty'),
   ]);
   expect((await planCard(partition, { wifi: { country: 'NO', network: 'Home' } })).warnings).toEqual([]);
+});
+
+const open = { auth: { 'key-management': 'none' } };
+it.each([
+  ['"Kim\\xe2\\x80\\x99s Caf\\xc3\\xa9": {hidden: true}', { 'Kim’s Café': { hidden: true } }],
+  ['"Home":\n  password: ""', { Home: open }],
+  ['Home:\n  password:', { Home: open }],
+  ['007:\n  password: 01234567', { '007': { password: '01234567' } }],
+  ['off: {auth: {password: 1234_5678}}', { off: { auth: { password: '1234_5678' } } }],
+])('the network %j is repaired', async (networks, expected) => {
+  const folder = card(withNetworks(networks));
+  const after = await prepare(folder, {});
+  expect(yaml(after['network-config']).wifis.wlan0['access-points']).toEqual(expected);
+  expect(await prepare(folder, {})).toEqual(after);
+});
+
+it.each(['version: "2"\n  ', ''])(
+  'the version %j and a country that YAML reads as false are repaired',
+  async (line) => {
+    const text = REPAIRED['network-config'].replace('version: 2\n  ', line).replace('"GB"', 'NO');
+    const { network } = yaml((await prepare(card({ 'network-config': text }), {}))['network-config']);
+    expect(network).toMatchObject({ version: 2, wifis: { wlan0: { 'regulatory-domain': 'NO' } } });
+  },
+);
+
+it('--wifi changes the network whose name Imager escaped', async () => {
+  const after = await prepare(card(), { wifi: { country: 'GB', network: 'Owner’s' } });
+  expect(yaml(after['network-config']).network.wifis.wlan0['access-points']).toEqual({
+    'Owner’s': { hidden: true, ...open },
+  });
+});
+
+it.each([
+  withNetworks('"Caf\\xe9":   {}'),
+  withNetworks('"CafÃ©": {}\n\'a\\xc3\\xa9\': {}\n"“Home”": {}'),
+  withNetworks('"Caf\\xc3\\xa9": {}\nCafé: {}'),
+  withNetworks('Home: &same {password: secret123}\nShed: *same\nAttic: {<<: *same}'),
+  { ...REPAIRED, 'network-config.txt': '' },
+  { ...REPAIRED, 'cmdline.txt': '\nroot=/dev/sda2\n# root=/dev/sda3\n' },
+  { ...REPAIRED, 'cmdline.txt': '', 'config.txt': 'cmdline=other.txt\n' },
+])('card %# may work, so it gets no warning and keeps its network-config', async (files) => {
+  const plan = await planCard(await mountedPartition(card(files)), {});
+  expect(plan.warnings).toEqual([]);
+  expect(plan.files.has('network-config')).toBe(false);
+});
+
+it.each([
+  ['network-config:6: indent', withNetworks('Home:\npassword: secret123')],
+  ['network-config:7: indent', withNetworks('Home: {}\npassword: secret123')],
+  ['network-config:5: indent', withNetworks('- Home')],
+  ['network-config:5: indent', withWifi('access-points:\nHome: {}')],
+  ['network-config:6: indent', withWifi('access-points: {Home: {}}\npassword: secret123')],
+  ['cmdline.txt:1: this line has no root=', { 'cmdline.txt': '' }],
+  ['cmdline.txt:1: this line has no root=', { 'cmdline.txt': 'quiet\nroot=/dev/sda2' }],
+])('card %# cannot work and is refused with %j', async (message, files) => {
+  await expect(prepare(card(files), {})).rejects.toThrow(message);
+});
+
+it.each([
+  ['network-config:6: curly quotes', withNetworks('“Home Net”: {}')],
+  ['network-config:7: curly quotes', withNetworks('Home:\n  password: “secret123”')],
+  ['network-config:6: check this password', withNetworks('Home: {password: short}')],
+  ['network-config:6: netplan may not know', withNetworks('Home: {passwd: secret123}')],
+  ['network-config:4: this Wi-Fi device names no network', withWifi('dhcp4: true')],
+  ['network-config:5: Wi-Fi may stay off', withWifi('regulatory-domain: GB.\naccess-points: {Home: {}}')],
+  ['network-config:2: the board may ignore', { 'network-config': 'network: {version: 2}\nwifis: {}\n' }],
+  ['ignores network-config.txt', { 'network-config': '# Only comments.\n', 'network-config.txt': '' }],
+  ['the board may not start', { 'cmdline.txt': 'quiet' }],
+  ['only the first line', { 'cmdline.txt': 'root=/dev/sda2\nip=dhcp\n' }],
+  ['user-data:2: the board may not get this host name', { 'user-data': '#cloud-config\nhostname: Küche Pi\n' }],
+  ['user-data on the card is empty', { 'user-data': '' }],
+])('a doubtful card gets the warning %j', async (message, files) => {
+  const { warnings } = await planCard(await mountedPartition(card(files)), {});
+  expect(warnings).toEqual([expect.stringContaining(message)]);
 });
 
 const password = 'new password';

@@ -6,6 +6,7 @@ import type { Seed } from '#provisioner/seed/seed.ts';
 import type { SeedWifi } from '#provisioner/seed/wifi.ts';
 import type { BootPartition } from './boot-partition.ts';
 import { CloudConfig, type ConfigPath } from './cloud-config.ts';
+import { checkNetwork, networkRoot, repairNetwork } from './network-config.ts';
 import { BOOT_COMMAND, ENABLE_SSH, SETUP_NAME, setupScript } from './setup-script.ts';
 
 const HEADER = '#cloud-config';
@@ -22,19 +23,55 @@ export interface SystemChanges {
 }
 
 export async function raspberryPiOsChanges(partition: BootPartition, seed: Seed): Promise<SystemChanges> {
-  const warnings = await checkImagerSettings(partition, seed);
+  const warnings = [...(await checkImagerSettings(partition, seed)), ...(await checkCmdline(partition))];
   const userData = editUserData(await partition.read('user-data'), seed);
   const cmdline = editCmdline(await partition.read('cmdline.txt'), seed.wifi?.country);
   const wifiCountry = /ieee80211_regdom=([A-Z]{2})\b/.exec(cmdline)?.[1];
   const enableSsh = seed.ssh_key !== undefined || (await partition.read(SETUP_NAME)).includes(ENABLE_SSH);
   const files = new Map([[SETUP_NAME, setupScript({ wifiCountry, enableSsh })], ...(await repairedFiles(partition))]);
   if (partition.names.includes('cmdline.txt')) files.set('cmdline.txt', cmdline);
-  if (seed.wifi !== undefined)
-    files.set('network-config', editNetwork(await partition.read('network-config'), seed.wifi));
+  const network = new CloudConfig('network-config', await partition.read('network-config'));
+  warnings.push(...checkNetworkFileName(partition, network));
+  repairNetwork(network);
+  if (seed.wifi !== undefined) editNetwork(network, seed.wifi);
+  warnings.push(...checkNetwork(network));
+  if (network.isEdited) files.set('network-config', network.toString());
   const text = userData.toString();
   files.set('user-data', text.startsWith(HEADER) ? text : `${HEADER}\n${text}`);
   const hostname = userData.get(['hostname']);
-  return { files, hostname: typeof hostname === 'string' ? hostname : undefined, warnings };
+  if (typeof hostname !== 'string') return { files, hostname: undefined, warnings };
+  if (/^[\w.-]+$/.test(hostname)) return { files, hostname, warnings };
+  const advice = 'the board may not get this host name; use only a to z, digits and hyphens, or add --name';
+  return { files, hostname: undefined, warnings: [...warnings, userData.located(['hostname'], advice)] };
+}
+
+/** Warns if the Wi-Fi settings may be in a file to which an editor has added an extension. */
+function checkNetworkFileName({ names }: BootPartition, network: CloudConfig): readonly string[] {
+  if (network.get([...networkRoot(network), 'wifis']) !== undefined) return [];
+  return names
+    .filter((name) => /^network-config\.(txt|ya?ml|rtf)$/.test(name))
+    .map((name) => `the board ignores ${name}. To use it, save it as plain text under the name network-config`);
+}
+
+/** Throws if cmdline.txt has lost the root file system, and returns warnings about what else the board may miss. */
+async function checkCmdline(partition: BootPartition): Promise<readonly string[]> {
+  const mayUseOtherFile = /^\s*(cmdline|os_prefix)\s*=/m.test(await partition.read('config.txt'));
+  if (!partition.names.includes('cmdline.txt') || mayUseOtherFile) return [];
+  const [first = '', ...rest] = splitLines((await partition.read('cmdline.txt')).trim());
+  const namesRoot = (line: string): boolean => /(^|\s)root=\S/.test(line);
+  const ignored = rest.filter((line) => /^\s*[^\s#]/.test(line));
+  if (first === '' || (!namesRoot(first) && ignored.some(namesRoot)))
+    throw new Fault('RN-PROV-073', 'cmdline.txt:1: this line has no root=, so the board cannot start', {
+      next: `Put all kernel parameters on the first line, or write the card again with ${IMAGER}.`,
+    });
+  const warnings: string[] = [];
+  if (!namesRoot(first))
+    warnings.push(
+      'cmdline.txt:1: this line has no root=, so the board may not start. Restore it, or write the card again',
+    );
+  if (ignored.length > 0)
+    warnings.push('the board reads only the first line of cmdline.txt. Move the parameters of the other lines there');
+  return warnings;
 }
 
 /**
@@ -54,7 +91,7 @@ async function repairedFiles(partition: BootPartition): Promise<ReadonlyMap<stri
 
 /**
  * Checks for an SD card written by Raspberry Pi Imager 1, which silently fails to customise this system. Throws if the
- * settings are only in firstrun.sh, and returns a warning if there are none at all, or if network-config was emptied.
+ * settings are only in firstrun.sh, and returns a warning if there are none at all, or if a file was emptied.
  */
 async function checkImagerSettings(partition: BootPartition, seed: Seed): Promise<readonly string[]> {
   const hasSettings = async (name: string, key: string): Promise<boolean> =>
@@ -74,7 +111,12 @@ async function checkImagerSettings(partition: BootPartition, seed: Seed): Promis
         next: `Write the card again with ${IMAGER}. To keep ${FIRST_RUN}, set \`hostname:\` in the card's user-data.`,
       },
     );
-  if (seed.wifi !== undefined || (await hasSettings('network-config', 'wifis'))) return [];
+  if (seed.wifi !== undefined || (await hasSettings('network-config', 'wifis'))) {
+    const isEmptied = (await partition.read('user-data')).trim() === '';
+    return isEmptied && seed.ssh_key === undefined
+      ? ['user-data on the card is empty, so the board gets no user to log in as. For one, add --ssh-key']
+      : [];
+  }
   return [
     `the card has no settings from Imager, so the board needs a network cable. If you entered some, write the card again with ${IMAGER}`,
   ];
@@ -114,9 +156,8 @@ function ensureLoginUser(config: CloudConfig): ConfigPath {
   return isSeq(users) && isMap(users.items[0]) ? ['users', 0] : [];
 }
 
-function editNetwork(text: string, wifi: SeedWifi): string {
-  const config = new CloudConfig('network-config', text);
-  const root = config.get(['version']) === undefined ? ['network'] : [];
+function editNetwork(config: CloudConfig, wifi: SeedWifi): void {
+  const root = networkRoot(config);
   if (config.get([...root, 'version']) === '1')
     throw new Fault('RN-PROV-073', 'network-config on the card has version 1, which cannot describe Wi-Fi', {
       next: 'Set the Wi-Fi in Raspberry Pi Imager, and leave out --wifi.',
@@ -130,7 +171,6 @@ function editNetwork(text: string, wifi: SeedWifi): string {
   config.set([...root, 'version'], 2);
   config.set([...wlan, 'regulatory-domain'], wifi.country);
   editAccessPoint(config, [...wlan, 'access-points', wifi.network], wifi);
-  return config.toString();
 }
 
 /** Sets a network's credentials, and keeps the other settings that the card has for it. */
