@@ -1,7 +1,8 @@
 import { type Examples, onApps } from '../example.ts';
 
+/** The change needs no approval, for which `changes.apply` would wait. */
 async function confirmed(scene, app) {
-  const asked = { change: 'volumes.set-limit', input: { volume: `${app}/data`, bytes: 2 ** 33 } };
+  const asked = { change: 'services.restart-containers', input: { name: app, containers: ['web'] } };
   return { ...asked, plan: (await scene.run('changes.plan', asked)).id };
 }
 

@@ -11,10 +11,12 @@ async function after(scene) {
 
 export const api: Examples = {
   'network.list': {},
+  'network.check': { node: 'a', change },
   'network.change': example({ nodes: ['a'], change }, { after }),
 };
 
 export const peer: Examples = {
+  'network.check-here': { change },
   'network.describe': {},
   'network.last-trial': {},
   'network.try': example((scene) => ({ node: scene.aid('a'), id: scene.fresh('trial'), change }), { after }),

@@ -4,7 +4,7 @@ import { rolloutSteps } from './steps.ts';
 const POLICY = { nodesAtOnce: 8, lostAfterMs: Infinity, lostCanariesMax: 0, waitsForHolds: true };
 
 /** The voters a, b and c, and the member m, are done unless `states` says otherwise. `lock.holder` has the voters' lock. */
-async function next(states, { lock = {}, held = [], batchOf = undefined } = {}) {
+async function next(states, { lock = {}, held = [], batchOf } = {}) {
   const participants = ['a', 'b', 'c', 'm'].map((name) => ({
     node: { aid: name, name, voter: name !== 'm', liveness: 'up', capabilities: null },
     state: states[name] ?? 'done',
