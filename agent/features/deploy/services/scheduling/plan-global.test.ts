@@ -122,6 +122,16 @@ test('a pin ends with the approval of its version', () => {
   expect(updated(planGlobal({ ...pinned, mayRun: (version) => version === 'new' }))).toEqual([0, 1]);
 });
 
+test.each([
+  ['keeps failing', { earlier: 'old', condition: 'looping', isPostponed: true }],
+  ['does not respond', { standing: 'away', condition: 'unknown' }],
+])('a replica that may keep a hold is not removed because it %s', (_, replica) => {
+  const rest = { proven: ['new', 'old'], matches: () => false };
+  const next = planGlobal(situation(1, [{ version: 'new', ...replica }], rest));
+  expect(next).toMatchObject({ replicas: [{ version: 'new' }], proven: rest.proven, failed: [] });
+  expect(next.replicas[0].undone).toBeUndefined();
+});
+
 const partial = { withholdsChange: true };
 const offline = { standing: 'lost', condition: 'unknown' };
 

@@ -139,12 +139,11 @@ class Step {
 
   /**
    * Removes the replicas on nodes that no longer match. A version that selects fewer nodes stops the other nodes only
-   * once it is proven. A postponed replica stays.
+   * once it is proven. A postponed replica stays, and so does one whose node is away and cannot report its holds.
    */
   removeUnmatched(): void {
-    const versions = [this.#target, ...this.#proven.slice(0, 1)];
     this.#replicas = this.#replicas.filter(
-      ({ node, isPostponed }) => isPostponed === true || versions.some((each) => this.#situation.matches(node, each)),
+      ({ node, standing, isPostponed }) => this.#isMatched(node) || isPostponed === true || standing === 'away',
     );
   }
 
@@ -225,6 +224,10 @@ class Step {
     };
   }
 
+  #isMatched(node: string): boolean {
+    return [this.#target, ...this.#proven.slice(0, 1)].some((version) => this.#situation.matches(node, version));
+  }
+
   #isWantedOn(node: string): boolean {
     return this.#situation.count > 0 && this.#situation.stoppedOn?.includes(node) !== true;
   }
@@ -274,6 +277,8 @@ class Step {
    */
   #undone(replica: Replica, reason: string | undefined): Replica {
     const { node, version, earlier, isMonitored = false, rejection } = replica;
+    // A replica that awaits its removal may keep a hold, and its node may start no other version.
+    if (!this.#isMatched(node)) return replica;
     const isExcused = reason === undefined || (rejection?.isInterrupted === true && this.#proven[0] === version);
     const undone = {
       version,
