@@ -38,20 +38,23 @@ async function deployWith(world: World, owner: Owner, device: string) {
 const status = async (world: World): Promise<string> => (await world.robonet('status')).out;
 
 /** A global app: `motors` and `lidar` each have a stick, and `nav` depends on `lidar`. */
-function deployRobot(world: World, release: number, lidarRelease = 1, ...flags: string[]) {
+function writeRobot(release: number, lidarRelease = 1, header = ''): string {
   const folder = `${SHARED_FOLDER}/rover`;
   const common = `image: ${IMAGE}, restart: always, deploy: {mode: global}`;
   mkdirSync(folder, { recursive: true });
   writeFileSync(
     `${folder}/compose.yaml`,
-    `services:
+    `${header}services:
   motors: {${common}, devices: ['${stickPath('motors')}:/dev/motors'], environment: {RELEASE: '${release}'}}
   lidar: {${common}, devices: ['${stickPath('lidar')}:/dev/lidar'], environment: {RELEASE: '${lidarRelease}'}}
   nav: {${common}, depends_on: [lidar]}
 `,
   );
-  return world.robonet(['app', 'up', folder, '--yes', ...flags]);
+  return folder;
 }
+
+const deployRobot = (world: World, release: number, lidarRelease = 1, ...flags: string[]) =>
+  world.robonet(['app', 'up', writeRobot(release, lidarRelease), '--yes', ...flags]);
 
 const containersOn = (machine: SimMachine) =>
   new Map(machine.programs('rover').map((program) => [program.context.container, program]));
@@ -146,6 +149,36 @@ export const scenarios: Record<string, Scenario> = {
     release();
     assert(await world.until(() => b.programs('rover').length === 0, 30_000));
     assert.equal((await deploying).code, 0);
+  },
+
+  async 'a removal waits for its hold through an unplugged sensor, which does not count against the version'(world) {
+    await Owner.setUp(world, 1, 0);
+    const [a] = world.machines;
+    plug(a, 'motors');
+    const unplug = plug(a, 'lidar', 1);
+    await world.must('node label a role=rover');
+    await sleep(4_000);
+    for (const release of [1, 2])
+      await world.must(`app up ${writeRobot(release, 1, 'x-robonet: {needs: role=rover}\n')} --yes`);
+    const motors = containersOn(a).get('motors');
+    const isKept = (): boolean => containersOn(a).get('motors') === motors;
+    const release = a.locks.take('rover', 'container motors', isKept);
+    await world.must('node label a role=spare');
+    await sleep(10_000);
+
+    unplug();
+    await sleep(40_000);
+    assert(isKept() && !containersOn(a).has('lidar'));
+    const problems = await status(world);
+    assert.match(problems, /is missing, so container lidar does not run/);
+    assert.match(problems, /the removal of rover waits for the hold/);
+    assert.doesNotMatch(problems, /this node lacks|failed on/);
+    plug(a, 'lidar', 1);
+    await sleep(20_000);
+    assert(isKept() && containersOn(a).has('lidar'));
+
+    release();
+    assert(await world.until(() => a.programs('rover').length === 0, 30_000));
   },
 
   async 'a canary without its sensor proves only an update that leaves that container alone'(world) {

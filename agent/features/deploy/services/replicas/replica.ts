@@ -375,7 +375,8 @@ export class Replica {
     const start = this.#prepared();
     const { assignment, secrets } = start;
     await update.undoIfUnused(assignment);
-    this.#started = undefined;
+    const isRepair = this.#started?.version === assignment.version;
+    if (!isRepair) this.#started = undefined;
     const replacesData = update.restoreOf(assignment) !== undefined;
     await (replacesData
       ? supervisor.stop(assignment.name)
