@@ -181,6 +181,24 @@ export const scenarios: Record<string, Scenario> = {
     assert(await world.until(() => a.programs('rover').length === 0, 30_000));
   },
 
+  async 'a narrower --on ends the pin of the only robot that it keeps'(world) {
+    await Owner.setUp(world, 2, 0);
+    const [a, b] = world.machines;
+    for (const robot of [a, b]) {
+      plug(robot, 'motors');
+      plug(robot, 'lidar', 1);
+    }
+    await sleep(4_000);
+    assert.equal((await deployRobot(world, 1)).code, 0);
+    await world.must('app pin rover --on a');
+    const { code, out, err } = await deployRobot(world, 2, 1, '--on', 'a');
+    assert.match(out + err, /The pin of a ends/);
+    assert.equal(code, 0, out + err);
+    assert.equal(containersOn(a).get('motors').context.environment.RELEASE, '2');
+    assert(await world.until(() => b.programs('rover').length === 0, 30_000));
+    assert.doesNotMatch(await world.must('app list --check'), /pinned/);
+  },
+
   async 'a canary without its sensor proves only an update that leaves that container alone'(world) {
     await Owner.setUp(world, 2, 0);
     const [a, b] = world.machines;

@@ -122,6 +122,15 @@ test('a pin ends with the approval of its version', () => {
   expect(updated(planGlobal({ ...pinned, mayRun: (version) => version === 'new' }))).toEqual([0, 1]);
 });
 
+test('a pin whose version will lose its approval ends early only if no unpinned node can try the update', () => {
+  const rest = { pinned: { '00': 'old' }, losesApproval: (version) => version === 'old' };
+  expect(planGlobal(situation(1, {}, rest))).toMatchObject({ replicas: [{ version: 'new' }] });
+  expect(planGlobal(situation(1, {}, rest)).pinned).toEqual({});
+  expect(planGlobal(situation(2, {}, rest)).pinned).toEqual(rest.pinned);
+  expect(planGlobal(situation(1, {}, { ...rest, failed: ['new'] })).pinned).toEqual(rest.pinned);
+  expect(planGlobal(situation(1, {}, { ...rest, losesApproval: () => false })).pinned).toEqual(rest.pinned);
+});
+
 test.each([
   ['keeps failing', { earlier: 'old', condition: 'looping', isPostponed: true }],
   ['does not respond', { standing: 'away', condition: 'unknown' }],

@@ -37,6 +37,8 @@ export interface GlobalSituation extends Situation {
   matches(node: string, version: string): boolean;
   /** Whether the version's definition is still stored and approved. */
   mayRun(version: string): boolean;
+  /** Whether the version loses its approval once the wanted version is proven. */
+  losesApproval?(version: string): boolean;
 }
 
 export interface GlobalPlan extends Plan {
@@ -62,9 +64,23 @@ export function planGlobal(situation: GlobalSituation): GlobalPlan {
   return step.result();
 }
 
+/**
+ * Returns the pins that still count. A pin ends with the approval of its version. That approval lasts until the wanted
+ * version is proven, so the pin ends earlier if only pinned nodes could prove the wanted version.
+ */
+function pinsOf(situation: GlobalSituation): ReadonlyMap<string, string> {
+  const { version: wanted, failed, replicas, pinned = {} } = situation;
+  const approved = new Map(Object.entries(pinned).filter(([, version]) => situation.mayRun(version)));
+  const canTryUnpinned = replicas.some(({ node }) => !approved.has(node) && situation.matches(node, wanted));
+  if (canTryUnpinned || failed.includes(wanted)) return approved;
+  const isInTheWay = (node: string, version: string): boolean =>
+    situation.matches(node, wanted) && situation.losesApproval?.(version) === true;
+  return new Map([...approved].filter(([node, version]) => !isInTheWay(node, version)));
+}
+
 class Step {
   readonly #situation: GlobalSituation;
-  /** The pinned version of each node. A pin ends when the approval of its version ends. */
+  /** The pinned version of each node. */
   readonly #pins: ReadonlyMap<string, string>;
   #replicas: readonly Replica[];
   #proven: readonly string[];
@@ -73,7 +89,7 @@ class Step {
 
   constructor(situation: GlobalSituation) {
     this.#situation = situation;
-    this.#pins = new Map(Object.entries(situation.pinned ?? {}).filter(([, version]) => situation.mayRun(version)));
+    this.#pins = pinsOf(situation);
     this.#replicas = situation.replicas.filter(
       ({ node, standing }) => standing !== 'forbidden' && this.#isWantedOn(node),
     );

@@ -15,7 +15,7 @@ import {
   putPlacement,
   type PlacedReplica,
 } from '../records/records.ts';
-import { versionOf, isGlobal } from '../public/versions.ts';
+import { versionOf, isGlobal, isPrivileged, withdraws } from '../public/versions.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { NodeReport, ReplicaStatus } from '../public/schemas.ts';
@@ -247,6 +247,11 @@ export class Scheduler {
       mayRun: (version) => {
         const each = known.get(version);
         return each !== undefined && permissions.refusal(each.name, each.spec, each.author, 1) === null;
+      },
+      losesApproval: (version) => {
+        const earlier = known.get(version)?.spec;
+        const wanted = known.get(situation.version)?.spec;
+        return earlier !== undefined && wanted !== undefined && isPrivileged(earlier) && withdraws(wanted, earlier);
       },
     });
   }
