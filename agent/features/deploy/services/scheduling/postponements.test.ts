@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { interruptionByMove } from '#agent/features/cluster/holds/public/interruptions.ts';
+import { interruptionByMove, interruptionByRemoval } from '#agent/features/cluster/holds/public/interruptions.ts';
 import { Postponements } from './postponements.ts';
 
 const MOVE = interruptionByMove('kiosk');
@@ -19,4 +19,16 @@ test.each([
   const verdicts = new Map();
   await postponements.ask('kiosk', new Map([['b', interruption]]), verdicts);
   expect(verdicts.get('b')).toBe(isPostponed);
+});
+
+test('a cancelled removal is not checked again with the update of another node', async () => {
+  const check = async () => ({ retryMs: 0 });
+  const postponements = new Postponements({
+    platform: { use: async () => ({ check }) },
+    nodes: { isOnline: () => true, find: () => undefined },
+  });
+  await postponements.ask('kiosk', new Map([['b', interruptionByRemoval('kiosk')]]), new Map());
+  const verdicts = new Map();
+  await postponements.ask('kiosk', new Map([['a', UPDATE]]), verdicts);
+  expect([...verdicts.keys()]).toEqual(['a']);
 });

@@ -54,12 +54,15 @@ export class Postponements {
 
   /**
    * Checks the holds of the nodes in `wanted`, and adds the results to `verdicts`. The nodes that postponed earlier are
-   * checked together with them, because the planner would otherwise find them one stage at a time.
+   * checked together with them, because the planner would otherwise find them one stage at a time. Removals have no
+   * stages, so a removal that is not in `wanted` has been cancelled.
    */
   async ask(name: string, wanted: ReadonlyMap<string, Interruption>, verdicts: Verdicts): Promise<void> {
     const known = this.#known.get(name) ?? new Map<string, Postponed>();
     this.#known.set(name, known);
-    const earlier = Array.from(known, ([node, { interruption }]) => [node, interruption] as const);
+    const earlier = Array.from(known, ([node, { interruption }]) => [node, interruption] as const).filter(
+      ([, { what }]) => what !== interruptionByRemoval(name).what,
+    );
     const requests = [...new Map([...earlier, ...wanted])].filter(([node]) => !verdicts.has(node));
     const responses = requests.map(([node, interruption]) => this.#refresh(name, known, node, interruption));
     await Promise.race([Promise.all(responses), systemClock.sleep(LIMITS.responseMsMax, { ref: false })]);
