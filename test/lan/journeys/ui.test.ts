@@ -79,7 +79,7 @@ test('from a laptop without an agent, waiting machines are approved by their fin
   for (const name of PIS.slice(1)) {
     await page.getByRole('button', { name: `Confirm ${name}` }).click();
     const dialog = page.getByRole('dialog');
-    expect(await dialog.textContent()).toContain(await fingerprintOf(lan.host(name)));
+    await shows(await fingerprintOf(lan.host(name)), dialog);
     await dialog.getByRole('button', { name: 'Confirm' }).click();
   }
   await Promise.all(joins);
