@@ -98,7 +98,11 @@ class CardMesh {
     // QEMU's hardware clock would forget its correction at each reboot.
     options.clock = undefined;
     await this.eventually(`robonet nodes | grep -E "${name}.* online"`);
-    this.address = new RegExp(`${mac} (\\S+)`).exec(await readFile(join(top, 'leases'), 'utf8'))[1];
+    // A node can join over IPv6 before it has a lease, and older QEMUs replace the first byte of a USB adapter's MAC.
+    const lease = new RegExp(`${mac.slice(2)} (\\S+)`);
+    const leases = () => readFile(join(top, 'leases'), 'utf8');
+    const patience = { withinMs: 300_000, everyMs: 1_000, evidence: leases };
+    this.address = (await waitFor(`${name} has a lease`, patience, async () => lease.exec(await leases())?.[1])).value;
   }
 
   async deploy(): Promise<void> {
