@@ -204,7 +204,8 @@ export class Swim {
     this.#judge.tick(now);
     this.#settle(now);
     if (now >= this.#reviewAt) this.#reviewLinks(now);
-    const { steps, failures } = this.#prober.tick(now, this.#view, (id) => this.#heardAt(id), this.#multiplier);
+    const heardAt = (id: string): Millis | undefined => this.#heardAt(id);
+    const { steps, failures } = this.#prober.tick(now, this.#view, heardAt, this.#multiplier, this.congestion);
     for (const step of steps) this.#probe(step, now);
     for (const failure of failures) this.#onFailure(failure, now);
     for (const { asker, number } of this.#relays.tick(now))

@@ -9,6 +9,11 @@ import { SWIM_LIMITS as LIMITS } from './limits.ts';
 import { LatenessTracker } from './lateness.ts';
 
 const STEPS = 4;
+/**
+ * The longest step that poor local health can cause. A slow round trip and poor health often have the same cause, and
+ * their product would leave a dead member up for a minute.
+ */
+const UNHEALTHY_STEP_MS_MAX = LIMITS.probeStepMs * (1 + LIMITS.healthMax);
 /** The value stored in place of a probe's number once the probe has had its response. */
 const ANSWERED = 0;
 
@@ -170,12 +175,14 @@ export class Prober {
    * Returns the due steps and failures.
    * @param heardAt returns when a member was last heard, or undefined if it must not be probed
    * @param multiplier the factor for all timeouts
+   * @param congestion the factor that network congestion alone requires
    */
   tick(
     now: Millis,
     view: readonly string[],
     heardAt: (id: string) => Millis | undefined,
     multiplier: number,
+    congestion = 1,
   ): { steps: readonly ProbeStep[]; failures: readonly ProbeFailure[] } {
     if (now >= this.#nextAt) {
       this.#nextAt = now + LIMITS.probePeriodMs * multiplier;
@@ -210,7 +217,8 @@ export class Prober {
       round.steps += 1;
       // Wait 1.5 round trips, so that a distant member is not probed twice each time.
       const wait = Math.max(LIMITS.probeStepMs / (round.confirms ? 2 : 1), 1.5 * (this.#roundTrips.get(target) ?? 0));
-      round.nextAt = now + wait * multiplier;
+      const waitMax = Math.max(UNHEALTHY_STEP_MS_MAX, wait * congestion);
+      round.nextAt = now + Math.min(wait * multiplier, waitMax);
     }
     return { steps, failures };
   }

@@ -87,6 +87,16 @@ describe('probing', () => {
     expect(swim.state('n0005')).toBe('up');
   });
 
+  it('M-5 a stalling node finds its only peer dead within 25 s, also after a slow response', () => {
+    const swim = machine(2);
+    const probe = all(pass(swim, 1_000, 1_000), (out) => out.send).find(({ message }) => message.kind === 'probe');
+    const ack = { kind: 'ack', number: probe.message.number, updates: [] };
+    swim.step({ kind: 'receive', from: 'n0001', message: ack }, 1_990);
+    for (let stalls = 0; stalls < LIMITS.healthMax; stalls += 1) swim.step({ kind: 'stalled', lagMs: 300 }, 2_000);
+    pass(swim, 2_000, 27_000);
+    expect(swim.state('n0001')).toBe('down');
+  });
+
   it('M-2 nobody but the target and the helpers that were asked can answer a probe', () => {
     const prober = new Prober(createRng('1'), 0);
     prober.begin('a', 0);
