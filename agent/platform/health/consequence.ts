@@ -42,9 +42,12 @@ export function unknownConsequence(name: string, text: string, next: string): Co
   return { kind: 'unknown', name, impact: 'unknown', text, next };
 }
 
+/** Identifies what a consequence is about, in the same way in every plan. */
+export const subjectOf = ({ kind, name }: Consequence): string => `${kind} ${name}`;
+
 /** Keeps the worst consequence of each kind and name, or the first of equal ones. The result is worst first. */
 export function mergedConsequences(consequences: readonly Consequence[]): readonly Consequence[] {
   const worstFirst = consequences.toSorted((a, b) => IMPACTS.indexOf(a.impact) - IMPACTS.indexOf(b.impact));
-  const alike = Map.groupBy(worstFirst, ({ kind, name }) => `${kind} ${name}`);
+  const alike = Map.groupBy(worstFirst, subjectOf);
   return [...alike.values()].flatMap((group) => group.slice(0, 1));
 }

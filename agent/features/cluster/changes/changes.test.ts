@@ -11,6 +11,13 @@ import { applyChange } from './public/apply.ts';
 import { changeCommand } from './public/command.ts';
 import { unsignedRunner } from './unsigned-runner.ts';
 
+const { confirm } = vi.hoisted(() => ({ confirm: vi.fn() }));
+vi.mock('#agent/features/cluster/approvals/public/prompt.ts', async (original) => {
+  const prompt = await original();
+  confirm.mockImplementation(prompt.confirm);
+  return { ...prompt, confirm };
+});
+
 const plan = vi.fn();
 const run = vi.fn();
 const declared = { summary: '', method: 'drain', input: z.strictObject({}), plan, run };
@@ -132,6 +139,18 @@ test('neither the page nor the API runs a plan that has changed since it was sho
   expect((await click(id)).message).toContain('has changed');
   await expect(apply(id)).rejects.toMatchObject({ code: 'RN-ACT-005', changedNothing: true });
   expect(run).not.toHaveBeenCalled();
+});
+
+test.each([
+  [{ losses: [LOSS] }, LOSS.text, 77],
+  [{ consequences: [{ ...BACKUP, impact: 'loses' }] }, BACKUP.text, 77],
+  [{ consequences: [BACKUP] }, 'Opened.', 0],
+])('a plan that gains %j while the terminal waits for an answer prints "%s"', async (gained, printed, code) => {
+  confirm.mockImplementationOnce(async () => {
+    plan.mockReturnValue({ steps: ['open the valve'], resolved: 7, ...gained });
+  });
+  expect(await command([], { asks: 'always' })).toEqual({ code, text: expect.stringContaining(printed) });
+  expect(run).toHaveBeenCalledTimes(code === 0 ? 1 : 0);
 });
 
 test("a change through the API has only its caller's rights", async () => {

@@ -22,6 +22,17 @@ test.each([
 });
 
 test.each([
+  [[], {}, 'stop'],
+  [['secret db'], {}, 'step'],
+  [undefined, {}, 'step'],
+  [[], { impact: 'stops' }, 'step'],
+  [[], { kind: 'objects' }, 'step'],
+])('after a plan that announced %j, a lost secret with %j leads to a %s', (announced, fields, kind) => {
+  const consequences = [{ kind: 'secret', name: 'db', impact: 'loses', text: 'only shed can decrypt db', ...fields }];
+  expect(nextStep({ ...INPUT, announced }, { ...DRAINED, consequences }).kind).toBe(kind);
+});
+
+test.each([
   ['drain', { node: 'a', isOver: false }, true],
   ['drain', { node: 'b', isOver: false }, false],
   ['forget', { node: 'a' }, true],

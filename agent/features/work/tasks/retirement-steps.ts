@@ -1,5 +1,6 @@
 /** The steps of `node retire`. */
 import * as z from 'zod';
+import { consequencesOf } from '#agent/features/cluster/changes/public/node-plan.ts';
 import { holdingsOfNode } from '#agent/features/cluster/members/public/node-losses.ts';
 import {
   nextRemovalStep,
@@ -9,13 +10,14 @@ import {
 import { settles } from '#agent/features/cluster/voters/public/vote-steps.ts';
 import type { Next } from '#agent/platform/contract/operation.ts';
 import type { OperationSteps, StepContext } from '#agent/platform/feature.ts';
+import type { Consequence } from '#agent/platform/health/consequence.ts';
 import { mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 import { markingSteps } from './marking-steps.ts';
 import type { DrainView } from './contract.ts';
-import { refusalForData, type Retirement, retirement } from './public/retirement.ts';
+import { refusalForData, refusalForNewLosses, type Retirement, retirement } from './public/retirement.ts';
 
 /** How long a node may take to announce its drain, also after a restart. */
 const ANNOUNCE_MS = 10 * SECOND;
@@ -33,6 +35,8 @@ export interface Observed {
   readonly stage: DrainView['stage'];
   /** What remains on the node. Empty until the node is drained. */
   readonly holdings: readonly Holding[];
+  /** The consequences of the node's removal. Empty until the node is drained. */
+  readonly consequences: readonly Consequence[];
 }
 
 type Step = RemovalStep | 'drain' | 'call-off';
@@ -51,10 +55,8 @@ export function nextStep(input: Retirement, observed: Observed): Next<Step> {
     return { kind: 'step', step: 'call-off', text: `checking whether ${name} is back in service` };
   if (stage !== 'done') return { kind: 'wait', text: `the services, data and vote of ${name} to move` };
   // Stored files are ignored, because the drain has confirmed that each has been copied.
-  const fault = refusalForData(
-    input,
-    holdings.filter((each) => mayBeOnlyCopy(each) && each.kind !== 'objects'),
-  );
+  const staying = holdings.filter((each) => mayBeOnlyCopy(each) && each.kind !== 'objects');
+  const fault = refusalForData(input, staying) ?? refusalForNewLosses(input, observed.consequences);
   return fault === undefined ? removal : { kind: 'stop', fault };
 }
 
@@ -75,11 +77,12 @@ async function perform(step: Step, context: StepContext<Retirement, Phase>): Pro
 const steps: OperationSteps<Retirement, Observed, Step, Phase> = {
   kind: retirement,
   checkpoint: phase,
-  async observe({ input: { node }, platform, signal, checkpoint }) {
+  async observe({ input: { node, name }, platform, signal, checkpoint }) {
     const isMember = platform.members.get(node) !== undefined;
     const stage = isMember ? (await platform.api.call('drain-view', { node }, { signal })).stage : 'in-service';
     const holdings = stage === 'done' ? await holdingsOfNode(platform, node, { signal }) : [];
-    return { status: platform.node.status(), phase: checkpoint, stage, holdings };
+    const consequences = stage === 'done' ? await consequencesOf(platform.api, { aid: node, name }, 'remove') : [];
+    return { status: platform.node.status(), phase: checkpoint, stage, holdings, consequences };
   },
   nextStep,
   perform,

@@ -7,6 +7,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodePage } from '#agent/features/interfaces/ui/nodes/node.ts';
 import { panels as networkPanels } from '#agent/features/maintenance/network/panels.ts';
+import { Control } from '#agent/platform/operations/control.ts';
 import { plugStick, stickPath } from '#test/kit/usb-stick.ts';
 import { addDeviceBehind, deployApp, statusOn } from '../dependent-mesh.ts';
 import { FACTS_FOLDER } from '../os/facts.ts';
@@ -232,6 +233,34 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(out, /b is no longer a member/);
     assert.match(err, /the volumes of wiki keep only one copy/);
     assert.match(err.trim().split('\n').at(-1), /^Lost: /);
+  },
+
+  async 'a retirement stops at a loss that appeared after its plan, until a new plan names it'(world) {
+    await Owner.setUp(world, 2, 0);
+    const [a, b] = world.machines;
+    writeFileSync(`${SHARED_FOLDER}/password`, 'quince');
+    world.faults.begin(world.machines);
+    const { start } = Control.prototype;
+    let isPlanned = false;
+    let isSet = false;
+    Control.prototype.start = async function (...all) {
+      if (all[0].kind !== 'tasks.retire') return start.apply(this, all);
+      Control.prototype.start = start;
+      isPlanned = true;
+      while (!isSet) await sleep(100);
+      return start.apply(this, all);
+    };
+    const retiring = world.robonet('node retire b --yes', a);
+    assert(await world.until(() => isPlanned, 30_000, 100));
+    await world.must(`secret set late --file ${SHARED_FOLDER}/password --on b`);
+    isSet = true;
+    const stopped = await retiring;
+    assert.match(stopped.err, /more than its plan said: only b can decrypt the secret late/);
+    assert.equal(stopped.code, 77);
+    assert.equal((await b.api('status')).state, 'member');
+    const { code, err } = await world.robonet('node retire b --yes', a);
+    assert.match(err, /Lost: only b can decrypt the secret late/);
+    assert.equal(code, 0);
   },
 
   async 'setting a secret for another node says which node loses it'(world) {

@@ -2,6 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { approvalText } from '#agent/features/cluster/approvals/public/approval.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/prompt.ts';
+import { subjectOf } from '#agent/platform/health/consequence.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { type DeclaredError, Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -53,14 +54,14 @@ function dryRunFields(plan: ShownPlan): object {
 
 /**
  * Prints a plan and asks for confirmation where that is needed. Throws unless the plan may run. A plan without a
- * question, a warning or a loss is not printed.
+ * question, a warning or a loss is not printed. Returns whether it may have waited for a person's answer.
  */
 export async function confirmPlan<Plan extends ShownPlan>(
   plan: Plan,
   { client, asks, lossError, lines }: Question<Plan>,
   invocation: Invocation,
   context: VerbContext,
-): Promise<void> {
+): Promise<boolean> {
   const { output, signal } = context;
   const warnings = lines === undefined ? warningsOf(plan) : [];
   const lossText = lossTextOf(plan);
@@ -72,16 +73,40 @@ export async function confirmPlan<Plan extends ShownPlan>(
       losses: plan.losses,
     });
   const hasQuestion = plan.steps.length > 0 && asks !== undefined && asks !== 'if-warned';
-  if (!hasQuestion && warnings.length === 0 && lossText === undefined) return;
+  if (!hasQuestion && warnings.length === 0 && lossText === undefined) return false;
   if (lines === undefined) output.note(...plan.steps.map((step) => printable(`About to ${step}.`)));
   else output.line(...lines.map(printable));
   printLosses(plan, context);
   output.note(...[...warnings, ...(await approvalLines(plan, client, context))].map(printable));
-  if (plan.steps.length === 0) return;
-  if (typeof asks === 'function') return asks(plan, invocation, context);
+  if (plan.steps.length === 0) return false;
+  if (typeof asks === 'function') {
+    await asks(plan, invocation, context);
+    return !isConfirmed && process.stdin.isTTY;
+  }
   const isAtTerminal = process.stdin.isTTY && output.interactive && output.noteInteractive;
   const needsAnswer = asks === 'always' || asksAboutLosses || (asks === 'if-warned' && isAtTerminal);
-  if (needsAnswer && !isConfirmed) await confirm(signal);
+  if (!needsAnswer || isConfirmed) return false;
+  await confirm(signal);
+  return true;
+}
+
+/** Throws if the present plan loses something that the confirmed plan did not list. */
+export function refuseNewLosses(confirmed: ShownPlan, present: ShownPlan): void {
+  const listed = lossesOf(confirmed);
+  const texts = [...lossesOf(present)].filter(([id]) => !listed.has(id)).map(([, text]) => text);
+  if (texts.length === 0) return;
+  throw new Fault('RN-ACT-005', printable(`the plan has changed meanwhile, and now loses more: ${texts.join('; ')}`), {
+    next: 'Run the command again, and read its new plan.',
+  });
+}
+
+/** Returns the text of everything that a plan loses, by an id that is the same in every plan. */
+function lossesOf({ losses = [], consequences = [] }: ShownPlan): ReadonlyMap<string, string> {
+  const lost = consequences.filter(({ impact }) => impact === 'loses');
+  return new Map([
+    ...losses.map(({ id, text }) => [id, text] as const),
+    ...lost.map((each) => [each.loss ?? subjectOf(each), each.text] as const),
+  ]);
 }
 
 /** Prints the data that a plan loses, even with `--quiet` or `--json`. */

@@ -62,7 +62,7 @@ export async function runChange<Given, Input, Resolved, Result>(
   let plan: Plan<Resolved> = { steps: [], resolved: undefined as Resolved };
   if (needsPlan) {
     plan = await planChange(client, change, given, signal);
-    const { confirmPlan, printDryRun } = await import('./terminal-plan.ts');
+    const { confirmPlan, printDryRun, refuseNewLosses } = await import('./terminal-plan.ts');
     const lines = options.planLines?.(plan);
     if (isDryRun) {
       const { stepIfEmpty } = options;
@@ -71,7 +71,13 @@ export async function runChange<Given, Input, Resolved, Result>(
       options.printPlan?.(plan, context);
       return options.exitCode?.(undefined, plan) ?? code;
     }
-    await confirmPlan(plan, { client, asks, lossError: change.lossError, lines }, invocation, context);
+    const hasWaited = await confirmPlan(
+      plan,
+      { client, asks, lossError: change.lossError, lines },
+      invocation,
+      context,
+    );
+    if (hasWaited) refuseNewLosses(plan, await planChange(client, change, given, signal));
   }
   const outcome = await applyChange(change, given, plan, (ended) =>
     runnerOf(client, { ...context, signal: AbortSignal.any([signal, ended]) }),

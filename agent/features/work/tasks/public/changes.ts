@@ -6,7 +6,7 @@ import { holdingsOn, wouldLeave } from '#agent/features/cluster/members/public/h
 import { defineChange, type Outcome, type Plan } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
-import type { Consequence } from '#agent/platform/health/consequence.ts';
+import { type Consequence, subjectOf } from '#agent/platform/health/consequence.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -74,19 +74,20 @@ export const retireNode = defineChange({
     const refusal = refusalForData({ node: aid, name }, staying);
     if (refusal !== undefined) throw refusal;
     const consequences = await consequencesAfterDrain(api, node);
+    const announced = consequences.filter(({ impact }) => impact === 'loses').map(subjectOf);
     return {
       steps: [`move the services, data and vote of ${name} to other nodes, and remove it from the mesh for good`],
       consequences,
       warnings: dependantWarnings(await dependantsOf(api, { node: aid }, {}), consequences),
       approval: await api.call('approvals.preview', { kind: 'act', operation: 'drain', targets: [aid] }),
-      resolved: node,
+      resolved: { ...node, announced },
     };
   },
-  async run(node, context) {
+  async run({ announced, ...node }, context) {
     const { aid, name } = node;
     // The operation accepts this loss only after the drain has confirmed the copies of stored files.
     const acceptLosses = [`objects:store@${aid}`];
-    const running = context.operate(retirement, { node: aid, name }, { acceptLosses });
+    const running = context.operate(retirement, { node: aid, name, announced }, { acceptLosses });
     const result = await Promise.race([running, watchRetirement(node, context).then(() => running)]);
     if (!retirementResult.parse(result).isRetired)
       throw new Fault('RN-MESH-072', `${name} was returned to service during the drain`);

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { identity, permitsRemoval } from '#agent/features/cluster/members/public/removal.ts';
 import { nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
+import { type Consequence, subjectOf } from '#agent/platform/health/consequence.ts';
 import { SETTLE_MS } from '#agent/platform/operations/rules.ts';
 import { lossOf } from '#agent/platform/workloads/holdings.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
@@ -9,7 +10,12 @@ import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { DAY } from '#core/time/time.ts';
 
-const input = z.object({ node: identity, name: z.string().max(100) });
+const input = z.object({
+  node: identity,
+  name: z.string().max(100),
+  /** The subjects of the consequences that the confirmed plan called lost. Absent if release 0.5 started it. */
+  announced: z.array(z.string()).optional(),
+});
 export type Retirement = z.output<typeof input>;
 
 /** The result of a retirement. `isRetired` is false if the node was returned to service meanwhile. */
@@ -46,5 +52,29 @@ export function refusalForData({ node, name }: Retirement, staying: readonly Hol
     retry: 'never',
     losses: staying.map((holding) => lossOf(holding, node)),
     next: printable(`${step}. \`robonet node forget ${name}\` leaves it behind.`),
+  });
+}
+
+/** The kinds that a drain copies, and whose copies it has confirmed when it ends. */
+const COPIED_BY_DRAIN: readonly string[] = ['objects', 'key'];
+
+/**
+ * Returns the error that stops a retirement because the drained node's removal would lose something that the plan did
+ * not announce, or undefined if it would not. `refusalForData` covers the consequences that have a `loss`.
+ */
+export function refusalForNewLosses(
+  { name, announced }: Retirement,
+  consequences: readonly Consequence[],
+): Fault | undefined {
+  if (announced === undefined) return undefined;
+  const unannounced = consequences
+    .filter(({ impact, loss, kind }) => impact === 'loses' && loss === undefined && !COPIED_BY_DRAIN.includes(kind))
+    .filter((each) => !announced.includes(subjectOf(each)));
+  if (unannounced.length === 0) return undefined;
+  const texts = unannounced.map(({ text }) => text).join('; ');
+  return new Fault('RN-MESH-072', printable(`removing ${name} would lose more than its plan said: ${texts}`), {
+    effect: 'It is drained, and still a member.',
+    retry: 'never',
+    next: printable(`Run \`robonet node retire ${name}\` again, and read its new plan.`),
   });
 }
