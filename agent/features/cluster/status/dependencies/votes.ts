@@ -2,9 +2,11 @@
 import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import { type Consequence, isPermanent, type NodeChange } from '#agent/platform/health/consequence.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
 const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1;
+const isOnline = ({ self, liveness }: NodeView): boolean => self || liveness === 'up';
 
 export function voteConsequences(
   members: readonly NodeView[],
@@ -14,19 +16,21 @@ export function voteConsequences(
 ): readonly Consequence[] {
   if (!node.voter || change === 'readdress' || members.length === 1) return [];
   const others = members.filter(({ voter, aid }) => voter && aid !== node.aid);
-  const online = others.filter(({ self, liveness }) => self || liveness === 'up');
+  const online = others.filter(isOnline);
   const reachable = online.filter(({ aid }) => !alsoOff.includes(aid)).length;
-  // A removed node's vote no longer counts towards the majority.
-  const margin = reachable - majorityOf(others.length + (isPermanent(change) ? 0 : 1));
+  const hasSuccessor = members.some((member) => member.aid !== node.aid && isOnline(member) && !isRemote(member));
+  const endsVote = isPermanent(change) || (change === 'drain' && hasSuccessor);
+  // A vote that has ended no longer counts towards the majority.
+  const margin = reachable - majorityOf(others.length + (endsVote ? 0 : 1));
   // Voters that go off together give the same answer, so that a plan shows it once.
   const leaving = members.filter(({ voter, aid }) => voter && (aid === node.aid || alsoOff.includes(aid)));
   const names = namesOf(leaving.map(({ name }) => name));
   const vote = { kind: 'vote', name: names };
-  if (isPermanent(change) && others.length === 0) {
+  if (endsVote && others.length === 0) {
     const text = `${node.name} is the only voter, so another node must take over its vote`;
     return [{ ...vote, impact: 'moves', text }];
   }
-  const when = isPermanent(change)
+  const when = endsVote
     ? `without the vote of ${node.name}`
     : `while ${names} ${leaving.length > 1 ? 'are' : 'is'} off`;
   if (margin < 0) {
