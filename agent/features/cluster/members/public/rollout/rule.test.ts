@@ -29,9 +29,9 @@ function move(words, now = 0, policy = {}) {
     isDemoted: word.includes('d'),
     hasFailedBefore: word.includes('b'),
   }));
-  const { kind, ready, from, at, left } = nextMove(participants, { ...POLICY, ...policy }, now);
+  const { kind, ready, from, at, left, isBlocked } = nextMove(participants, { ...POLICY, ...policy }, now);
   const nodes = ready?.slice(0, 1) ?? at ?? left ?? [from ?? []].flat();
-  return [kind, ...nodes.map(({ node }) => node.name)].join(' ');
+  return [isBlocked ? 'blocked' : kind, ...nodes.map(({ node }) => node.name)].join(' ');
 }
 
 test.each([
@@ -68,7 +68,8 @@ test.each([
   ['a lost canary is replaced', 'L mc- m', 'begin 2'],
   ['a second lost canary stops the rollout', 'L mc- mc-', 'stop 1 2'],
   ['lost nodes do not count once a canary has succeeded', 'Ln mc- mc-', 'done 1 2'],
-  ['a lost voter still counts against the quorum', 'L v vc-', 'wait'],
+  ['a lost voter still counts against the quorum', 'L v vc-', 'blocked'],
+  ['an offline voter that the quorum needs blocks the rollout', 'L v v-', 'blocked'],
   ['an offline server is left for later', 'Ln m-', 'done 1'],
   ['a stalled canary gives way', 'L mps', 'withdraw 1'],
   ['a stalled canary does not give way to one that has stalled before', 'Ld mps', 'wait'],

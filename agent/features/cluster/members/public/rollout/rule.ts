@@ -54,8 +54,8 @@ export type Move =
   /** Begin a node's step. `ready` holds the nodes that could begin, in rollout order; only the first may begin now. */
   | { readonly kind: 'begin'; readonly ready: readonly Participant[] }
   | { readonly kind: 'withdraw'; readonly from: Participant }
-  /** Wait. `text` names what for, and follows "waiting for". */
-  | { readonly kind: 'wait'; readonly text: string }
+  /** Wait. `text` names what for, and follows "waiting for". `status` warns if `isBlocked` is set. */
+  | { readonly kind: 'wait'; readonly text: string; readonly isBlocked?: true }
   | { readonly kind: 'stop'; readonly cause: 'failed' | 'lost'; readonly at: readonly Participant[] }
   /** The rollout has ended. `left` holds the nodes that it has not finished, because they are offline or held. */
   | { readonly kind: 'done'; readonly left: readonly Participant[] };
@@ -109,9 +109,11 @@ export function nextMove(participants: readonly Participant[], policy: RolloutPo
   const neededVoter = due.find(({ node, hold }) => isOnline(node) && hold === undefined);
   if (neededVoter !== undefined) {
     const offlineVoters = participants.filter(({ node }) => node.voter && !isOnline(node));
+    const isBlocked = offlineVoters.every((each) => offlineMsOf(each, now) >= LIMITS.returnMs);
     return {
       kind: 'wait',
       text: `${listOf(offlineVoters)}, because the quorum needs ${neededVoter.node.name} until then`,
+      ...(isBlocked && { isBlocked }),
     };
   }
   const held = due.find(({ hold }) => hold !== undefined);
