@@ -181,3 +181,42 @@ test('an update that waits for a hold keeps waiting when one container stops, an
   postponementOf.mockResolvedValue(null);
   await checkUntil(() => running.version === '2');
 });
+
+test.each([
+  ['keeps the earlier value of a changed secret during a hold', { text: 'the hold of rover' }, 'old'],
+  ['takes the new value of a changed secret without a hold', null, 'new'],
+])('the repair of one container %s', async (_, postponement, expected) => {
+  const stopped = new AbortController();
+  onTestFinished(() => stopped.abort());
+  let running;
+  const supervisor = {
+    inspect: async () => running,
+    prepare: vi.fn(),
+    stopChanged: vi.fn(),
+    start: vi.fn(({ version }) => {
+      running = { version, pid: 8, restarts: 0 };
+    }),
+  };
+  const readSecrets = vi.fn(async () => ({ TOKEN: 'old' }));
+  const replica = new Replica(
+    { name: 'rover', version: '1', spec: {} },
+    {
+      supervisor,
+      update: idleUpdate(),
+      signal: stopped.signal,
+      admit: vi.fn(),
+      readSecrets,
+      attachVolumes: vi.fn(),
+      postponementOf: async () => postponement,
+    },
+  );
+  const checkUntil = (isDone) => vi.waitUntil(() => isDone() || replica.loop.wake(), { timeout: 20_000, interval: 5 });
+  await checkUntil(() => replica.started !== undefined);
+
+  readSecrets.mockResolvedValue({ TOKEN: 'new' });
+  running = { ...running, version: PARTLY_STOPPED };
+  await replica.expectRestart(Promise.resolve());
+  await checkUntil(() => supervisor.start.mock.calls.length > 1);
+  expect(supervisor.stopChanged.mock.lastCall[1]).toEqual({ TOKEN: expected });
+  expect(supervisor.start.mock.lastCall[1]).toEqual({ TOKEN: expected });
+});

@@ -1,4 +1,5 @@
 /** The controller of one service on this node: it observes the replica, calls `nextStep`, and performs that step. */
+import { isDeepStrictEqual } from 'node:util';
 import type { Postponement } from '#agent/features/cluster/holds/public/schemas.ts';
 import { ControlLoop } from '#agent/platform/control/control-loop.ts';
 import { type AttachedVolumes, PARTLY_STOPPED } from '#agent/platform/workloads/workloads.ts';
@@ -96,7 +97,7 @@ export class Replica {
   #mayBeMigrating = false;
   #progress = '';
   #failureReportedAt = -Infinity;
-  /** The secret values that the running process was started with, for its health command. */
+  /** The secret values that the running process was started with, for its health command and its repair. */
   #secrets: Record<string, string> | undefined;
   #usage:
     | {
@@ -301,7 +302,7 @@ export class Replica {
     const { supervisor } = this.#host;
     try {
       this.#host.admit(earlier);
-      const secrets = await this.#host.readSecrets(earlier);
+      const secrets = await this.#secretsToStart(earlier);
       await supervisor.prepare(earlier);
       const volumes = await this.#host.attachVolumes(earlier);
       if (volumes instanceof Wait) this.#hasRepaired = false;
@@ -358,11 +359,21 @@ export class Replica {
     const isUpdate = facts.process === 'other' && running?.version !== PARTLY_STOPPED;
     if (obstacle !== undefined && isUpdate) throw new Error(obstacle);
     if (obstacle !== undefined) return this.#block(health, obstacle);
-    const secrets = await this.#host.readSecrets(assignment);
+    const secrets = await this.#secretsToStart(assignment);
     await this.#host.supervisor.prepare(assignment, (text) => this.#health.onDownload(text));
     if (health === this.#health)
       this.#start = { assignment, secrets, preparedAt: systemClock.mono(), phase: 'prepared' };
     return 0;
+  }
+
+  /** A changed secret replaces every container that reads it, so a repair during a hold keeps the earlier values. */
+  async #secretsToStart(assignment: Assignment): Promise<Record<string, string>> {
+    const current = await this.#host.readSecrets(assignment);
+    const isRepair = this.#started?.version === assignment.version;
+    const earlier = this.#secrets;
+    if (!isRepair || earlier === undefined || isDeepStrictEqual(earlier, current)) return current;
+    const postponement = await this.#host.postponementOf?.(assignment);
+    return postponement == null ? current : earlier;
   }
 
   #prepared(): Start {
