@@ -7,7 +7,7 @@ export function interruptionByMove(app: string): Interruption {
   return { what: `the move of ${app}`, app };
 }
 
-/** Of a global app, from a node that it is no longer meant for. */
+/** Describes the removal of a global app from a node that the app no longer selects. */
 export function interruptionByRemoval(app: string): Interruption {
   return { what: `the removal of ${app}`, app };
 }
