@@ -53,7 +53,6 @@ const BOOT_PATH_FILE = /-boot\.test\.ts$/;
 const LONGEST_FILES = [
   'system-update-secure-boot',
   'system-update-bios',
-  'system-update-arm',
   'stick',
   'netboot',
   'features',

@@ -88,10 +88,8 @@ class CardMesh {
     const source = `echo 'deb [trusted=yes] http://${server} ./' >etc/apt/sources.list`;
     if (model === undefined) await onDisk(disk, repository, prepareCard(kind, `${source}\n${alteration}`));
     const mac = `3c:d9:2b:00:00:0${this.#number}`;
-    // An emulated ARM processor is about half as fast.
-    const processors = kind === 'arm64' ? 2 : 1;
     const board = model && { model, canRestart: false };
-    const hardware = { mac, board, cardSize: board ? '8G' : '6G', processors, memoryMebibytes: 2_048 };
+    const hardware = { mac, board, cardSize: board ? '8G' : '6G', processors: 1, memoryMebibytes: 2_048 };
     const options = { name, kind, disk, clock, bridge: lab.bridge, isUnattended: true, ...hardware };
     this.machine = await Machine.make(options, join(folder, 'machine'));
     await this.machine.powerOn();

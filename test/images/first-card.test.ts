@@ -1,5 +1,7 @@
 /** The image as it was built, with no laptop and no package mirror: a phone starts a mesh on it and installs an app. */
-import { mkdtemp, rm } from 'node:fs/promises';
+import { once } from 'node:events';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -45,5 +47,7 @@ test(
       .getByRole('button', { name: /^Restore / })
       .first()
       .waitFor();
+    const [address] = /10\.77\.0\.\d+/.exec(await readFile(join(folder, 'leases'), 'utf8'));
+    await expect(once(connect(22, address), 'connect'), 'SSH is off without a key').rejects.toThrow('ECONNREFUSED');
   },
 );

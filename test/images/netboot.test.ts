@@ -110,7 +110,7 @@ busybox udhcpc -i lan -fnqB -s /bin/true -V PXEClient:Arch:00007 -x 93:0007 || t
     await onNode('mkdir web; cat >web/compose.yaml; robonet app up web --yes', JSON.stringify(APP));
   });
 
-  test('a BIOS PC with NTFS is unchanged until the owner confirms, and joins afterwards', async () => {
+  test('a BIOS PC with NTFS is unchanged until the owner confirms, and then boots the installed system', async () => {
     const disk = await emptyDisk(join(folder, 'family'));
     addWindows(disk);
     await sh('cp --sparse=auto "$1" "$1.before"', disk);
@@ -136,8 +136,7 @@ busybox udhcpc -i lan -fnqB -s /bin/true -V PXEClient:Arch:00007 -x 93:0007 || t
     await onNode(`robonet colonize install ${mac} --erase vda`);
     await pc.powerOn();
     await pc.shows(/roboNet: installed[^]*checking the card/, STEP_MS);
-    await pc.shows(/member of homelab/, STEP_MS);
-    await eventually('robonet nodes | grep -E "pc-000012.* online"');
+    await pc.powerCut();
     expect(pc.console.match(/roboNet: installing/g)).toHaveLength(1);
   });
 

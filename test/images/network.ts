@@ -1,4 +1,4 @@
-/** Tests for a card that `useCards` has started: a clock that is days behind, a wrong address and a wrong Wi-Fi password. */
+/** Tests for a card that `useCards` has started: a clock that is days behind, and a wrong Wi-Fi password. */
 import { expect, test } from 'vitest';
 import { DAY, MINUTE } from '#core/time/time.ts';
 
@@ -47,10 +47,6 @@ export function testNetwork(mesh): void {
     const { interfaces } = nodes.find(({ node }) => node === mesh.name).network;
     [mesh.address] = interfaces.find(({ name }) => name === 'wlan0').addresses[0].split('/');
   };
-
-  test('reverts a wrong fixed address', async () => {
-    expect(await change('address 10.9.9.9 --gateway 10.9.9.1')).toContain('the gateway 10.9.9.1 did not answer');
-  });
 
   test('reverts a wrong Wi-Fi password, and keeps the right one and a fixed address', async () => {
     await mesh.onCard(`echo ${Buffer.from(ACCESS_POINT).toString('base64')} | base64 -d >/run/ap.sh

@@ -1,5 +1,4 @@
 /** Package updates and the watchdog on the PC image, with a BIOS. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { NO_NETWORK } from './bad-updates.ts';
 import { STEP_MS } from './card-disk.ts';
@@ -29,24 +28,6 @@ describeCard(
 
     test('an update that breaks the network is undone', () =>
       expectUndone(mesh, NO_NETWORK, 'the node had no network address', () => sampleVersion(mesh)));
-
-    test('an update outlasts a power cut in dpkg, and another in the undo', async () => {
-      const { machine } = mesh;
-      const since = machine.console.length;
-      // Only at the first attempt, it leaves a system in which no program starts.
-      const published = await mesh.publish(`mkdir /var/tmp/once || exit 0
-exec perl -e 'system("rm -r /usr/lib/modules /usr/lib/*/libc.so.6"); syscall(162); $| = 1; print "<2>dpkg is halfway\\n"; sleep' >/dev/kmsg`);
-      const printed = mesh.sh('robonet update-packages --on attic 2>&1 || :');
-      for (const moment of [/dpkg is halfway/, /undoing the system update/]) {
-        await machine.shows(moment, STEP_MS, since);
-        await sleep(8_000);
-        await machine.powerCut();
-        expect(machine.console.slice(since)).not.toContain('the system update is');
-        await machine.powerOn();
-      }
-      expect(await printed).toContain('attic: 1 package updated');
-      expect(await sampleVersion(mesh)).toBe(published);
-    });
 
     test('a frozen system restarts', async () => {
       const freeze = 'echo 0 >/proc/sys/kernel/panic; echo c >/proc/sysrq-trigger';

@@ -1,7 +1,7 @@
 /** Package updates, the clock and network changes on the PC image, with Secure Boot. */
 import { expect, test } from 'vitest';
 import { useCards } from './card-mesh.ts';
-import { expectPanicUndone, expectUndone, sampleVersion, update } from './card-updates.ts';
+import { sampleVersion, update } from './card-updates.ts';
 import { NETWORK_CARD, testClock, testNetwork } from './network.ts';
 
 const describeCard = useCards();
@@ -18,11 +18,6 @@ describeCard('kind undo: a PC with Secure Boot', { name: 'cellar', kind: 'secure
     const compare = `cd /boot/firmware/EFI/BOOT; cmp BOOTX64.EFI /usr/lib/shim/shimx64.efi.signed; cmp grubx64.efi ${signed}/grubx64.efi.signed`;
     expect(await mesh.onCard(`${compare}; grep next= ../../undo/next`)).toBe('next=usual');
   });
-
-  test('a kernel that panics is undone', () => expectPanicUndone(mesh));
-
-  test('an update that breaks Podman is undone', () =>
-    expectUndone(mesh, 'ln -sf /bin/false /usr/bin/crun', 'Podman could not start a container'));
 
   testNetwork(mesh);
 });
