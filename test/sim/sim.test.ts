@@ -8,8 +8,8 @@ const isShort = process.env['ROBONET_SKIP_LONG_TESTS'] === '1';
 /** Per class. `npm run sim` runs as many as one likes. */
 const SEEDS = isShort ? 4 : 9;
 const SEEDS_RUN_TWICE = isShort ? 1 : 2;
-/** One more where something is rare: slander takes something to tell. */
-const MORE: Partial<Record<Profile, readonly number[]>> = { liar: [16] };
+/** Seeds with rare events. In 16 a liar slanders a peer. In 140 a node probes a relay while it handles the end of that relay's link. */
+const MORE: Partial<Record<Profile, readonly number[]>> = { liar: [16], partition: [140] };
 const total = new Report();
 
 for (const profile of PROFILES) {

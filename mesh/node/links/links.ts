@@ -217,6 +217,8 @@ export class Links {
   onEnded(session: Session, ending: Ending): void {
     const context = this.#node.contexts.get(session.id);
     if (context === undefined) return;
+    // The handlers of `ended` can send to any linked peer, so no peer may keep a session that has lost its context.
+    const peer = this.#unlink(session);
     this.#node.contexts.delete(session.id);
     this.#node.touched.add(session);
     this.ended.emit(context);
@@ -225,15 +227,21 @@ export class Links {
     for (const { command } of context.pings.values())
       if (command !== null)
         this.#node.refuse(command, 'RN-MESH-023', 'the connection was lost before the response arrived');
-    const peer = session.peer === null ? undefined : this.#node.peers.get(session.peer.text);
-    if (peer?.session === session) return this.#onLinkEnded(peer, session, ending);
+    if (peer !== undefined) return this.#onLinkEnded(peer, session, ending);
     this.#onOpeningEnded(context, ending);
+  }
+
+  /** Takes the session from the peer whose link it is, and returns that peer. */
+  #unlink(session: Session): Peer | undefined {
+    const peer = session.peer === null ? undefined : this.#node.peers.get(session.peer.text);
+    if (peer?.session !== session) return undefined;
+    this.explanationDue.emit(peer);
+    peer.session = null;
+    return peer;
   }
 
   #onLinkEnded(peer: Peer, session: Session, ending: Ending): void {
     const { mono } = this.#node.now;
-    this.explanationDue.emit(peer);
-    peer.session = null;
     peer.advanceTrust(mono);
     peer.meter.setLinked(false);
     peer.changed = true;
