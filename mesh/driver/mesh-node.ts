@@ -91,7 +91,16 @@ export interface MeshNode extends Pick<MeshCommands, keyof MeshCommands> {
   readonly store: Store &
     Pick<
       NodeStore,
-      'used' | 'recentChanges' | 'encryptBy' | 'withheld' | 'withoutSiteKey' | 'isPlaintext' | 'decryptForApproval'
+      | 'used'
+      | 'plainChargeOf'
+      | 'recentChanges'
+      | 'storedChanges'
+      | 'decrypt'
+      | 'encryptBy'
+      | 'withheld'
+      | 'withoutSiteKey'
+      | 'isPlaintext'
+      | 'decryptForApproval'
     >;
   readonly keys: DeviceKeys;
 

@@ -9,6 +9,7 @@ export const ENCRYPTION_VERSION = 3;
 
 export const KEY_ID_BYTES = 8;
 export const NONCE_BYTES = 12;
+const TAG_BYTES = 16;
 /** The first bytes of every envelope. No MessagePack value and no UTF-8 text begins with 0xc1. */
 const MAGIC = Uint8Array.of(0xc1, 0x72, 0x6e, 0x65, 0x6e, 0x63);
 
@@ -37,6 +38,12 @@ export function encodeHeader(keyId: Uint8Array, scope: string, nonce: Uint8Array
 /** A binary value that only begins like an envelope is not encrypted. */
 export function isEncrypted(value: Uint8Array): boolean {
   return decodeEnvelope(value) !== undefined;
+}
+
+/** Returns the bytes by which encryption has lengthened a value, which is 0 for a value that is not encrypted. */
+export function overheadOf(value: Uint8Array): number {
+  const envelope = decodeEnvelope(value);
+  return envelope === undefined ? 0 : envelope.header.length + TAG_BYTES;
 }
 
 /** Returns undefined if the value is not encrypted, or is malformed. */

@@ -9,7 +9,7 @@ import { ENCRYPTION_LIMITS as LIMITS } from './limits.ts';
 const ID_LABEL = utf8('robonet site key id\0');
 const SCOPE_LABEL = utf8('robonet scope key\0');
 const NO_EXCERPT = new Uint8Array(0);
-const PREPARED_MAX = 256;
+const DERIVED_MAX = 256;
 
 /** A site key with its id, which is a digest of the key. */
 export interface HeldKey extends SiteKey {
@@ -32,8 +32,10 @@ export class Keyring {
   readonly #kept = new Map<string, ScopeKey>();
   /** The scope keys that exist only in memory, by `nameOf`, oldest first. */
   readonly #lent = new Map<string, ScopeKey>();
-  /** A cache of prepared keys, by `nameOf`. */
-  readonly #prepared = new Map<string, AeadKey>();
+  /** A cache of the keys that were derived from site keys, by `nameOf`. */
+  readonly #derived = new Map<string, ScopeKey>();
+  /** A cache of the keys in the form that the cipher takes. */
+  readonly #prepared = new WeakMap<ScopeKey, AeadKey>();
   #changes = 0;
 
   constructor(crypto: CryptoPort) {
@@ -110,7 +112,13 @@ export class Keyring {
   }
 
   derive({ id, key }: HeldKey, scope: string): ScopeKey {
-    return { keyId: id, scope, key: this.#crypto.hmac(key, SCOPE_LABEL, utf8(scope)) };
+    const name = nameOf(hex(id), scope);
+    const known = this.#derived.get(name);
+    if (known !== undefined) return known;
+    if (this.#derived.size >= DERIVED_MAX) this.#derived.clear();
+    const derived = { keyId: id, scope, key: this.#crypto.hmac(key, SCOPE_LABEL, utf8(scope)) };
+    this.#derived.set(name, derived);
+    return derived;
   }
 
   /** Returns the key that opens an envelope, or undefined if this node does not have it. */
@@ -123,27 +131,22 @@ export class Keyring {
   encrypt(key: ScopeKey, plaintext: Uint8Array, entropy: Entropy, excerpt: Uint8Array = NO_EXCERPT): Uint8Array {
     const nonce = entropy(NONCE_BYTES);
     const header = encodeHeader(key.keyId, key.scope, nonce, excerpt);
-    return concat(header, this.#crypto.seal(this.#crypto.aeadKey(key.key), nonce, header, plaintext));
+    return concat(header, this.#crypto.seal(this.#prepare(key), nonce, header, plaintext));
   }
 
   /** Returns undefined if the value is no envelope, was altered, or needs a key that this node does not have. */
   decrypt(value: Uint8Array): Uint8Array | undefined {
     const envelope = decodeEnvelope(value);
-    const key = envelope && this.#prepare(envelope);
+    const key = envelope && this.keyOf(envelope);
     if (envelope === undefined || key === undefined) return undefined;
-    const plaintext = this.#crypto.open(key, envelope.nonce, envelope.header, envelope.ciphertext);
+    const plaintext = this.#crypto.open(this.#prepare(key), envelope.nonce, envelope.header, envelope.ciphertext);
     // Copy, because the cipher's buffer may be shared.
     return plaintext && new Uint8Array(plaintext);
   }
 
-  #prepare(envelope: Envelope): AeadKey | undefined {
-    const name = nameOf(envelope.keyId, envelope.scope);
-    const known = this.#prepared.get(name);
-    const scopeKey = known === undefined ? this.keyOf(envelope) : undefined;
-    if (scopeKey === undefined) return known;
-    if (this.#prepared.size >= PREPARED_MAX) this.#prepared.clear();
-    const prepared = this.#crypto.aeadKey(scopeKey.key);
-    this.#prepared.set(name, prepared);
+  #prepare(scopeKey: ScopeKey): AeadKey {
+    const prepared = this.#prepared.get(scopeKey) ?? this.#crypto.aeadKey(scopeKey.key);
+    this.#prepared.set(scopeKey, prepared);
     return prepared;
   }
 
@@ -152,7 +155,7 @@ export class Keyring {
   }
 
   #onReplaced(): void {
-    this.#prepared.clear();
+    this.#derived.clear();
     this.#changes += 1;
   }
 }

@@ -207,7 +207,7 @@ export class UndoLog {
       this.#mesh = mesh;
     }
     const { prefix, includes, attribute } = this.#followed;
-    const recent = store.raw.recentChanges(prefix, this.#seen);
+    const recent = store.raw.storedChanges(prefix, this.#seen);
     const changes = includes === undefined ? recent : recent.filter(({ key }) => includes(key));
     const requesters = changes.length === 0 ? undefined : requestersAfter(this.#platform, this.#seen);
     this.#seen = recent.at(-1)?.revision ?? this.#seen;
@@ -229,7 +229,8 @@ export class UndoLog {
     const isSameRequester =
       latest?.writer === writer && latest.operator === operator && latest.isVerified === isVerified;
     const last = isSameRequester && this.#followed.mergesChanges === true ? rows.pop() : undefined;
-    const before = last === undefined ? (isLasting ? previous.value : null) : last.previous;
+    const earlierValue = (): Row['previous'] =>
+      isLasting ? (this.#platform.store.raw.decrypt(previous)?.value ?? null) : null;
     rows.push({
       key,
       revision,
@@ -238,7 +239,7 @@ export class UndoLog {
       isDeletion: Number(entry === null),
       operator,
       isVerified,
-      previous: before,
+      previous: last === undefined ? earlierValue() : last.previous,
     });
     this.#pending.set(key, rows);
   }

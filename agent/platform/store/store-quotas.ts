@@ -120,6 +120,8 @@ export class StoreQuotas {
       watch: (prefix, options) => store.watch(prefix, options),
       onChange: (prefix, listener) => store.onChange(prefix, listener),
       recentChanges: (prefix, after) => store.recentChanges(prefix, after),
+      storedChanges: (prefix, after) => store.storedChanges(prefix, after),
+      decrypt: (entry) => store.decrypt(entry),
       lease: (ttlMs) => store.lease(ttlMs),
       put: (key, value, options) =>
         this.#write(feature, { writes: [{ kind: 'put', key, value, ...options }] }, () =>
@@ -185,7 +187,7 @@ export class StoreQuotas {
       if (write.kind === 'delete-prefix')
         for (const entry of local.list(write.prefix).entries) bytes -= chargeOf(entry);
       else if (write.kind !== 'rule')
-        bytes += (write.kind === 'put' ? chargeOf(write) : 0) - chargeOf(local.get(write.key));
+        bytes += (write.kind === 'put' ? chargeOf(write) : 0) - this.#store.plainChargeOf(write.key);
     }
     return bytes;
   }
@@ -223,7 +225,7 @@ export class StoreQuotas {
   }
 }
 
-export interface QuotaStore extends Store, Pick<MeshNode['store'], 'recentChanges'> {
+export interface QuotaStore extends Store, Pick<MeshNode['store'], 'recentChanges' | 'storedChanges' | 'decrypt'> {
   /** Bytes that the feature can keep now. It shrinks as others borrow, but not below what it holds. */
   budget(): number;
 }

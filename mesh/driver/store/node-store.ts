@@ -9,6 +9,7 @@ import type { Phase } from '#mesh/approvals/state.ts';
 import { approvalWords, approvedOutcome, stagedKey } from '#mesh/store/approved.ts';
 import { encodeMutation } from '#mesh/store/codec.ts';
 import type { StoreRequest } from '#mesh/store/host.ts';
+import { chargeOf } from '#mesh/store/rules.ts';
 import type { StoreState } from '#mesh/store/state.ts';
 import {
   type AppliedChange,
@@ -35,7 +36,7 @@ import type {
 } from './store.ts';
 import { type AudienceOf, type KeySource, ValueCipher } from './value-cipher.ts';
 import type { Entropy } from '#core/random/random.ts';
-import { isEncrypted } from '#mesh/encryption/envelope.ts';
+import { isEncrypted, overheadOf } from '#mesh/encryption/envelope.ts';
 import { ENCRYPTION_LIMITS } from '#mesh/encryption/limits.ts';
 import { validateMutation } from '#mesh/store/validate.ts';
 
@@ -117,24 +118,36 @@ export class NodeStore implements Store {
     return this.#cipher.decryptForApproval(writes);
   }
 
+  /** Returns the bytes that a key's plaintext would count against a quota, without decrypting it. */
+  plainChargeOf(key: string): number {
+    const entry = this.#feed.state.get(key);
+    return entry === undefined ? 0 : chargeOf(entry) - overheadOf(entry.value);
+  }
+
   used(prefix: string): number {
     return this.#feed.state.used(prefix);
   }
 
   /**
-   * The changes under a prefix after a revision, as far back as this node still has them in memory. Oldest first. On a
-   * remote device they lack the encrypted values, because callers write them to disk.
+   * The changes under a prefix after a revision, as far back as this node still has them in memory. Oldest first. Their
+   * values are as stored, so pass an entry to {@link decrypt} to read it. On a remote device they lack the encrypted
+   * values, because callers write them to disk.
    */
-  recentChanges(prefix: string, after = 0): readonly AppliedChange[] {
+  storedChanges(prefix: string, after = 0): readonly AppliedChange[] {
     const { history } = this.#feed.state;
-    const { hasSiteKeys } = this.#cipher;
-    const read = (entry: Entry): Entry | undefined =>
-      hasSiteKeys || !isEncrypted(entry.value) ? this.#cipher.read(entry) : undefined;
-    return (history.after(Math.max(after, history.floor), prefix) ?? []).flatMap((change) => {
-      const entry = change.entry && read(change.entry);
-      const previous = change.previous && read(change.previous);
-      return entry === undefined ? [] : { ...change, entry, previous: previous ?? null };
-    });
+    const changes = history.after(Math.max(after, history.floor), prefix) ?? [];
+    if (this.#cipher.hasSiteKeys) return changes;
+    return mapEntries(changes, (entry) => (isEncrypted(entry.value) ? undefined : entry));
+  }
+
+  /** Returns an entry of {@link storedChanges} with its plaintext, or undefined if its value is withheld. */
+  decrypt(entry: Entry): Entry | undefined {
+    return this.#cipher.read(entry);
+  }
+
+  /** The same as {@link storedChanges}, with every value decrypted and without the withheld ones. */
+  recentChanges(prefix: string, after = 0): readonly AppliedChange[] {
+    return mapEntries(this.storedChanges(prefix, after), (entry) => this.decrypt(entry));
   }
 
   observe(node: KeySource & { readonly store: StoreState | null }): void {
@@ -271,6 +284,15 @@ export class NodeStore implements Store {
       });
     return { mutation: encode({ ...plain, writes }, keyId), keyId };
   }
+}
+
+/** Replaces the entries of changes. Drops a change whose new entry has no replacement, and such a previous entry. */
+function mapEntries(changes: readonly AppliedChange[], replace: (entry: Entry) => Entry | undefined): AppliedChange[] {
+  return changes.flatMap((change) => {
+    const entry = change.entry && replace(change.entry);
+    const previous = change.previous && replace(change.previous);
+    return entry === undefined ? [] : { ...change, entry, previous: previous ?? null };
+  });
 }
 
 function requireValid(plain: Mutation): void {

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
+import { overheadOf } from '#mesh/encryption/envelope.ts';
 import { Keyring } from '#mesh/encryption/keyring.ts';
 import { ValueCipher } from './value-cipher.ts';
 
@@ -21,4 +22,12 @@ test('E-10: an approver sees a write only if it can decrypt it, and remote devic
   expect(decrypted(approver)).toEqual(writes);
   expect(decrypted(cipherOf(keyring, () => utf8('other')))).toBeUndefined();
   expect(decrypted(cipherOf(new Keyring(createNodeCrypto()), firstByte))).toBeUndefined();
+});
+
+test("a value's length is known without its key", () => {
+  const cipher = cipherOf(new Keyring(createNodeCrypto()), () => utf8('excerpt'));
+  const plaintext = utf8('twelve bytes');
+  const [{ value }] = cipher.encrypt([{ kind: 'put', key: 'kv/a', value: plaintext }]).writes;
+  expect(value.length - overheadOf(value)).toBe(12);
+  expect(overheadOf(plaintext)).toBe(0);
 });

@@ -35,7 +35,7 @@ export class UndoableRecords {
     let seen = 0;
     const check = (): void => {
       if (this.#log !== undefined) return;
-      const changes = store.raw.recentChanges('', seen);
+      const changes = store.raw.storedChanges('', seen);
       seen = changes.at(-1)?.revision ?? 0;
       const hasRequester = changes.some(({ key }) => key === KV_OPERATOR_KEY);
       const kinds = changes.flatMap(({ key }) => this.#kindOf(key) ?? []);
