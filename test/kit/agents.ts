@@ -103,6 +103,19 @@ function agentIn(
   };
 }
 
+/** Waits until each agent has a link to every other. An agent's `start` returns before that. */
+export function untilLinked(agents: readonly TestAgent[]): Promise<void> {
+  return eventually(() => {
+    for (const { name, node } of agents) {
+      const ready = node
+        .status()
+        .nodes.filter(({ self, link, capabilities }) => self || (link === 'open' && capabilities !== null));
+      if (ready.length < agents.length)
+        throw new Error(`${name} is linked to ${ready.length} of ${agents.length} nodes`);
+    }
+  });
+}
+
 /** The first agent creates the mesh; the others join it as verified members. `stop` fails if an API method returned what its schema does not describe. */
 export async function startAgents(names: readonly string[], options: Options = {}) {
   useVirtualTime();
@@ -131,14 +144,7 @@ export async function startAgents(names: readonly string[], options: Options = {
     await node.join({ mode: 'request', mesh: null, expect: null, peers: [`${founder!.host}:${MESH_PORT}`] });
     await eventually(() => founder!.node.approve(node.status().self.fingerprint));
   }
-  await eventually(() => {
-    for (const { name, node } of agents) {
-      const ready = node
-        .status()
-        .nodes.filter(({ self, link, capabilities }) => self || (link === 'open' && capabilities !== null));
-      if (ready.length < names.length) throw new Error(`${name} is linked to ${ready.length} of ${names.length} nodes`);
-    }
-  });
+  await untilLinked(agents);
   return {
     agents,
     outsiders: all.slice(names.length),

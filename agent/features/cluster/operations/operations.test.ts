@@ -1,7 +1,7 @@
 /** The runner on three voters, with a kind whose steps the test decides. */
 import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { features } from '#agent/features.ts';
 import { pack, unpack } from '#agent/platform/codec/payload.ts';
@@ -10,7 +10,7 @@ import { privateFile } from '#agent/platform/operations/private-data.ts';
 import { digestOf, signOperation } from '#agent/platform/operations/signature.ts';
 import { OPERATION_LIMITS } from '#agent/platform/operations/limits.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { eventually, startAgents } from '#test/kit/agents.ts';
+import { eventually, startAgents, untilLinked } from '#test/kit/agents.ts';
 import { addOperator, growVoters } from '#test/kit/operators.ts';
 import { followOperation, startOperation } from './public/client.ts';
 
@@ -130,6 +130,8 @@ beforeAll(async () => {
   await growVoters(mesh, 3);
   [a, b, c] = mesh.agents;
 });
+// Some tests end by restarting a node.
+beforeEach(() => untilLinked(mesh.agents));
 afterEach(async () => {
   for (const { id, node } of await apiOf(kim).call('operations.list', {})) await cancel(id, node);
 });
