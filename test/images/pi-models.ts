@@ -56,4 +56,8 @@ export async function adaptDeviceTree(file: string, model: PiModel, canRestart: 
   // QEMU attaches the card to the radio's controller, and has USB only on the power socket.
   await runChecked(['fdtput', '-d', file, '/soc/mmc@7e300000', 'mmc-pwrseq']);
   await put('s', '/soc/usb@7e980000', 'dr_mode', 'host');
+  // QEMU's mini UART has no divisor latch, so the divisor's high byte lands in the interrupt enable register. With this
+  // model's clock, that enables the transmit interrupt, which then blocks the card's. A Pi 3's clock does not.
+  await runChecked(['fdtput', '-d', file, '/soc/serial@7e215040', 'clocks']);
+  await put('u', '/soc/serial@7e215040', 'clock-frequency', '250000000');
 }
