@@ -1,14 +1,15 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import * as z from 'zod';
 import { crypto, identityOf } from '#test/kit/identities.ts';
 import { stub } from '#test/kit/stub.ts';
 import { Control } from './control.ts';
 import { OPERATION_LIMITS as LIMITS } from './limits.ts';
 import { Mandates } from './mandates.ts';
+import { keepPrivate } from './private-data.ts';
 import { Records } from './records.ts';
 import { Runner } from './runner.ts';
 import { signOperation } from './signature.ts';
-import { possibleStandbys } from './standbys.ts';
+import { possibleStandbys, standBy } from './standbys.ts';
 
 const KIND = { name: 'test.run', input: z.string(), title: () => 'the test', locks: () => ['disk'], needsAdmin: false };
 const KIM = { kind: 'operator', name: 'kim', node: 'a', role: 'admin', key: 'key' };
@@ -158,4 +159,26 @@ test.each([
   const mandates = new Mandates(platform, { get: () => ({ progress: { state: 'running', node: 'b' } }) });
   mandates.signed = async () => ({ steps: { kind }, principal: KIM });
   expect((await mandates.admit({ node: 'b', operation: { id: '1' } }, { input: {} }, false)).role).toBe(role);
+});
+
+test('private data is stored only up to the limit, which counts bytes', async () => {
+  // Data of the real limit's size would take 800 MB of memory.
+  using _limit = vi.spyOn(LIMITS, 'privateBytesMax', 'get').mockReturnValue('"1234"'.length);
+  const calls = [];
+  const platform = { use: async () => stub(), state: { file: () => stub({}, calls) } };
+  await expect(keepPrivate(platform, '1', '123é')).rejects.toThrow('has at most 6 bytes');
+  expect(calls).toEqual([]);
+  await keepPrivate(platform, '1', '1234');
+  expect(calls).toEqual(['writeJson']);
+});
+
+test('a standby stops reading an upload beyond the limit, and stores nothing', async () => {
+  const calls = [];
+  async function* upload() {
+    yield Buffer.alloc(LIMITS.standbyBytesMax);
+    yield Buffer.alloc(1);
+    calls.push('read beyond the limit');
+  }
+  await expect(standBy(stub({}, calls), upload())).rejects.toThrow('a standby takes at most');
+  expect(calls).toEqual([]);
 });
