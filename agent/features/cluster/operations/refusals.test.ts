@@ -1,7 +1,8 @@
 import { expect, test, vi } from 'vitest';
 import { stub } from '#test/kit/stub.ts';
 import { approveSteps } from './approver.ts';
-import { resultOf } from './public/client.ts';
+import { findOperation, resultOf } from './public/client.ts';
+import { touchesOf } from './rights.ts';
 
 test.each([
   ['an open request of a trusted member', {}, true],
@@ -41,4 +42,22 @@ test.each([
   expect(() => resultOf({ state: 'stopped', steps, error })).toThrow(
     expect.objectContaining({ effect: expect.stringMatching(effect) }),
   );
+});
+
+test('the beginning of an id selects an operation only if no other id begins with it', async () => {
+  const api = { call: async () => [{ id: 'ab12' }, { id: 'ab34' }] };
+  await expect(findOperation(api, 'ab')).rejects.toThrow('several ids begin with ab');
+  expect(await findOperation(api, 'ab3')).toEqual({ id: 'ab34' });
+});
+
+test.each([
+  ['a user of the node that accepted it', 'a', { node: 'a', role: 'user' }, []],
+  ['a viewer of that node', 'a', { node: 'a', role: 'viewer' }, ['admin']],
+  ['a user of another node', 'a', { node: 'b', role: 'user' }, ['admin']],
+  ['a user, if it was started with a key', null, { node: 'a', role: 'user' }, ['admin']],
+])('whether cancelling an operation needs an admin for %s', async (_, byNode, principal, needs) => {
+  const find = () => ({ progress: { title: 'the backup', author: 'kim', byNode } });
+  const touchesOfCancel = touchesOf({ records: { get: find }, control: { find } })['operations.cancel'];
+  const touches = await touchesOfCancel({ id: '1' }, { principal });
+  expect(touches.map(({ kind }) => kind)).toEqual(needs);
 });

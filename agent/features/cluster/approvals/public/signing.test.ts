@@ -31,6 +31,25 @@ test.each([
 });
 
 test.each([
+  ['confirm', expect.stringContaining('cannot decrypt the request'), 0],
+  ['cancel', undefined, 1],
+])(
+  "an admin's key can only cancel a request whose arguments are encrypted: %s",
+  async (action, failure, signatures) => {
+    const { request, order } = requestOf('ada', { ...restartOf('bob'), operation: 'file-put' });
+    const encoded = encodeRequestEntry({ request, order: { ...order, encrypted: Uint8Array.of(1) } });
+    const client = {
+      call: async () => ({ entry: Buffer.from(encoded).toString('base64url') }),
+      remote: async () => ({ meshId: asked.meshId }),
+    };
+    const signer = { publicKey: new Uint8Array(32), sign: vi.fn(async () => new Uint8Array(64)) };
+    const admin = { unlock: async () => signer };
+    expect(await sign(client, admin, action, hex(request.id), () => true).catch(String)).toEqual(failure);
+    expect(signer.sign).toHaveBeenCalledTimes(signatures);
+  },
+);
+
+test.each([
   [true, 'y\n', true],
   [true, '\n', false],
   [false, 'y\n', false],
