@@ -5,9 +5,10 @@ import { MASKED_MAX } from '#agent/lib/secrets/limits.ts';
 import { Redactor } from '#agent/platform/config/redactor.ts';
 import { Masks } from './masks.ts';
 
-test('a secret that is rotated without end leaves only its newest values masked, and every current one', () => {
-  const { privateKey } = generateKeyPairSync('x25519');
-  const named = (key, text) => ({ key, value: seal(key, text, [{ aid: 'self', key: publicKeyOf(privateKey) }]) });
+const { privateKey } = generateKeyPairSync('x25519');
+const named = (key, text) => ({ key, value: seal(key, text, [{ aid: 'self', key: publicKeyOf(privateKey) }]) });
+
+function newMasks() {
   let stored;
   const file = {
     readJson: () => ({ value: stored }),
@@ -17,7 +18,11 @@ test('a secret that is rotated without end leaves only its newest values masked,
   };
   const redactor = new Redactor();
   const platform = { state: { file: () => file }, members: { self: () => ({ aid: 'self' }) }, redactor };
-  const masks = new Masks(platform, () => privateKey);
+  return { masks: new Masks(platform, () => privateKey), redactor };
+}
+
+test('a secret that is rotated without end leaves only its newest values masked, and every current one', () => {
+  const { masks, redactor } = newMasks();
   const constant = named('constant', 'same as the first');
   masks.update([named('rotated', 'same as the first')]);
   for (let round = 0; round < MASKED_MAX + 5; round += 1) {
@@ -25,4 +30,13 @@ test('a secret that is rotated without end leaves only its newest values masked,
     expect(redactor.mask('same as the first')).toBe('***');
   }
   expect(redactor.mask(`value 0. value 9. value ${MASKED_MAX + 4}.`)).toBe('value 0. *** ***');
+});
+
+test('a value beyond the limit is masked until its secret is deleted', () => {
+  const { masks, redactor } = newMasks();
+  const newer = Array.from({ length: MASKED_MAX }, (_, index) => named(`secret-${index}`, `value ${index}.`));
+  masks.update([named('oldest', 'the oldest value'), ...newer]);
+  expect(redactor.mask('the oldest value')).toBe('***');
+  masks.update([...newer, named('newest', 'the newest value')]);
+  expect(redactor.mask('the oldest value, value 0., the newest value')).toBe('the oldest value, ***, ***');
 });
