@@ -1,4 +1,13 @@
-import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,6 +28,7 @@ import { KEYS } from './records.ts';
 import { Recovery } from './recovery.ts';
 import { relocationOf } from './relocation.ts';
 import { Removals } from './removals.ts';
+import { start } from './service.ts';
 import { StreamLog } from './stream-log.ts';
 import { TakeoverGuard } from './takeover-guard.ts';
 
@@ -73,6 +83,24 @@ describe('the pool', () => {
     await expect(relocation.whileStopped(copy, vi.fn())).rejects.toThrow('is receiving a large copy');
     expect(copy).not.toHaveBeenCalled();
   });
+
+  test('lets a service wait while the last changes are copied to another disk', async () => {
+    const sets = stub({ local: stub({ list: () => ({ entries: [] }) }) });
+    const platform = stub({
+      members: stub(members),
+      use: async () => stub(),
+      machine: { use: () => stub() },
+      health: stub({ loop: () => stub() }),
+      state: stub({ file: () => stub({ readJson: () => ({}) }) }),
+      store: stub({ at: () => stub({ cached: () => sets }) }),
+      workloads: { services: { hasSystemd: () => true } },
+    });
+    const { provides } = await start(platform);
+    const attach = () => provides.attach('db', {}).catch(String);
+    const waits = [];
+    await provides.relocation().whileStopped(async () => waits.push(await attach()), vi.fn());
+    expect(waits).toEqual([{ reason: 'busy', detail: 'its volumes are moving to another disk' }]);
+  });
 });
 
 test.each([
@@ -99,9 +127,9 @@ describe('a node', () => {
       store: stub({ at: () => ({ local: { list: () => ({ entries: removed }) } }), ...writing }),
       workloads: { services: { hasSystemd: () => true } },
     });
-    const remove = async () => calls.push('remove');
+    const removeCopy = async () => calls.push('disk.removeCopy');
     const disk = stub(
-      { remove, findData: async () => found, load: async () => [], readLog: async () => Buffer.alloc(0) },
+      { removeCopy, findData: async () => found, load: async () => [], readLog: async () => Buffer.alloc(0) },
       calls,
       'disk',
     );
@@ -138,6 +166,15 @@ describe('a node', () => {
     await volumes.deleteRemoved();
     await volumes.deleteRemoved();
     expect(calls).toEqual(['disk.deleteFolder']);
+  });
+
+  test.each([true, false])('opens the pool for a removal only if the pool exists: %s', async (exists) => {
+    const removed = [{ key: ID, value: { service: 'db', holder: 'a', volumes: ['data'] } }];
+    const open = vi.fn();
+    const { volumes, calls } = localVolumes({ removed, pool: { exists, open } });
+    await volumes.deleteRemoved();
+    expect(open).toHaveBeenCalledTimes(exists ? 1 : 0);
+    expect(calls.includes('disk.removeCopy')).toBe(exists);
   });
 });
 
@@ -217,6 +254,15 @@ describe('an archive', () => {
     await expect(extractEntry(archiveOf(join(root, 'source')), folderAt('target'), 'link/file')).rejects.toThrow(
       'a link',
     );
+  });
+
+  test('with a link is not reported as unpacked on Windows', async () => {
+    writeFileSync(join(folderAt('linked'), 'file'), '');
+    symlinkSync('file', join(root, 'linked', 'link'));
+    const archive = archiveOf(join(root, 'linked'));
+    using _platform = vi.spyOn(process, 'platform', 'get').mockReturnValue('win32');
+    await expect(extractEntry(archive, folderAt('windows'), '.')).rejects.toThrow('link cannot be unpacked on Windows');
+    expect(readdirSync(join(root, 'windows'))).toEqual(['file']);
   });
 });
 

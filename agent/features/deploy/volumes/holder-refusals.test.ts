@@ -139,8 +139,20 @@ describe('a holder', () => {
     expect(await new Holder(set).attach({})).toMatchObject({ reason: 'shutdown' });
   });
 
+  test.each([
+    ['the former holder may still write', { waitMs: 1 }, false, 'lease', 'former holder has ended'],
+    ['a former holder may run it with a missing device', { unawareHolders: ['b'] }, true, 'holder', 'until b returns'],
+    ['it has its devices, but no lease yet', { unawareHolders: ['b'] }, false, 'quorum', 'waiting for a quorum'],
+  ])('does not start the service while %s, and says so', async (_, record, lacksDevices, reason, detail) => {
+    const lease = stub({ hasWritten: () => true, mayStart: () => false, lacksDevices });
+    const { set, calls } = setOf({ record, lease });
+    expect(await new Holder(set).attach({})).toEqual({ reason, detail: expect.stringContaining(detail) });
+    expect(calls).toEqual([]);
+  });
+
   test('does not hand over a local volume', async () => {
     const { set, calls } = setOf({ record: LOCAL });
+    set.parts.platform.workloads.services.inspect = async () => undefined;
     const holder = new Holder(set);
     Object.assign(holder.replicator, { snapshot: vi.fn(), flush: vi.fn(), flushPatiently: vi.fn() });
     await expect(holder.handOver('b')).rejects.toThrow('has a local volume');
@@ -227,6 +239,19 @@ test('an import does not take over from a holder that is running', async () => {
   const local = { all: () => [], create: vi.fn(), get: () => ({ set }), find: vi.fn() };
   await expect(importVolumes(local, 'db', [], true)).rejects.toThrow('the volumes of db are on b');
   expect(calls).toEqual([]);
+});
+
+test.each([
+  ['local', false],
+  ['replicated', true],
+])('an import uses the btrfs pool only for a replicated volume: %s', async (kind, usesPool) => {
+  const { set, calls } = setOf({ record: { volumes: { data: kind } } });
+  set.copy.load = async () => calls.push('copy.load');
+  const holder = stub({ whileStopped: (_activity, work) => work(), replicator: stub() });
+  const local = stub({ all: () => [], get: () => ({ set }), holder: () => holder });
+  await importVolumes(local, 'db', [{ name: 'data', open: () => [] }], false);
+  expect(calls).toContain('disk.unpack');
+  expect(calls.some((call) => call.startsWith('copy.'))).toBe(usesPool);
 });
 
 test.each([

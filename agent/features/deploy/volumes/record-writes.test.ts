@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { takenOver, withLoss } from './lease.ts';
 import { swapFor } from './record-writes.ts';
 
@@ -55,4 +55,39 @@ test.each([
   ['by a node that the service excludes', { isAllowed: false }, 'b may not make this change'],
 ])('the leader refuses a takeover %s', async (_, situation, message) => {
   await expect(requestTakeover(situation)).rejects.toThrow(message);
+});
+
+describe('a remote device', () => {
+  /** The leader's parts. The app `db` belongs to `device`, and may run on `a` and `b`, which are offline. */
+  function leaderWith(device, before) {
+    const access = { remote: true, rights: { host: false, own: true } };
+    const nodes = ['a', 'b', 'c'].map((aid) => ({ aid, name: aid, ...(aid === device && { access }) }));
+    return {
+      platform: {
+        members: { list: () => nodes, online: () => [] },
+        features: [{ appsFor: () => [{ name: 'db', isOwn: true }] }],
+        platformOf: vi.fn(),
+      },
+      sets: {
+        get: async () => ({ value: before, revision: 7 }),
+        transact: vi.fn(async () => ({ succeeded: true, revision: 8 })),
+      },
+      plans: new Map([['db', { allowed: ['a', 'b'] }]]),
+    };
+  }
+
+  test('adds a standby only on a node that its app may run on', async () => {
+    const parts = leaderWith('a', { ...record, standbys: [] });
+    const addStandby = (node) => swapFor(parts, 'a', 'db', { revision: 7, value: { ...record, standbys: [node] } });
+    await expect(addStandby('c')).rejects.toThrow('a may not make this change');
+    expect(parts.sets.transact).not.toHaveBeenCalled();
+    expect(await addStandby('b')).toBe(8);
+  });
+
+  test('does not take over, even as a standby of its own app', async () => {
+    const parts = leaderWith('b', record);
+    const value = withLoss(takenOver(record, 'b', '1-1-0'), { node: 'a', since: 0, maxMs: 1 });
+    await expect(swapFor(parts, 'b', 'db', { revision: 7, value })).rejects.toThrow('b may not make this change');
+    expect(parts.sets.transact).not.toHaveBeenCalled();
+  });
 });

@@ -140,9 +140,15 @@ describe('a takeover', () => {
   });
 
   test.each([
-    ['from afar', true, 'b', 'only a node itself can repair that'],
-    ['on a node with an older log', false, 'c', 'c has a newer log'],
-  ])('does not repair the quorum %s', async (_, isRemote, newest, message) => {
+    [
+      'from afar',
+      new Fault('RN-MESH-131', 'it works only on the node itself'),
+      'b',
+      'only a node itself can repair that',
+    ],
+    ['after another failure, which it reports', new Error('the agent has stopped'), 'b', 'the agent has stopped'],
+    ['on a node with an older log', null, 'c', 'c has a newer log'],
+  ])('does not repair the quorum %s', async (_, failure, newest, message) => {
     const nodes = [{ aid: 'a', name: 'a', voter: true, liveness: 'down' }];
     const responses = {
       status: { nodes, self: { name: 'b' }, mesh: { quorum: 1 } },
@@ -150,7 +156,7 @@ describe('a takeover', () => {
       'repair-quorum': { heir: 'b', survivors: [{ name: newest }], lost: ['a'], stopped: [] },
     };
     const call = async (method) => {
-      if (method === 'repair-quorum' && isRemote) throw new Fault('RN-MESH-131', 'it works only on the node itself');
+      if (method === 'repair-quorum' && failure !== null) throw failure;
       return responses[method];
     };
     await expect(planTakeover({ call }, 'a')).rejects.toThrow(message);

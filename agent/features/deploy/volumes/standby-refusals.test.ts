@@ -105,6 +105,19 @@ test("a refused sender does not interrupt the holder's transfer", async () => {
   expect(snapshots).toEqual(['2-1-10', '2-2-20']);
 });
 
+test.each([
+  ['a standby without a pool', ['b'], false, 1],
+  ['another node with a pool', ['c'], true, 1],
+  ['another node without a pool', ['c'], false, 0],
+])('only a standby creates a pool to load its copy: %s', async (_, standbys, exists, loads) => {
+  const { standby, set } = standbyOf({ standbys }, { snapshots: [] });
+  set.parts.pool.exists = exists;
+  set.retireLives = vi.fn();
+  set.copy.loadLists.mockResolvedValue(undefined);
+  await standby.receiver.round();
+  expect(set.copy.loadLists).toHaveBeenCalledTimes(loads);
+});
+
 test('a standby keeps the reserve of its disk free', async () => {
   const { standby, snapshots } = standbyOf({}, { freeBytes: 99 });
   await expect(standby.receiver.receive('a', next, upload())).rejects.toThrow(/b has only .* free/);

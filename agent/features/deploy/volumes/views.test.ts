@@ -14,3 +14,9 @@ test.each([
     expect(whyPinned({ platform: { members }, plans }, 'db', record)).toContain(reason);
   },
 );
+
+test('a volume that is bound to devices names them as the reason, although it has a standby', () => {
+  const record = { holder: 'a', standbys: ['b'], volumes: { data: 'replicated' }, devices: ['zigbee', 'zwave'] };
+  expect(whyPinned({}, 'db', { ...record, isPinned: true })).toBe('it moves only with zigbee and zwave');
+  expect(whyPinned({}, 'db', { ...record, isPinned: false })).toBeNull();
+});
