@@ -1,11 +1,13 @@
+import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { describe, expect, test, vi } from 'vitest';
+import { replaceBuiltins } from '#test/kit/builtins.ts';
 import { stub } from '#test/kit/stub.ts';
 import { Mounts } from './mounts.ts';
 import { Mover } from './mover.ts';
 import { panels } from './panels.ts';
 import { problemsOf } from './problems.ts';
-import { checkBeforeErasing } from './plan.ts';
+import { checkBeforeErasing, planMove } from './plan.ts';
 import { describeUse } from './public/use-disk.ts';
 import { start } from './service.ts';
 import { cleanUp, copyAndSwitch } from './switch.ts';
@@ -79,6 +81,31 @@ test.each([
   ['the data would not fit', { port: { size: async () => 10 * GIB } }, 'has room for'],
 ])('no disk is erased if %s', async (_, situation, message) => {
   await expect(checkBeforeErasing(platformWith(situation).platform, diskWith(), false)).rejects.toThrow(message);
+});
+
+describe('the file system of a new disk', () => {
+  /** The statfs(2) types, by mount point. */
+  const TYPES = { '/mnt/ext4': 0xef53, '/mnt/fat': 0x4d44, '/mnt/exfat': 0x2011bab0, '/mnt/fuse': 0x65735546 };
+  replaceBuiltins(fs, (real) => ({
+    statfsSync: (path) => (path in TYPES ? { type: TYPES[path], bavail: GIB, bsize: 1 } : real.statfsSync(path)),
+  }));
+
+  function plan(path, volumesFolder) {
+    const { platform } = platformWith({ volumes: { folder: () => volumesFolder } });
+    platform.api.call = async () => ({ from: MOVE.from, bytes: 1 });
+    return planMove(platform, { path, replace: false });
+  }
+
+  test.each(['/mnt/fat', '/mnt/exfat', '/mnt/fuse'])('must keep file owners to hold volumes: %s', async (path) => {
+    await expect(plan(path, '/old/volumes')).rejects.toThrow(`the file system of ${path} cannot hold volumes`);
+  });
+
+  test.each([
+    ['keeps file owners', '/mnt/ext4', '/old/volumes'],
+    ['gets no volumes', '/mnt/fat', undefined],
+  ])('is accepted if it %s', async (_, path, volumesFolder) => {
+    expect(await plan(path, volumesFolder)).toMatchObject({ kind: 'copy' });
+  });
 });
 
 describe('a disk is not mounted', () => {
