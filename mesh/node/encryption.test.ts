@@ -127,8 +127,8 @@ test('E-6: a client gets the plaintext that it signs, and text that was not sign
   expect(voter.swarm!.request('01010101')!.what).toContain('encrypted');
   const approval = { kind: 'answer', request: '01010101', approves: true, reason: '' };
   expect(refusalTo(world, voter, world.command(voter, approval))).toMatch(/cannot decrypt/);
-  expect(requestFault(crypto, ledger!.approvals, { ...electorateOf(ledger!), version: 2 }, forge(2), 1)).toMatch(
-    /no encrypted requests/,
+  expect(requestFault(crypto, ledger!.approvals, { ...electorateOf(ledger!), version: 2 }, forge(2), 1)).toBe(
+    'this mesh version has no encrypted requests',
   );
 });
 

@@ -16,6 +16,7 @@ import { Approver } from './approver.ts';
 import { ConvictionBans } from './conviction-bans.ts';
 import { Endorsements } from './endorsements.ts';
 import { LeaderWatch } from './leader-watch.ts';
+import { Rollout } from './rollout.ts';
 
 const [ada, bob, cy, dee] = ['ada', 'bob', 'cy', 'dee'].map((name) => peerOf(name));
 const presence = { livenessOf: () => 'up' };
@@ -186,6 +187,24 @@ describe('an endorsement', () => {
     expect(said).toEqual([expect.stringContaining(why)]);
     expect(actions()).toEqual([]);
   });
+});
+
+test('a target sends the outcome of a command only to the voters', () => {
+  const approved = logOf();
+  approved.admit('eve');
+  approved.approve(approved.ask('ada', restartOf('dee')), ['ada', 'bob']);
+  const receivers = [];
+  const linked = ['ada', 'bob', 'eve'].map((name) => peerOf(name, { session: { send: () => receivers.push(name) } }));
+  const peers = new Map(linked.map((peer) => [peer.text, peer]));
+  const { node, said, deps } = nodeWith(approved.ledger, {
+    log: { decides: false },
+    node: { self: dee, peers, options: { documents: {} }, facts: { conditions: [] } },
+  });
+  // The approval is too old, so the outcome is a refusal.
+  node.now.wall += APPROVAL_LIMITS.executeMsMax + 1;
+  const requests = { isUp: () => true };
+  new Rollout(node, deps({ requests, statements: { listening: false }, conflicts: { view: () => null } })).tick();
+  expect([said, receivers]).toEqual([['COMMAND_REFUSED'], ['ada', 'bob']]);
 });
 
 describe('a convicted node', () => {
