@@ -5,6 +5,7 @@ import { bytesFor, crypto, identityOf } from '#test/kit/identities.ts';
 import { TestLedger } from '#test/kit/ledgers.ts';
 import { aidOf, meshOf, TestMesh, WALL } from '#test/kit/meshes.ts';
 import { applyDecision } from './apply-entry.ts';
+import { encodeChange } from './entries.ts';
 import { verifyGenesis } from './genesis.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { decideClosing } from './membership-changes.ts';
@@ -134,4 +135,13 @@ test("a repair is valid only under its heir's own name", () => {
   const keyFor = (voter) => new VoterLog(crypto, registry.mesh.founders).keyInWhole({ kind: REPAIR_KIND, body, voter });
   expect(keyFor(bob)).toEqual(heir.signKey);
   expect(keyFor(eve)).toBeUndefined();
+});
+
+test.each([
+  ['voter', identityOf('bob').established.signKey],
+  ['rotate', undefined],
+])("only a voter entry lets a member sign the log: a %s entry with the member's key log", (kind, key) => {
+  const signers = new VoterLog(crypto, registry.mesh.founders);
+  signers.took({ ...encodeChange({ ...keysOfBob, kind }), voter: ada });
+  expect(signers.keyOf(aidText(bob))).toEqual(key);
 });

@@ -2,7 +2,14 @@ import { expect, test } from 'vitest';
 import { encodeRepair, REPAIR_KIND } from '#mesh/admission/repair-record.ts';
 import { packEntry, sealEntry } from '#mesh/consensus/entry-codec.ts';
 import { ProposalTable } from '#mesh/consensus/proposal-table.ts';
-import { encodeProposals, encodeSnapshot, packSnapshot } from '#mesh/consensus/snapshot/snapshot.ts';
+import { DIGEST_ENTRY, encodeNamedState } from '#mesh/consensus/snapshot/named-state.ts';
+import {
+  encodeProposals,
+  encodeSnapshot,
+  packSnapshot,
+  signSnapshot,
+  snapshotDigest,
+} from '#mesh/consensus/snapshot/snapshot.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { bytesFor, crypto, identityOf } from '#test/kit/identities.ts';
 import { TestLedger } from '#test/kit/ledgers.ts';
@@ -34,22 +41,41 @@ function repairedBy(name) {
   }).records;
 }
 
-/** A snapshot that no voter has signed. */
-function snapshotKeeping(first) {
-  const bytes = encodeSnapshot({
+function snapshotBytes(first, ledger = plain.ledger) {
+  return encodeSnapshot({
     base: { index: 3, term: 1, digest: plain.entries[2].digest },
     config: foundedBy(plain.ledger.registry.mesh),
     proposals: encodeProposals(new ProposalTable()),
     kept: [first],
     form: 2,
-    state: encodeLedger(plain.ledger),
+    state: encodeLedger(ledger),
   });
-  return [packSnapshot({ bytes, proof: [] })];
+}
+
+/** A snapshot that no voter has signed. */
+function snapshotKeeping(first) {
+  return [packSnapshot({ bytes: snapshotBytes(first), proof: [] })];
+}
+
+/** A snapshot whose digest the only voter has signed and committed. */
+function committedSnapshotOf(ledger) {
+  const bytes = snapshotBytes(genesis, ledger);
+  const digest = snapshotDigest(crypto, bytes);
+  const signature = signSnapshot(crypto, identityOf('ada').signKey, ledger.registry.mesh.id, digest);
+  const words = [{ voter: aidText(aidOf('ada')), signature }];
+  const { entries } = logWith((log) =>
+    log.append(DIGEST_ENTRY, encodeNamedState({ index: 3, form: 2, digest, words })),
+  );
+  return [packSnapshot({ bytes, proof: entries.slice(3) })];
 }
 
 test('the audit accepts a whole log, also after a repair by a member', () => {
   expect(auditLog(crypto, plain.records)).toMatchObject({ kind: 'holds', entries: 3 });
   expect(auditLog(crypto, repairedBy('bob'))).toMatchObject({ kind: 'holds', entries: 4 });
+});
+
+test('the audit accepts a log that starts at a committed snapshot', () => {
+  expect(auditLog(crypto, committedSnapshotOf(plain.ledger))).toMatchObject({ kind: 'holds', entries: 4 });
 });
 
 test.each([
@@ -69,6 +95,7 @@ test.each([
   ['a snapshot without the genesis', snapshotKeeping(admission), 1, 'a snapshot that has kept it'],
   ['a snapshot with a damaged genesis', snapshotKeeping(resealed({ body: bytesFor('', 40) })), 1, 'genesis'],
   ['a snapshot that was not committed', snapshotKeeping(genesis), 1, 'the snapshot is invalid'],
+  ['a snapshot of a later mesh version', committedSnapshotOf({ ...plain.ledger, version: 99 }), 1, 'another version'],
 ])('the audit finds %s', (_, records, index, why) => {
   expect(auditLog(crypto, records)).toEqual({ kind: 'broken', index, why: expect.stringContaining(why) });
 });

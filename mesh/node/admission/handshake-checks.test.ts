@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { ADMISSION_LIMITS as LIMITS } from '#mesh/admission/limits.ts';
 import { fingerprintOf } from '#mesh/hcth/identity-text.ts';
+import { Signal } from '#mesh/node/state/signal.ts';
 import { encodeMessage } from '#mesh/wire/codec/messages.ts';
 import { bytesFor } from '#test/kit/identities.ts';
 import { TestLedger } from '#test/kit/ledgers.ts';
@@ -23,6 +24,7 @@ function setUp({
   known,
   node: fields,
   mayAdmit = true,
+  rpc = stub(),
 }) {
   const session = { mode: 0, peer: null, peerVersion: 2, remote: { host: '10.0.0.2', port: 1 }, ...sessionFields };
   const context = { session, local: { host: '10.0.0.1' }, relayed: null, target: null, ...contextFields };
@@ -35,6 +37,7 @@ function setUp({
     node,
     deps({
       history,
+      rpc,
       admission: stub({ mayAdmit, judgeApplicant: () => ACCEPTED }),
       joining: stub({ joiner: null, ...joining }),
     }),
@@ -79,6 +82,50 @@ test.each([
 ])('a hello %s is refused', (_, hello, mayAdmit, expected) => {
   const { checks, session } = setUp({ mayAdmit });
   expect(checks.onHello(session, { meshTag: log.ledger.registry.mesh.tag, ...hello })).toMatchObject(expected);
+});
+
+const GO = { kind: 'go' };
+const NOT_RELAYED = refusal('NOT_PERMITTED', 'a relay serves only');
+const NOT_INVITED = refusal('NOT_PERMITTED', 'needs an invitation');
+
+test.each([
+  ['relayed', 'a member', 0, GO],
+  ['relayed', 'an invited machine', 1, NOT_RELAYED],
+  ['relayed', 'a machine without an invitation', 2, NOT_RELAYED],
+  ['forwarded', 'a member', 0, NOT_RELAYED],
+  ['forwarded', 'a machine without an invitation', 2, NOT_RELAYED],
+])('a %s connection serves only its purpose: the hello of %s', (kind, _, mode, expected) => {
+  const { checks, session } = setUp({ context: { route: { kind } } });
+  expect(checks.onHello(session, { mode, meshTag: log.ledger.registry.mesh.tag })).toMatchObject(expected);
+});
+
+test.each([
+  ['any mesh', 'approve', new Uint8Array(8), NOT_INVITED],
+  ['an open mesh', 'open', log.ledger.registry.mesh.tag, NOT_INVITED],
+  ['a mesh that approves each machine', 'approve', log.ledger.registry.mesh.tag, GO],
+])('a request to join %s is judged by whether it comes from the internet', (_, admission, meshTag, fromInternet) => {
+  const ledger = { ...log.ledger, registry: { ...log.ledger.registry, admission } };
+  const verdictFrom = (host) => {
+    const { checks, session } = setUp({ ledger, session: { remote: { host, port: 1 } } });
+    return checks.onHello(session, { mode: 2, meshTag });
+  };
+  expect(verdictFrom('203.0.113.7')).toMatchObject(fromInternet);
+  expect(verdictFrom('10.0.0.2')).toMatchObject(GO);
+});
+
+test.each([
+  ['is idle', true, GO, ['RENEW']],
+  ['carries a call', false, refusal('DUP_CONN', 'a call is under way'), []],
+])('a direct dial replaces only an idle relayed link: one that %s', (_, isIdle, expected, expectedClosings) => {
+  const closings = [];
+  const relayed = { peer: bob, close: (code) => closings.push(code) };
+  const { checks, session } = setUp({
+    session: { initiator: true },
+    known: { session: relayed, via: eve.text },
+    rpc: { table: { isIdle: () => isIdle } },
+  });
+  expect(checks.onResponder(session, bob, { record: null })).toMatchObject(expected);
+  expect(closings).toEqual(expectedClosings);
 });
 
 test('a removed identity is refused, also as an applicant', () => {
@@ -137,6 +184,23 @@ describe('a joining node', () => {
     const doubt = { kind: 'refuse', code: 'HS_FAIL' };
     const { checks, session } = setUp({ ledger: null, joining: { joiner: { mode: 1 }, acceptWelcome: () => doubt } });
     expect(checks.onAccepted(session, bob, {})).toBe(doubt);
+  });
+
+  test.each([
+    ['a named address while the mesh grows', '10.0.0.2', true, true],
+    ['a named address while no machine joins', '10.0.0.2', false, false],
+    ['any other address', '10.0.0.3', true, false],
+  ])('extends its deadline only for a busy voter: a timeout at %s', (_, at, isMeshGrowing, isExtended) => {
+    const { node, deps } = nodeWith(null, { node: { options: { port: 1 } } });
+    const handshakeFailed = new Signal();
+    const joining = new Joining(node, deps({ links: stub({ handshakeFailed }) }));
+    joining.startJoin(1, { mode: 'request', mesh: null, expect: null, peers: ['10.0.0.2'] });
+    joining.joiner.isMeshGrowing = isMeshGrowing;
+    const deadline = joining.joiner.until;
+    node.now.mono += 5_000;
+    const session = { initiator: true, remote: { host: at, port: 1 } };
+    handshakeFailed.emit({ session, target: { kind: 'hint', key: `${at}:1` } }, { by: 'us', why: '' }, 'HS_TIMEOUT');
+    expect(joining.joiner.until > deadline).toBe(isExtended);
   });
 
   const host = new TestLedger(['bob'], 2);

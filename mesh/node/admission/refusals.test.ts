@@ -1,11 +1,14 @@
 import { describe, expect, test } from 'vitest';
+import { hex } from '#core/bytes/bytes.ts';
 import { encodeRmp } from '#core/msgpack/encode.ts';
 import { ADMISSION_LIMITS as LIMITS } from '#mesh/admission/limits.ts';
+import { pendingInvitationKey } from '#mesh/admission/remote.ts';
 import { encodeRequestEntry } from '#mesh/approvals/request.ts';
 import { fingerprintOf } from '#mesh/hcth/identity-text.ts';
 import { requestOf } from '#test/kit/electorates.ts';
 import { bytesFor } from '#test/kit/identities.ts';
 import { TestLedger } from '#test/kit/ledgers.ts';
+import { WALL } from '#test/kit/meshes.ts';
 import { nodeWith, peerOf } from '#test/kit/node-context.ts';
 import { stub } from '#test/kit/stub.ts';
 import { Admissions } from './admissions.ts';
@@ -119,6 +122,25 @@ describe('a voter', () => {
     const context = { machine: 'pi', session: { mode: 2, tokenId: null, remote: { host: '10.0.0.9', port: 1 } } };
     expect(admissions.judgeApplicant(context, eve, { name: 'eve' })).toMatchObject({ kind: 'refuse', code });
     expect(admissions.lobby.entries).toHaveLength(count);
+  });
+
+  test('admits a remote device only once an admin has approved its invitation', () => {
+    const tokenId = bytesFor('token', 8);
+    const terms = { tokenId, expiresAt: WALL + 60_000, uses: 1, role: 'member', label: null, hardware: null };
+    const ledger = ledgerOf(['ada'], 2, (log) => log.decide({ kind: 'token', ...terms, by: ada.aid }));
+    const store = new Map([[pendingInvitationKey(hex(tokenId)), { revision: 1 }]]);
+    const { node, deps } = nodeWith(ledger, { mesh: { store } });
+    const proposed = [];
+    const proposals = stub({ commit: ({ kind }) => proposed.push(kind) });
+    const admissions = new Admissions(node, deps({ proposals }));
+    const context = { session: stub({ mode: 1, tokenId, remote: { host: '10.0.0.9', port: 1 } }) };
+    const judge = () => admissions.judgeApplicant(context, eve, { name: 'eve' });
+
+    expect(judge()).toMatchObject({ code: 'NOT_PERMITTED', why: expect.stringContaining('no admin has approved') });
+    expect(proposed).toEqual([]);
+    store.clear();
+    judge();
+    expect(proposed).toEqual(['admit']);
   });
 });
 
