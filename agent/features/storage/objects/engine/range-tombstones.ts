@@ -3,6 +3,7 @@
  * consecutive records. It names exactly those records, so it never expires and needs no agreement between the nodes.
  * Releases up to 0.5 store and relay it as the tombstone of a record that they do not know.
  */
+import type { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
 import type { Database } from './database.ts';
 import { isRangeId, NUMBER_MAX, type Range, rangeIdOf, rangeOf, SERIAL_SQL, serialOf } from './record-ids.ts';
 
@@ -50,15 +51,18 @@ export class RangeTombstones {
     return this.#database.all(sql, after, until, limit);
   }
 
-  /** Returns the ranges that these tombstones form with each other and with their direct neighbours, if they are new. */
-  merge(ids: readonly string[]): Range[] {
+  /**
+   * Returns the ranges that these tombstones form with each other and with their direct neighbours, if they are new.
+   * The caller signs them, so only authentic tombstones count: a node stores any tombstone while it lacks the key.
+   */
+  merge(ids: readonly string[], key: StoreKey): Range[] {
     const parts = ids.flatMap((id) => {
       const own = rangeOf(id);
       const { series, first, last } = own;
       return [
-        this.#freedAt(series, first - 1),
-        isRangeId(id) ? own : this.#freedAt(series, first),
-        this.#freedAt(series, last + 1),
+        this.#freedAt(series, first - 1, key),
+        isRangeId(id) ? this.#ifAuthentic(own, key) : this.#freedAt(series, first, key),
+        this.#freedAt(series, last + 1, key),
       ];
     });
     const merged = join(parts.filter((part) => part !== undefined));
@@ -87,15 +91,31 @@ export class RangeTombstones {
     );
   }
 
-  /** Returns the tombstone, single or range, that covers this record, unless this node still holds the record. */
-  #freedAt(series: string, number: number): Range | undefined {
+  /** Whether this range tombstone is stored, and was made with the key. */
+  isAuthentic(range: Range, key: StoreKey): boolean {
+    const id = rangeIdOf(range);
+    const row = this.#database.get<{ body: Uint8Array }>('SELECT body FROM records WHERE id = ?', id);
+    return row !== undefined && key.isPurge({ id, purged: true, body: row.body });
+  }
+
+  #ifAuthentic(range: Range, key: StoreKey): Range | undefined {
+    return this.isAuthentic(range, key) ? range : undefined;
+  }
+
+  /**
+   * Returns the authentic tombstone, single or range, that covers this record, unless this node still holds the record.
+   */
+  #freedAt(series: string, number: number, key: StoreKey): Range | undefined {
     if (number < 0 || number > NUMBER_MAX) return undefined;
     const single = { series, first: number, last: number };
     const covering = this.covering(single);
-    if (covering !== undefined) return covering;
-    const sql = `SELECT min(${IS_FREED}) AS isFreed FROM records WHERE ${SERIAL_SQL} = ?`;
-    const row = this.#database.get<{ isFreed: number | null }>(sql, serialOf(series, number));
-    return row?.isFreed === 1 ? single : undefined;
+    if (covering !== undefined) return this.#ifAuthentic(covering, key);
+    const rows = this.#database.all<{ id: string; body: Uint8Array; isFreed: number }>(
+      `SELECT id, body, ${IS_FREED} AS isFreed FROM records WHERE ${SERIAL_SQL} = ?`,
+      serialOf(series, number),
+    );
+    const areAllFreed = rows.every(({ id, body, isFreed }) => isFreed === 1 && key.isPurge({ id, purged: true, body }));
+    return rows.length > 0 && areAllFreed ? single : undefined;
   }
 }
 

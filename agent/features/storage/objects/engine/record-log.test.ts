@@ -1,5 +1,5 @@
 import { DatabaseSync } from 'node:sqlite';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
 import { recordId } from '#agent/features/storage/objects/public/version.ts';
 import { stub } from '#test/kit/stub.ts';
@@ -58,4 +58,56 @@ test.each([
   log.keys = new KeyRing(KEY);
   await log.compact();
   expect(log.stateOf(id)).toBe(state);
+});
+
+describe('tombstones that a node stored before it had the key', () => {
+  const FORGER = new StoreKey(new Uint8Array(32).fill(2));
+  const series = '0123456789abcd';
+  const single = (number, time = 1) => recordId(time, serialOf(series, number));
+  const range = (first, last) => rangeIdOf({ series, first, last });
+  const authentic = (id) => KEY.purgeRecord(id);
+  const forged = (id) => FORGER.purgeRecord(id);
+
+  /** Returns the ids of the authentic tombstones that the node offers to others after compaction. */
+  async function compactedWithKey(tombstones) {
+    using sqlite = emptyDatabase();
+    const { database, log } = logOn(sqlite);
+    // The log's last row is never deleted, so it is an unrelated record.
+    const records = [...tombstones, { id: recordId(1, 'f'.repeat(20)), purged: false, body: new Uint8Array(64) }];
+    await database.commit(() => records.forEach((record) => log.apply(record, { kind: 'push', from: 'b' })));
+    log.keys = new KeyRing(KEY);
+    await log.compact();
+    return log.since(0, 10).flatMap(({ record }) => (KEY.isPurge(record) ? record.id : []));
+  }
+
+  test.each([
+    ['single tombstones', [single(0), single(1)], range(0, 1)],
+    ['range tombstones', [range(0, 2), range(3, 5)], range(0, 5)],
+    ['a range tombstone and its neighbour', [range(0, 2), single(3)], range(0, 3)],
+  ])('are merged only if they are authentic: %s', async (_, [first, second], merged) => {
+    expect(await compactedWithKey([authentic(first), authentic(second)])).toEqual([merged]);
+    expect(await compactedWithKey([authentic(first), forged(second)])).toEqual([first]);
+    expect(await compactedWithKey([forged(first), authentic(second)])).toEqual([second]);
+    expect(await compactedWithKey([forged(first), forged(second)])).toEqual([]);
+  });
+
+  test('are not merged if a forged one has the serial of an authentic one', async () => {
+    const tombstones = [authentic(single(0)), authentic(single(1)), forged(single(1, 2))];
+    expect(await compactedWithKey(tombstones)).toEqual([single(0), single(1)]);
+  });
+
+  test.each([
+    ['an authentic', authentic, true],
+    ['a forged', forged, false],
+  ])('are issued again for a node of release 0.5 only from an authentic range: %s one', async (_, sign, isIssued) => {
+    using sqlite = emptyDatabase();
+    const { log } = logOn(sqlite);
+    await log.applyRanges([sign(range(0, 2))], { kind: 'push', from: 'b' });
+    log.keys = new KeyRing(KEY);
+    expect(log.isCompacted(single(1))).toBe(isIssued);
+  });
+
+  test('are not deleted for a forged range tombstone that covers them', async () => {
+    expect(await compactedWithKey([authentic(single(1)), forged(range(0, 2))])).toEqual([single(1)]);
+  });
 });

@@ -10,7 +10,7 @@ import type { Database } from './database.ts';
 import type { Environment } from './environment.ts';
 import type { KeyRing } from './key-ring.ts';
 import { RangeTombstones } from './range-tombstones.ts';
-import { isRangeId, rangeIdOf, rangeOf } from './record-ids.ts';
+import { isRangeId, type Range, rangeIdOf, rangeOf } from './record-ids.ts';
 import type { SealedRecord } from '#agent/features/storage/objects/public/sealed-record.ts';
 import type { Trash } from './trash.ts';
 import {
@@ -233,10 +233,10 @@ export class RecordLog {
         for (const range of ids.filter(isRangeId).flatMap((id) => this.read(id) ?? [])) this.#enforce(range, source);
         const root = this.keys?.root;
         if (root !== undefined)
-          for (const range of this.#ranges.merge(ids)) this.apply(root.purgeRecord(rangeIdOf(range)), source);
+          for (const range of this.#ranges.merge(ids, root)) this.apply(root.purgeRecord(rangeIdOf(range)), source);
         const covering = ids.flatMap((id) => this.#ranges.covering(rangeOf(id)) ?? []);
         for (const range of new Map(covering.map((each) => [rangeIdOf(each), each])).values())
-          this.#ranges.dropCovered(range);
+          if (!this.#isForged(range)) this.#ranges.dropCovered(range);
         const last = rows.at(-1);
         if (last !== undefined) database.writeState('compacted', last.seq);
         return rows.length < TOMBSTONES_PER_COMMIT;
@@ -248,9 +248,11 @@ export class RecordLog {
     return this.#database.readState<number>('compacted') ?? 0;
   }
 
-  /** Whether a range tombstone is all that the log has of a record. */
+  /** Whether a range tombstone is all that the log has of a record. A forged one does not count. */
   isCompacted(id: string): boolean {
-    return this.#database.get('SELECT 1 FROM records WHERE id = ?', id) === undefined && this.#isCovered(id);
+    const range = this.#ranges.covering(rangeOf(id));
+    if (range === undefined || this.#isForged(range)) return false;
+    return this.#database.get('SELECT 1 FROM records WHERE id = ?', id) === undefined;
   }
 
   /** Replaces a record's damaged body with an intact one. Call it only inside a commit. */
@@ -261,6 +263,11 @@ export class RecordLog {
 
   #isCovered(id: string): boolean {
     return this.#ranges.covering(rangeOf(id)) !== undefined;
+  }
+
+  /** Whether a stored range tombstone fails the check that this node could not make while it lacked the key. */
+  #isForged(range: Range): boolean {
+    return this.keys !== undefined && !this.#ranges.isAuthentic(range, this.keys.root);
   }
 
   #isValidRange(record: SealedRecord): boolean {
