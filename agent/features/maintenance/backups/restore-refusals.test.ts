@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { stub } from '#test/kit/stub.ts';
 import { restoreApp } from './operations/app-restore.ts';
@@ -104,6 +105,21 @@ describe('the plan of a restore', () => {
     expect(await failuresOf({ attempt })).toEqual([expect.stringContaining('its rights differ')]);
   });
 
+  test('does not deploy the app of an offline remote device on another node', async () => {
+    const app = item('service', 'meter');
+    function planWith(access) {
+      const answers = {
+        status: { nodes: [{ aid: 'c', name: 'cabin', liveness: 'down', access }], self: { name: 'attic' } },
+        'services.definitions': [{ name: 'meter', spec: { on: ['cabin'], volumes: { data: {} } } }],
+      };
+      const client = { call: async (method) => answers[method], stream: () => [] };
+      const saved = { manifest: { items: [app], parts: [], omitted: [], outdated: [], nodes: [] } };
+      return planRestore({ client, request: { app: 'meter' }, features: [], saved, volumes: stub() }, context);
+    }
+    expect(await planWith({ remote: false })).toMatchObject({ loss: 'all' });
+    await expect(planWith({ remote: true })).rejects.toThrow('meter runs on the remote device cabin, which is offline');
+  });
+
   const stepsFailingWith = (error) => [
     { item: secret, isLast: false, step: { apply: () => Promise.reject(error) } },
     { item: item('service', 'wiki', { needs: ['secret token'] }), isLast: false, step: { apply: vi.fn() } },
@@ -205,19 +221,32 @@ describe('a client', () => {
     await expect(planOnNode(api, { node: 'a', request: {} })).rejects.toThrow(failure.message);
   });
 
-  test('stops following when it is interrupted', async () => {
-    vi.useFakeTimers();
-    onTestFinished(() => vi.useRealTimers());
-    const aborted = stub({ signer: follower.signer, session: follower.session, signal: AbortSignal.abort() });
-    const stream = vi.fn(() => [{ kind: 'end' }]);
-    stream.mockImplementationOnce(() => {
-      throw new Fault('RN-MESH-023', 'offline');
+  /** Follows a restore whose node fails `count` times with `code`. Returns `done`, or the error as text. */
+  async function followDespite(code, count, ownSignal) {
+    let now = 0;
+    using _mono = vi.spyOn(systemClock, 'mono').mockImplementation(() => now);
+    using _sleep = vi.spyOn(systemClock, 'sleep').mockImplementation(async (ms) => {
+      now += ms;
     });
-    const result = runRestore({ call: async () => ({}), stream }, { id: '1' }, { operators: [] }, aborted).catch(
-      String,
-    );
-    await vi.runAllTimersAsync();
-    expect(await result).toContain('offline');
+    const stream = vi.fn(() => {
+      if (stream.mock.calls.length <= count) throw new Fault(code, 'no answer');
+      return [{ kind: 'end' }];
+    });
+    const client = stub({ signer: follower.signer, session: follower.session, signal: ownSignal });
+    const report = runRestore({ call: async () => [], stream }, { id: '1' }, { operators: [] }, client);
+    return await report.then(() => 'done', String);
+  }
+
+  test('follows again after a short failure', async () => {
+    expect(await followDespite('RN-MESH-023', 1, signal)).toBe('done');
+  });
+
+  test.each([
+    ['it is interrupted', 'RN-MESH-023', 1, AbortSignal.abort()],
+    ['it is not permitted', 'RN-MESH-131', 1, signal],
+    ['the node stays offline', 'RN-MESH-023', 1_000, signal],
+  ])('stops following when %s', async (_, code, count, ownSignal) => {
+    expect(await followDespite(code, count, ownSignal)).toContain('no answer');
   });
 });
 

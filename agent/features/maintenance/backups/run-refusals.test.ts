@@ -181,8 +181,10 @@ describe('a schedule', () => {
     vi.spyOn(scheduler, 'check').mockResolvedValue();
     await expect(scheduler.runNow('/backup', false, false)).rejects.toThrow('a restore is reading /backup');
     const acting = { use: async () => ({ ...parts, platform, scheduler }) };
-    const step = scheduledRunSteps.perform('copy', { ...context, platform: acting, input: schedule });
+    const save = vi.fn().mockRejectedValue(new Error('the run has begun'));
+    const step = scheduledRunSteps.perform('copy', { ...context, platform: acting, input: schedule, save });
     await expect(step).rejects.toThrow('a restore is reading /backup');
+    expect(save).not.toHaveBeenCalled();
   });
 
   test('does not replace the recovery key', async () => {

@@ -245,6 +245,15 @@ describe('a restore', () => {
     expect(() => restore.planService('db', ['data', 'logs'], name, undefined)).toThrow(message);
   });
 
+  test("does not keep an app's present data when the owner wants data that the generation lacks", async () => {
+    const { restore } = await volumesOver('wiki/data');
+    const plan = () => restore.planService('wiki', ['data'], 'wiki', undefined);
+    await restore.findLoss('wiki', 'attic', false);
+    expect(plan().notes).toEqual([expect.stringContaining('it uses the data that is in wiki/data now')]);
+    await restore.findLoss('wiki', 'attic', true);
+    expect(plan).toThrow('this generation has no data of wiki');
+  });
+
   test("does not import a running app's volumes one at a time", async () => {
     const { restore } = await volumesOver('db/data', 'db/logs');
     await expect(restore.replace('db')).rejects.toThrow('would start between the restores');

@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest';
+import { outcomeOf } from '#agent/features/maintenance/backups/public/replacement-change.ts';
 import { findBoard } from '#agent/features/maintenance/backups/public/replacement-plan.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { DAY } from '#core/time/time.ts';
@@ -106,4 +107,10 @@ test('a part that the backup does not give is reported', async () => {
   await expect(restoreFromBackup(context, { app: 'wiki', from: '/backup' })).rejects.toThrow('damaged in the backup');
   const lacking = contextWith({ 'services.node-needs': { secrets: [{ name: SECRET, from: null }] } });
   await expect(restoreSecret(lacking.context, SECRET)).rejects.toThrow('the backup lacks them');
+});
+
+test('a replacement whose settings were rolled back fails with the error of the rollout', () => {
+  const outcomeAfter = (code) => outcomeOf({ input: { board } }, { failures: [{ code, text: 'It has failed.' }] });
+  expect(outcomeAfter('RN-BACKUP-019')).toMatchObject({ skipped: ['It has failed.'] });
+  expect(() => outcomeAfter('RN-CONFIG-003')).toThrow(expect.objectContaining({ code: 'RN-CONFIG-003' }));
 });
