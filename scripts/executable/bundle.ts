@@ -107,33 +107,32 @@ export async function pieces(
   const eagerPieces = Object.entries(outputs)
     .filter(([, output]) => Object.keys(output.inputs).some((input) => COMMAND_CODE.test(input)))
     .map(([path]) => basename(path));
+  const modules = new Map(result.outputFiles.map(({ path, text }) => [basename(path), text]));
+  const names = shortNames(modules);
   const texts = await Promise.all(
-    result.outputFiles.map(async (file): Promise<[string, string]> => {
-      const name = basename(file.path);
-      const code = (eagerPieces.includes(name) ? EAGER_MARK : '') + (await pieceCode(file.text));
-      return [name, commonJsPieces.includes(name) ? code + NAMED_EXPORTS : code];
+    [...names].map(async ([name, short]): Promise<[string, string]> => {
+      // Rename before minifying, because the minifier chooses identifiers by the frequency of characters in the text.
+      const text = modules.get(name) ?? '';
+      const module = text.replace(mention, (_, mentioned: string) => `"./${names.get(mentioned) ?? ''}"`);
+      const code = (eagerPieces.includes(name) ? EAGER_MARK : '') + (await pieceCode(module));
+      return [short, commonJsPieces.includes(name) ? code + NAMED_EXPORTS : code];
     }),
   );
-  return renamed(new Map(texts));
+  return new Map(texts);
 }
 
 /**
- * Renames the pieces to `1.js`, `2.js`, … in the order in which they are imported. The bundler's own names depend on
- * where the packages are on this machine.
+ * Returns new names for the pieces, `1.js`, `2.js`, … in the order in which they are imported. The bundler's own names
+ * depend on where the packages are on this machine.
  */
-function renamed(texts: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+function shortNames(modules: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   const names = new Map([['main.js', 'main.js']]);
   // The loop also visits the names that it adds to the map.
   for (const name of names.keys()) {
-    for (const [, mentioned = ''] of (texts.get(name) ?? '').matchAll(mention))
+    for (const [, mentioned = ''] of (modules.get(name) ?? '').matchAll(mention))
       if (!names.has(mentioned)) names.set(mentioned, `${names.size}.js`);
   }
-  return new Map(
-    [...names].map(([name, short]) => [
-      short,
-      (texts.get(name) ?? '').replace(mention, (_, mentioned: string) => `"./${names.get(mentioned) ?? ''}"`),
-    ]),
-  );
+  return names;
 }
 
 function identity(version: string, id: string): Record<string, string> {
