@@ -25,7 +25,7 @@ async function lookForFiles({ mayHaveKey, isStoreInUse, objects }) {
     state: stub({ file: () => stub({ isInUse: false, readJson: () => ({}) }) }),
     members: stub({ self: () => ({ access: { rights: { work: mayHaveKey } } }) }),
   });
-  (await start(platform)).ready();
+  await (await start(platform)).ready();
   await loops.get('looking for data without a backup')();
   return call.mock.calls.map(([method]) => method);
 }
