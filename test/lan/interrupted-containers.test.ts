@@ -37,8 +37,9 @@ const eventually = (script) =>
 const inWeb = (command) => `podman exec robonet-pair.web ${command}`;
 
 async function expectToRecover() {
+  // The list comes first, so that a failure shows why the app is down.
   await eventually(
-    `systemctl is-active robonet-container-pair.web; ${inWeb('wget -qO- http://db:8080/')}; robonet app list --check`,
+    `robonet app list --check; systemctl is-active robonet-container-pair.web; ${inWeb('wget -qO- http://db:8080/')}`,
   );
   expect(await sh(`curl -sS -m 9 http://${lan.host('a').address}:8080/`)).toBe('hello');
   expect(await sh('ip -o link show type bridge | wc -l; podman network ls -q | grep -c pair')).toBe('1\n1');
