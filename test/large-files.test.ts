@@ -145,7 +145,8 @@ const READERS = {
       dockerignoreOf(folder, join(folder, 'Dockerfile'))('a/b', true);
     },
     files: {
-      patterns: repeating('', (index) => `${index % 2 ? '!' : ''}folder-${index}/*.log\n`),
+      // V8 caches compiled regular expressions, so the small file must not repeat the large file's patterns.
+      patterns: (size) => repeating('', (index) => `${index % 2 ? '!' : ''}${size}-${index}/*.log\n`)(size),
       'an open bracket': () => 'a[b\n',
       'repeated wildcards': () => `${'**/'.repeat(300)}c\n`,
       ...runsAfter('a'),
