@@ -124,7 +124,7 @@ const ANNOUNCEMENTS = {
   BACKUP_FAILED: () => /the backup to \S+ on c ends/,
   BACKUP_UNREACHABLE: () => /the backup to \S+ on c (?:can neither run nor be restored|ends)/,
   BACKUP_MISSING: () => /no other backup remains/,
-  SECRET_EXPOSED: ({ text }) => new RegExp(/the secret \S+/.exec(text)[0]),
+  SECRET_EXPOSED: ({ text }) => new RegExp(`${text.split('can decrypt ')[1]}, which the node can decrypt`),
   WORKFLOW_SUSPENDED: () => /until an admin takes it over: workflow tidy/,
 };
 
