@@ -14,9 +14,15 @@ const DOCUMENT = /^docs\/|\.md$/;
 /** A path of a program in a string, such as `agent/main.ts`. A file that names a program is taken to start it. */
 const PROGRAM_PATH = /['"`]([\w./-]+\.(?:ts|tsx|mjs))['"`]/g;
 /**
+ * A computed path or a glob in a string, such as `./examples/${name}.ts`. The first group is the folder before the
+ * variable part, and the second is the rest.
+ */
+const PROGRAM_PATTERN = /['"`]([\w./-]+\/)([^'"`\s]*[*$][^'"`\s]*\.(?:ts|tsx|mjs))['"`]/g;
+/**
  * Matches a string that names a documentation file or folder. A test with such a string depends on the documentation.
  */
 const DOCUMENT_PATH = /['"`](?:[./]*docs[/'"`]|[\w./-]*\.md['"`])/;
+const TEST_SUFFIX = '.test.ts';
 const TEST_CONFIGURATION = 'vitest.config.ts';
 
 export class Checkout {
@@ -51,17 +57,18 @@ export class Checkout {
     return this.#code.get(path) ?? '';
   }
 
-  /** The files that `path` imports, and the programs that it names. */
+  /** The files that `path` imports, and the programs that it names, one by one or with a pattern. */
   usedBy(path: string): readonly string[] {
     const known = this.#uses.get(path);
     if (known !== undefined) return known;
     const text = this.codeOf(path);
     const imported = importsOf(path, text).map(({ target }) => target ?? '');
-    const named = [...text.matchAll(PROGRAM_PATH)].flatMap(([, name = '']) => [
-      name,
-      posix.join(posix.dirname(path), name),
-    ]);
-    const used = [...new Set([...imported, ...named])].filter((target) => this.#hashes.has(target));
+    const folder = posix.dirname(path);
+    const named = [...text.matchAll(PROGRAM_PATH)].flatMap(([, name = '']) => this.#filesNamed(name, folder));
+    const matched = [...text.matchAll(PROGRAM_PATTERN)]
+      .filter(([, , rest = '']) => !rest.endsWith(TEST_SUFFIX))
+      .flatMap(([, prefix = '']) => this.#programsIn([prefix, posix.join(folder, prefix)]));
+    const used = [...new Set([...imported, ...named, ...matched])].filter((target) => this.#hashes.has(target));
     this.#uses.set(path, used);
     return used;
   }
@@ -90,5 +97,22 @@ export class Checkout {
       const modifiedAt = statSync(join(this.#root, path), { throwIfNoEntry: false })?.mtimeMs;
       return modifiedAt !== this.#modifiedAt.get(path);
     });
+  }
+
+  /**
+   * The files that a file in `folder` can mean by `name`. If the name is relative to neither the root nor `folder`, the
+   * file joins it to some other folder, so every file of that name below `folder` counts.
+   */
+  #filesNamed(name: string, folder: string): readonly string[] {
+    const exact = [name, posix.join(folder, name)].filter((path) => this.#hashes.has(path));
+    if (exact.length > 0) return exact;
+    return this.#programsIn([`${folder}/`]).filter((path) => path.endsWith(`/${name}`));
+  }
+
+  /** The code files below these folders, without the test files. Each folder ends in a slash. */
+  #programsIn(folders: readonly string[]): readonly string[] {
+    return [...this.#code.keys()].filter(
+      (path) => !path.endsWith(TEST_SUFFIX) && folders.some((folder) => path.startsWith(folder)),
+    );
   }
 }

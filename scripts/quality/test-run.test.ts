@@ -113,9 +113,14 @@ describe('a run of tests', () => {
 
 describe('the key of a test file', () => {
   const FILES = {
-    'test/a.test.ts': "import '../lib/a.ts'; run('lib/program.ts');",
+    'test/a.test.ts': "import '../lib/a.ts'; run('lib/program.ts'); run(join(tools, 'sink.ts')); glob('cases/*.ts');",
+    'test/tools/sink.ts': '1',
+    'test/cases/first.ts': '1',
+    'test/cases/other.test.ts': '1',
     'test/guide.test.ts': "read('docs/guide.md');",
-    'lib/a.ts': "export const load = () => import('./lazy.ts');",
+    'lib/a.ts': "export const load = () => import('./lazy.ts'), example = (name) => import(`./examples/${name}.ts`);",
+    'lib/examples/first.ts': '1',
+    'lib/sink.ts': '1',
     'lib/lazy.ts': '1',
     'lib/program.ts': '1',
     'lib/script.sh': '1',
@@ -125,6 +130,12 @@ describe('the key of a test file', () => {
   test.each([
     ['lib/lazy.ts', ['test/a.test.ts']],
     ['lib/program.ts', ['test/a.test.ts']],
+    ['test/tools/sink.ts', ['test/a.test.ts']],
+    ['test/cases/first.ts', ['test/a.test.ts']],
+    ['test/cases/new.ts', ['test/a.test.ts']],
+    ['lib/examples/first.ts', ['test/a.test.ts']],
+    ['lib/sink.ts', []],
+    ['test/cases/other.test.ts', []],
     ['docs/guide.md', ['test/guide.test.ts']],
     ['lib/script.sh', ['test/a.test.ts', 'test/guide.test.ts']],
     ['vitest.config.ts', ['test/a.test.ts', 'test/guide.test.ts']],
@@ -135,6 +146,16 @@ describe('the key of a test file', () => {
     const after = new Checkout(root);
     const tests = ['test/a.test.ts', 'test/guide.test.ts'];
     expect(tests.filter((file) => keyOf(before, SUITE, file) !== keyOf(after, SUITE, file))).toEqual(expected);
+  });
+
+  test("covers every file of this repository's test code, however a test loads it", () => {
+    // A contributor runs these programs, and no test does.
+    const byHand = /^test\/(?:vectors\/write-|sim\/objects\/run\.ts$)/;
+    const checkout = new Checkout(repository);
+    const reached = new Set(checkout.paths.filter((path) => path.endsWith('.test.ts')));
+    for (const path of reached) for (const used of checkout.usedBy(path)) reached.add(used);
+    const testCode = checkout.paths.filter((path) => path.startsWith('test/') && checkout.codeOf(path) !== '');
+    expect(testCode.filter((path) => !reached.has(path) && !byHand.test(path))).toEqual([]);
   });
 
   test('differs for other executables, settings or test names', () => {

@@ -1,12 +1,12 @@
 /** The simulator runs as one file: an `import()` that read the disk would end at a time that no seed decides. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import type { SourceChange } from '../broken-source.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
-const SCENARIOS = join(import.meta.dirname, 'scenarios');
+const SCENARIOS = join(import.meta.dirname, 'scenarios/*.ts');
 
 /** The client of an operator's connection must use the same simulated cipher as the node that answers it. */
 const SIMULATED_CLIENT_CIPHER: SourceChange = {
@@ -46,7 +46,7 @@ function withMeshTime(path: string, text: string): string {
 export async function bundleSimulator(
   outfile: string,
   changes: readonly SourceChange[],
-  scenarioFiles: readonly string[] = readdirSync(SCENARIOS).map((file) => join(SCENARIOS, file)),
+  scenarioFiles: readonly string[] = globSync(SCENARIOS).toSorted(),
 ): Promise<void> {
   const moved = changes.find(({ file }) => !existsSync(join(ROOT, file)));
   if (moved !== undefined) throw new Error(`${moved.file} cannot be changed, because it does not exist`);
