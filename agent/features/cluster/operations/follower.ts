@@ -4,10 +4,11 @@ import { requestView, type RunnerParts } from '#agent/platform/operations/attemp
 import type { Control } from '#agent/platform/operations/control.ts';
 import { errors } from '#agent/platform/operations/errors.ts';
 import { OPERATION_LIMITS as LIMITS } from '#agent/platform/operations/limits.ts';
+import type { Records } from '#agent/platform/operations/records.ts';
 import type { Runner } from '#agent/platform/operations/runner.ts';
-import type { Followed } from '#agent/platform/operations/view.ts';
+import type { Followed, OperationView } from '#agent/platform/operations/view.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault, ignoreFault, isFault } from '#core/errors/fault.ts';
 import { viewOf } from './views.ts';
 
 const LOOK_MS = 25;
@@ -59,6 +60,7 @@ export async function* follow(
     yield* events;
     const isOver = operation.state !== 'running';
     if (isOver && events.length > 0) continue;
+    if (isOver) await catchUpWith(operation, parts.records);
     if (JSON.stringify(operation) !== told) yield { kind: 'state', operation };
     told = JSON.stringify(operation);
     if (isOver) return;
@@ -70,6 +72,15 @@ export async function* follow(
     awaited.isOffered = true;
     yield { kind: 'sign', request, origin };
   }
+}
+
+/**
+ * Waits until this node has applied the mesh log up to the operation's end, so that the client's next read shows its
+ * effects. The node that ran it can report the end sooner. The outcome stands even if this node reaches no leader.
+ */
+async function catchUpWith({ id, revision }: OperationView, records: Records): Promise<void> {
+  const knownRevision = records.get(id)?.revision ?? 0;
+  if (knownRevision < revision) await records.sync().catch(ignoreFault);
 }
 
 /** Polls the node that runs an operation. While that node does not respond, returns this node's copy of the record. */

@@ -6,6 +6,7 @@ import { takeover } from '#agent/features/deploy/volumes/public/takeover.ts';
 import { planTakeover } from '#agent/features/deploy/volumes/public/takeover-plan.ts';
 import { forgetAction } from '#agent/features/interfaces/ui/panels/node-actions.ts';
 import { actionsFor } from '#agent/features/interfaces/ui/panels/problem-actions.ts';
+import { inject } from '../faults.ts';
 import { GlobalApp } from '../global-app.ts';
 import { interrupted, onEachSize } from '../interruption.ts';
 import { now, sleep } from '../os/time.ts';
@@ -65,6 +66,44 @@ async function removesVoter(world, nodes) {
   await sleep(20_000);
   assert.equal((await finishes(world, `node forget ${voter.name} --yes`, {})).length, 2);
   assert.deepEqual(await namesOn(world.machines[0]), ['a', 'b'].slice(0, nodes - 1));
+}
+
+/** Restarts agents until that machine is the leader. */
+async function elect(world, machine) {
+  for (;;) {
+    const { leader } = (await machine.api('status')).mesh;
+    if (leader === machine.name) return;
+    await inject(
+      world,
+      'agent-crash',
+      world.machines.find(({ name }) => name === leader),
+      15_000,
+    );
+    await sleep(15_000);
+  }
+}
+
+/**
+ * Types `node forget` for the dead voter `b` on a laptop, and returns once the operation is done on `a`. From its last
+ * step until `reconnect`, the laptop gets no packets from the leader.
+ */
+async function forgetOnLaggingLaptop(world) {
+  const owner = await Owner.setUp(world, 4, 0);
+  const [runner, dead, leader, laptop] = world.machines;
+  await world.must('config set class laptop --node d');
+  await elect(world, leader);
+  owner.discard(dead);
+  await sleep(20_000);
+  world.faults.begin(world.members);
+  const command = world.robonet('node forget b --yes', laptop);
+  const operation = async () => (await runner.api('operations.list', { knownHere: true }))[0];
+  assert(await world.until(async () => (await operation())?.activity === 'removing b from the mesh', 30_000, 1));
+  const isFromLeader = (from, to) => from === leader && to === laptop;
+  world.network.cuts.add(isFromLeader);
+  assert(await world.until(async () => (await operation()).state === 'done', 5_000, 1));
+  assert.equal((await operation()).nodeName, 'a');
+  assert((await namesOn(laptop)).includes('b'), 'the laptop does not lag');
+  return { leader, laptop, command, reconnect: () => world.network.cuts.delete(isFromLeader) };
 }
 
 /** The node has a pinned app with a password, a global app's volumes, a name and a schedule. */
@@ -196,6 +235,21 @@ export const scenarios: Record<string, Scenario> = {
     quick: 2,
     alone: ['node take-over a --yes', /not known to be offline/],
   }),
+
+  async 'a lagging node shows the effect of an operation as soon as it has reported the end'(world) {
+    const { laptop, command, reconnect } = await forgetOnLaggingLaptop(world);
+    void sleep(1_000).then(reconnect);
+    assert.equal((await command).code, 0);
+    assert.deepEqual(await namesOn(laptop), ['a', 'c', 'd']);
+  },
+
+  async 'a lagging node that has lost the leader still reports that an operation is done'(world) {
+    const { leader, command } = await forgetOnLaggingLaptop(world);
+    leader.powerCut();
+    const { code, out, err } = await command;
+    assert.equal(code, 0, err);
+    assert.match(out, /^b .* is no longer a member/);
+  },
 
   async 'a volume can move to a node as soon as its drain has ended'(world) {
     await Owner.setUp(world, 2, 1);

@@ -135,8 +135,8 @@ async function adopt(dependants: readonly Dependant[], { callApproved }: RunCont
 }
 
 /**
- * Waits until this node lists the identity as closed, and returns that entry. The operation may have run on another
- * node, which recorded the closing sooner.
+ * Waits until this node lists the identity as closed, and returns that entry. An agent of release 0.5, or one that
+ * reaches no leader, can report the operation's end before it has applied the closing.
  */
 async function closedView(node: NodeView, { api, signal }: RunContext<unknown>): Promise<ClosedView> {
   const deadline = systemClock.mono() + CATCH_UP_MS;
