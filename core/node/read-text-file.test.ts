@@ -25,6 +25,14 @@ describe('a file named by a person', () => {
     });
   });
 
+  it('is read in UTF-16 with a byte order mark, and refused with the cause without one', () => {
+    const file = join(folder, 'windows');
+    writeFileSync(file, Buffer.from('\ufeffGrüße\r\n', 'utf16le'));
+    expect(readTextFile(file, 100)).toEqual({ kind: 'text', text: 'Grüße\r\n' });
+    writeFileSync(file, Buffer.from('Grüße\r\n', 'utf16le'));
+    expect(readTextFile(file, 100)).toMatchObject({ why: expect.stringContaining('UTF-16 without a byte order mark') });
+  });
+
   it('that never ends is given up at the bound', () => {
     expect(readTextFile('/dev/zero', 1_000)).toMatchObject({
       kind: 'problem',

@@ -7,6 +7,8 @@ export type TextFile =
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'problem'; readonly why: string; readonly missing: boolean };
 
+const NOT_TEXT = 'it is not text, or is UTF-16 without a byte order mark; save it as UTF-8';
+
 const reasons: ReadonlyMap<string, string> = new Map([
   ['ENOENT', 'there is no such file'],
   ['ENOTDIR', 'there is no such file'],
@@ -22,6 +24,12 @@ const reasons: ReadonlyMap<string, string> = new Map([
 export function fileTrouble(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   return ('code' in error ? reasons.get(String(error.code)) : undefined) ?? error.message;
+}
+
+/** Decodes a file's bytes, and refuses those that are not text. */
+export function textFileOf(bytes: Uint8Array): TextFile {
+  const text = decodeText(bytes);
+  return text.includes('\0') ? { kind: 'problem', why: NOT_TEXT, missing: false } : { kind: 'text', text };
 }
 
 /**
@@ -40,7 +48,7 @@ export function readTextFile(path: string, bytesMax: number): TextFile {
       length += count;
       if (length > bytesMax)
         return { kind: 'problem', why: `it is larger than the limit of ${formatBytes(bytesMax)}`, missing: false };
-      if (count === 0) return { kind: 'text', text: decodeText(bytes.subarray(0, length)) };
+      if (count === 0) return textFileOf(bytes.subarray(0, length));
     }
   } catch (error) {
     if (!(error instanceof Error) || !('code' in error)) throw error;

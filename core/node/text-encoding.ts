@@ -1,27 +1,18 @@
-/** Decodes text as editors and shells save it: UTF-8 or UTF-16, with or without a byte order mark. */
+/** Turns the bytes of a text file into text. No other module decodes a file that a user wrote. */
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 
-export type TextEncoding = 'utf-8' | 'utf-16le' | 'utf-16be';
+export { getBOMEncoding as markedEncoding } from '@exodus/bytes/encoding-lite.js';
 
 /**
  * The replacement character, which marks bytes that are invalid in the file's encoding. A legacy code page cannot be
- * identified, so it is never guessed.
+ * identified, so it is never guessed: a parser refuses this character in a value, and ignores it in a comment.
  */
 export const UNDECODABLE = '\ufffd';
 export const ENCODING_ADVICE = 'the text is not in a Unicode encoding; save the file as UTF-8';
 
-/**
- * Detects a file's encoding from its first four bytes. Without a byte order mark, UTF-16 is recognised by the zero byte
- * in each of its first two characters.
- */
-export function detectEncoding([first, second, third, fourth]: Uint8Array): TextEncoding {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0 && fourth === 0)) return 'utf-16le';
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0 && third === 0)) return 'utf-16be';
-  return 'utf-8';
-}
-
-/** Decodes UTF-8 or UTF-16 text and removes its byte order mark. */
+/** Decodes UTF-8, or the UTF-16 that a byte order mark names, and removes the mark. */
 export function decodeText(bytes: Uint8Array): string {
-  return new TextDecoder(detectEncoding(bytes)).decode(bytes);
+  return legacyHookDecode(bytes);
 }
 
 /**

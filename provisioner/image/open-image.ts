@@ -1,4 +1,5 @@
 /** Unpacks or copies a user's image to a plain disk file that may be changed. Errors are reported before any card is written. */
+import { decodeText } from '#core/node/text-encoding.ts';
 import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
@@ -25,7 +26,9 @@ export async function expectImage(image: string): Promise<void> {
 export async function openImage(image: string, disk: string, signal: AbortSignal): Promise<void> {
   await expectImage(image);
   const told = existsSync(`${image}.sha256`)
-    ? (await readFile(`${image}.sha256`, 'utf8')).trim().split(/\s+/)[0]
+    ? decodeText(await readFile(`${image}.sha256`))
+        .trim()
+        .split(/\s+/)[0]
     : undefined;
   if (told !== undefined && told !== (await sha256Of(image)))
     throw new Fault(

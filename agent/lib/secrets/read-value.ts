@@ -1,8 +1,8 @@
 /** Reads a secret's value from a file, a pipe or a prompt without echo. */
 import { createInterface } from 'node:readline/promises';
 import { Fault } from '#core/errors/fault.ts';
-import { readTextFile } from '#core/node/read-text-file.ts';
-import { UNDECODABLE } from '#core/node/text-encoding.ts';
+import { readTextFile, textFileOf } from '#core/node/read-text-file.ts';
+import { ENCODING_ADVICE, UNDECODABLE } from '#core/node/text-encoding.ts';
 import { SECRET_BYTES_MAX } from './limits.ts';
 
 /**
@@ -14,7 +14,7 @@ export async function readValue(file: string | undefined, signal: AbortSignal, l
     file !== undefined ? fromFile(file) : process.stdin.isTTY ? await prompt(label, signal) : await fromPipe();
   const value = /^([^\r\n]*)[\r\n]*$/.exec(text)?.[1] ?? text;
   if (value === '') throw refusal('the value is empty');
-  if (value.includes('\0') || value.includes(UNDECODABLE)) throw refusal('the value is not text');
+  if (value.includes(UNDECODABLE)) throw refusal(`the value cannot be read: ${ENCODING_ADVICE}`);
   return value;
 }
 
@@ -30,7 +30,9 @@ async function fromPipe(): Promise<string> {
     bytes = Buffer.concat([bytes, chunk as Buffer]);
     if (bytes.length > SECRET_BYTES_MAX) throw refusal('the value is too long');
   }
-  return new TextDecoder().decode(bytes);
+  const read = textFileOf(bytes);
+  if (read.kind === 'problem') throw refusal(`the value cannot be read: ${read.why}`);
+  return read.text;
 }
 
 async function prompt(label: string, signal: AbortSignal): Promise<string> {

@@ -32,7 +32,7 @@ function read(text: string) {
 describe.each([
   ['UTF-8 with a byte order mark', (text: string) => Buffer.from(`\ufeff${text}`)],
   ['UTF-16LE with CRLF', (text: string) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')],
-  ['UTF-16BE without a mark', (text: string) => Buffer.from(text, 'utf16le').swap16()],
+  ['UTF-16BE', (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16()],
   ['CR line ends', (text: string) => Buffer.from(text.replaceAll('\n', '\r'))],
 ])('%s', (_name, save) => {
   it('gives the same settings, line numbers and password', () => {

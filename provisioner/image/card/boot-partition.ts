@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { Fault } from '#core/errors/fault.ts';
-import { decodeText } from '#core/node/text-encoding.ts';
+import { textFileOf } from '#core/node/read-text-file.ts';
 import { fatOf, partitionsOf } from '../partitions.ts';
 import { useTool } from '../tools.ts';
 
@@ -72,7 +72,15 @@ export async function imagePartition(disk: string): Promise<BootPartition> {
 
 function readerOf(names: readonly string[], load: BootPartition['readBytes']): Omit<BootPartition, 'write'> {
   const readBytes = async (name: string): Promise<Uint8Array> => (names.includes(name) ? load(name) : new Uint8Array());
-  return { names, readBytes, read: async (name) => decodeText(await readBytes(name)) };
+  const read = async (name: string): Promise<string> => {
+    const file = textFileOf(await readBytes(name));
+    if (file.kind === 'problem')
+      throw new Fault('RN-PROV-073', `${name} cannot be read: ${file.why}`, {
+        next: 'Correct that file on the card, or write the card again with Raspberry Pi Imager.',
+      });
+    return file.text;
+  };
+  return { names, readBytes, read };
 }
 
 async function withTemporaryFile<T>(name: string, use: (path: string) => Promise<T>): Promise<T> {

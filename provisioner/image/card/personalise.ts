@@ -1,4 +1,5 @@
 /** Prepares a boot partition for one board. A roboNet image needs only the seed; Raspberry Pi OS gets the agent too. */
+import { decodeText } from '#core/node/text-encoding.ts';
 import type { Readable } from 'node:stream';
 import { Fault } from '#core/errors/fault.ts';
 import { CLOUD_INIT_FILES, readSeed, type Seed, SEED_NAME, seedComplaint } from '#provisioner/seed/seed.ts';
@@ -67,7 +68,7 @@ export function machineOf({ names }: BootPartition): CardMachine {
 
 /** Reads the seed file that is already on the SD card. The settings are empty if there is no such file. */
 export async function seedOnCard(partition: BootPartition): Promise<Seed> {
-  const reading = readSeed(await partition.read(SEED_NAME));
+  const reading = readSeed(decodeText(await partition.readBytes(SEED_NAME)));
   if (reading.kind === 'bad')
     throw new Fault('RN-PROV-077', `${SEED_NAME} on the card: ${seedComplaint(reading)}`, {
       next: 'Correct that line, or empty the file.',

@@ -1,7 +1,7 @@
 /** The changes to a Raspberry Pi OS card. What Imager or the user configured stays, unless the seed sets the same thing. */
 import { isMap, isSeq } from 'yaml';
 import { Fault } from '#core/errors/fault.ts';
-import { detectEncoding, splitLines } from '#core/node/text-encoding.ts';
+import { markedEncoding, splitLines } from '#core/node/text-encoding.ts';
 import type { Seed } from '#provisioner/seed/seed.ts';
 import type { SeedWifi } from '#provisioner/seed/wifi.ts';
 import type { BootPartition } from './boot-partition.ts';
@@ -83,7 +83,7 @@ async function repairedFiles(partition: BootPartition): Promise<ReadonlyMap<stri
   for (const name of ['config.txt', 'meta-data', 'network-config']) {
     const text = await partition.read(name);
     const readableText = name === 'config.txt' ? text : new CloudConfig(name, text).readableText;
-    const isUtf16 = detectEncoding(await partition.readBytes(name)) !== 'utf-8';
+    const isUtf16 = markedEncoding(await partition.readBytes(name))?.startsWith('utf-16') === true;
     if (isUtf16 || readableText !== text) files.set(name, readableText);
   }
   return files;

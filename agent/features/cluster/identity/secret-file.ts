@@ -1,4 +1,5 @@
 /** Reads and writes secret files. Writes are synced and verified, because the other copy may be deleted next. */
+import { decodeText } from '#core/node/text-encoding.ts';
 import { closeSync, fsyncSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -11,7 +12,7 @@ export function readSecretText(file: string, what: string): string {
   const place = file === '-' ? 'standard input' : file;
   let text: string;
   try {
-    text = readFileSync(file === '-' ? 0 : file, 'utf8');
+    text = decodeText(readFileSync(file === '-' ? 0 : file));
   } catch (error) {
     throw new Fault('RN-AGENT-012', `${what} cannot be read from ${place}: ${messageOf(error)}`, { cause: error });
   }

@@ -115,7 +115,7 @@ describe('the invitation on the card', () => {
       Buffer.from(`\ufeff${text}`),
       Buffer.from(text, 'latin1'),
       Buffer.from(`\ufeff${text}`, 'utf16le'),
-      Buffer.from(text, 'utf16le').swap16(),
+      Buffer.from(`\ufeff${text}`, 'utf16le').swap16(),
     ]) {
       const erased = withoutInvitation(file)!;
       expect(erased.length).toBe(file.length);

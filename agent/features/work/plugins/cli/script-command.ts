@@ -1,4 +1,5 @@
 /** `robonet plugin script`: a raw script at tier 4, run as a task on each node. */
+import { decodeText } from '#core/node/text-encoding.ts';
 import { createReadStream } from 'node:fs';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approveOperation, planOperation } from '#agent/features/cluster/changes/public/operation.ts';
@@ -94,7 +95,7 @@ async function readScript(path: string): Promise<string> {
   } catch (error) {
     throw isFault(error) ? error : invalid(`${path}: ${fileTrouble(error)}`);
   }
-  const text = new TextDecoder().decode(bytes).replaceAll('\r\n', '\n');
+  const text = decodeText(bytes).replaceAll('\r\n', '\n');
   if (text.trim() === '' || text.includes('\0')) throw invalid('the script is empty or not UTF-8 text');
   return text;
 }

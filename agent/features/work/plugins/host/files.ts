@@ -1,4 +1,5 @@
 /** The files of a JavaScript plugin, as the host process reads them inside the sandbox. */
+import { decodeText } from '#core/node/text-encoding.ts';
 import { closeSync, constants, existsSync, fstatSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { resolve } from 'node:path';
@@ -23,7 +24,7 @@ export function resolveModule(specifier: string): string {
 
 /** Returns a module's source as the text of a CommonJS function, with its line numbers unchanged. */
 export function moduleSource(path: string): string {
-  const text = readFileSync(path, 'utf8').replace(/^\uFEFF?(?:#!.*)?/, '');
+  const text = decodeText(readFileSync(path)).replace(/^#!.*/, '');
   const code = path.endsWith('.json')
     ? `module.exports = ${JSON.stringify(JSON.parse(text))}`
     : transform(text, {

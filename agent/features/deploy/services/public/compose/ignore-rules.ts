@@ -52,5 +52,5 @@ export function dockerignoreOf(context: string, dockerfile: string): PathMatcher
   if (file === undefined) return matcherOf('');
   const read = readTextFile(file, LIMITS.fileBytesMax);
   if (read.kind === 'problem') throw unusable(file, read.why);
-  return matcherOf(read.text.replace(/^\uFEFF/, ''), file);
+  return matcherOf(read.text, file);
 }

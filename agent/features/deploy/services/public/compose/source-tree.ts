@@ -2,8 +2,7 @@
 import { dirname, relative, resolve } from 'node:path/posix';
 import type { AppSource, SourceFile } from '#agent/features/deploy/services/public/source.ts';
 import type { BundledFile } from '#agent/platform/workloads/containers.ts';
-import type { TextFile } from '#core/node/read-text-file.ts';
-import { decodeText } from '#core/node/text-encoding.ts';
+import { type TextFile, textFileOf } from '#core/node/read-text-file.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { APP_LIMITS as LIMITS } from './parser/limits.ts';
 import type { Host } from './parser/sources.ts';
@@ -57,7 +56,7 @@ export class SourceTree implements Host {
     if (file === undefined) return { kind: 'problem', why: 'there is no such file', missing: true };
     const bytes = bytesOf(file);
     if (bytes === null) return { kind: 'problem', why: 'it is a folder, not a file', missing: false };
-    if (bytes.length <= LIMITS.fileBytesMax) return { kind: 'text', text: decodeText(bytes) };
+    if (bytes.length <= LIMITS.fileBytesMax) return textFileOf(bytes);
     return {
       kind: 'problem',
       why: `it is larger than the limit of ${formatBytes(LIMITS.fileBytesMax)}`,

@@ -32,7 +32,7 @@ export function readDotenv(
   findings: Findings,
   isRaw = false,
 ): void {
-  const text = source.replace(/^\uFEFF/, '').replace(/\r\n?/g, '\n');
+  const text = source.replace(/\r\n?/g, '\n');
   const lookup: Lookup = (name) => outer(name) ?? (variables.has(name) ? textOf(variables.get(name)) : undefined);
   let position = 0;
   let line = 1;
