@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { VolumeView } from '#agent/features/deploy/volumes/contract.ts';
+import type { VolumeView } from '#agent/features/deploy/volumes/public/schemas.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { Lab } from '#test/lan/lab/lab.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';

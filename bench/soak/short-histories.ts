@@ -1,5 +1,5 @@
 /** Shrinks the limits of the histories that steady use would take days to fill. Import it before the code that reads them. */
-import { VOLUME_LIMITS } from '#agent/features/deploy/volumes/limits.ts';
+import { VOLUME_LIMITS } from '#agent/features/deploy/volumes/public/limits.ts';
 import { ALERT_LIMITS } from '#agent/features/monitoring/alerts/limits.ts';
 import { LOG_LIMITS as STORED_LOG_LIMITS } from '#agent/features/monitoring/logs/public/limits.ts';
 import { METRICS_LIMITS } from '#agent/features/monitoring/metrics/limits.ts';

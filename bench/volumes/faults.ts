@@ -5,8 +5,8 @@
 import { globSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { lossesOf } from '#agent/features/deploy/volumes/describe.ts';
-import { VOLUME_LIMITS as LIMITS } from '#agent/features/deploy/volumes/limits.ts';
+import { lossesOf } from '#agent/features/deploy/volumes/model/describe.ts';
+import { VOLUME_LIMITS as LIMITS } from '#agent/features/deploy/volumes/public/limits.ts';
 import { POOL } from '#agent/features/deploy/volumes/disk/calls.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { runCommand } from '#test/lan/lab/command.ts';

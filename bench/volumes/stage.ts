@@ -2,7 +2,7 @@
 import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type AgentClient, createClient, SOCKET_PATH } from '#agent/api/client.ts';
-import type { VolumeView } from '#agent/features/deploy/volumes/contract.ts';
+import type { VolumeView } from '#agent/features/deploy/volumes/public/schemas.ts';
 import { cacheFolder } from '#scripts/executable/node-base.ts';
 import { runChecked } from '#test/lan/lab/command.ts';
 import { debianImages } from '#test/lan/lab/debian-images.ts';

@@ -1,5 +1,5 @@
 /** Compares the commits that were acknowledged during a fault with what the database holds after it. Pure. */
-import type { LostWrites } from '#agent/features/deploy/volumes/records.ts';
+import type { LostWrites } from '#agent/features/deploy/volumes/public/records.ts';
 import type { Commit } from './database.ts';
 import type { Violation } from './figures.ts';
 

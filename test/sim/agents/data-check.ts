@@ -1,5 +1,5 @@
 /** Clients that write to every app, and the checks of what they find there. */
-import type { LostWrites } from '#agent/features/deploy/volumes/records.ts';
+import type { LostWrites } from '#agent/features/deploy/volumes/public/records.ts';
 import { type App, HEAD_FILE, type Write, writesMissingFrom } from './app.ts';
 import type { FaultLog } from './fault-log.ts';
 import type { History } from './history.ts';

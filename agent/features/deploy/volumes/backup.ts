@@ -1,9 +1,9 @@
 import type { StateKind } from '#agent/platform/feature.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { describeRetention } from './describe.ts';
-import { folderNameOf } from './local-set.ts';
-import { KEYS, retention, sizeLimit, volumeSet } from './records.ts';
-import type { Retention } from './snapshots.ts';
+import { describeRetention } from './model/describe.ts';
+import { folderNameOf } from './sets/local-set.ts';
+import { KEYS, retention, sizeLimit, volumeSet } from './public/records.ts';
+import type { Retention } from './model/snapshots.ts';
 
 /**
  * The snapshot retention rules in a backup. The contents of volumes are backed up separately, in their own generations.

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { defineChange } from '#agent/platform/changes/change.ts';
-import { describeRetention } from './describe.ts';
+import { describeRetention } from './model/describe.ts';
 import { dismissLosses, moveVolumes, recoverVolumes, restoreVolumes } from './public/data-changes.ts';
 import { pruneSnapshots, removeVolumes, setLimit } from './public/space-changes.ts';
 import { takeOverNode } from './public/takeover-change.ts';

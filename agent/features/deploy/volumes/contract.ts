@@ -1,40 +1,41 @@
 /** What the volumes feature offers to clients and other features. */
 import * as z from 'zod';
-import type { Principal } from '#agent/platform/contract/principal.ts';
-import type { Span } from '#agent/platform/definitions/undo-points.ts';
-import type { ApiContext, Contract } from '#agent/platform/contract/contract.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
 import { acceptLosses, approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';
-import type { Advice } from '#agent/platform/health/remedy.ts';
-import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import { errors } from './public/errors.ts';
-import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import { VOLUME_LIMITS as LIMITS } from './public/limits.ts';
+import { retention, serviceName, snapshotId, volumeName, volumeSet } from './public/records.ts';
 import {
-  loss,
-  mark,
-  retention,
-  serviceName,
-  snapshotId,
-  volumeKind,
-  volumeName,
-  type VolumeSet,
-  volumeSet,
-  type Mark,
-} from './records.ts';
-import type { Rescue, VolumeLoss } from './public/relocation.ts';
-import type { Wait } from './public/wait.ts';
+  isLocal,
+  ageMs,
+  wall,
+  windowMs,
+  volumeView,
+  snapshotView,
+  usage,
+  usageView,
+  moved,
+  restored,
+  imported,
+  report,
+  renewalRequest,
+  renewal,
+  batchedRequest,
+  batchedRenewal,
+  takeover,
+  foundVolumes,
+  sizes,
+  ofService,
+  ofVolume,
+  volumeSpace,
+  archives,
+  inventory,
+  settings,
+} from './public/schemas.ts';
+import type { Volumes } from './public/interfaces.ts';
 
 const reference = z.string().min(1).max(110).describe('SERVICE/VOLUME, or either name if that is unambiguous');
-const isLocal = z.boolean().describe('a new volume is local, unless its service asks for copies');
 const dryRun = z.boolean().default(false);
-const ageMs = z.number().min(0).nullable().describe('time since the holder had the same contents; null if unknown');
-const wall = z.number().min(0).max(8e15).optional().describe("the holder's clock");
-const snapshots = z.array(snapshotId).max(1_000).readonly();
-const windowMs = z
-  .number()
-  .min(LIMITS.roundMs)
-  .max(LIMITS.windowMsMax)
-  .optional()
-  .describe('the longest wait of a change for its copy, while the volume keeps changing');
 const entryPath = z
   .string()
   .max(4_096)
@@ -43,380 +44,7 @@ const entryPath = z
   });
 const measuringMs = z.int().min(100).max(LIMITS.usageMsMax).default(LIMITS.usageMs);
 const pending = z.string().nullable().describe('the request that awaits approval');
-
-export const volumeView = z.object({
-  service: serviceName,
-  name: volumeName,
-  kind: volumeKind,
-  holder: z.string(),
-  state: z.enum(['ready', 'moving', 'waiting', 'damaged']),
-  detail: z.string().nullable(),
-  pinned: z.string().nullable().describe('why the service cannot fail over'),
-  copies: z
-    .array(
-      z.object({
-        node: z.string(),
-        isOnline: z.boolean(),
-        ageMs,
-        snapshotAt: z.number().nullable(),
-        isDamaged: z.boolean().optional(),
-        windowMs,
-      }),
-    )
-    .describe('the standbys'),
-  windowMs,
-  loss: loss.nullable().describe('changes that the last failover lost'),
-  earlierLosses: z.array(loss).describe('the same for earlier failovers that were not dismissed, oldest first'),
-});
-export type VolumeView = z.infer<typeof volumeView>;
-
-export const snapshotView = z.object({
-  id: snapshotId,
-  at: z.number(),
-  label: z.enum(['undo', 'unreplicated']).nullable(),
-  nodes: z.array(z.string()),
-  isAbandoned: z.boolean().optional().describe('the service went on without its changes'),
-  updates: z
-    .array(mark.omit({ snapshot: true }))
-    .optional()
-    .describe('the changes of version that it precedes'),
-});
-export type SnapshotView = z.infer<typeof snapshotView>;
-
-const usage = z.object({
-  bytes: z.number().nullable().describe('file data that only snapshots hold; null if it was not measured in time'),
-  exclusiveBytes: z.record(z.string(), z.number()).describe('by snapshot, what deleting it alone would free'),
-});
-export type Usage = z.infer<typeof usage>;
-export const usageView = usage.extend({ node: z.string() });
-
-export const moved = z.object({
-  service: serviceName,
-  from: z.string(),
-  to: z.string(),
-  lostSince: z.number().nullable().describe('null if nothing is lost'),
-  behindMs: z.number().optional().describe('in a dry run, how long before `from` went offline `lostSince` was'),
-});
-export const restored = z.object({
-  service: serviceName,
-  snapshot: snapshotId,
-  at: z.number(),
-  undo: snapshotId.nullable(),
-  isAbandoned: z.boolean().optional().describe('the service had gone on without this snapshot, as after a failover'),
-  closer: z
-    .object({ snapshot: snapshotId, at: z.number(), node: z.string() })
-    .optional()
-    .describe('only from 0.2 agents: a nearer snapshot that a standby has'),
-});
-export const imported = z.object({
-  service: serviceName,
-  name: volumeName,
-  node: z.string(),
-  undo: z.string().nullable().describe('the snapshot or folder with the earlier contents'),
-});
-
-const report = z.object({
-  snapshots,
-  ageMs,
-  windowMs,
-  /** The latest epoch that the reporting node knows. */
-  epoch: z.int().optional(),
-  missesHolder: z.boolean().optional(),
-  isDiskFull: z.boolean().optional(),
-  damage: z.string().optional(),
-  wall: z.number().optional(),
-  /** What the holder is doing, such as a move, or null. Only the holder fills this field and the following fields. */
-  activity: z.string().nullable(),
-  failure: z.string().nullable(),
-  standbyAges: z.record(z.string(), ageMs),
-  standbyWindows: z.record(z.string(), windowMs).optional(),
-});
-export type Report = z.infer<typeof report>;
-
-const renewalRequest = z.object({
-  service: serviceName,
-  revision: z.int(),
-  epoch: z.int(),
-  newest: snapshotId.nullable(),
-  ageMs,
-  wall,
-  isBroken: z.boolean(),
-  finalSnapshot: snapshotId.optional().describe('it has all changes of a stopped service whose disk has failed'),
-  windowMs,
-});
-export type RenewalRequest = z.infer<typeof renewalRequest>;
-
-const renewal = z.object({
-  isPromised: z.boolean(),
-  acceptsBatches: z.boolean().optional(),
-  /** True if the standby knows of a later holder. */
-  isSuperseded: z.boolean().optional(),
-  ticket: z.object({ port: z.int().min(1).max(65_535), seed: z.string().max(64) }).optional(),
-  snapshots: snapshots.nullable(),
-  /** The later snapshots, of which the standby has only logged the streams. */
-  logged: snapshots.optional(),
-  /** The replication window that the standby's disk can afford. Release 0.3 reports none, and logs no streams. */
-  windowMs,
-  failure: z.string().nullable(),
-  wall: z.number().optional(),
-});
-export type Renewal = z.infer<typeof renewal>;
-
-/** One renewal in a batch. `digest` is a hash of the standby's list of snapshots, as the holder last received it. */
-const batchedRequest = renewalRequest.extend({ digest: z.string().max(64) });
-export type BatchedRequest = z.infer<typeof batchedRequest>;
-/** One response in a batch of renewals. `omitted` gives the reason why it lists no snapshots. */
-const batchedRenewal = renewal.extend({ omitted: z.enum(['unchanged', 'too long']).optional() });
-export type BatchedRenewal = z.infer<typeof batchedRenewal>;
-
-export const takeover = z.object({
-  moved: z.array(moved),
-  resumed: z.array(serviceName).describe('services on this node that waited for the lost one'),
-  skipped: z.array(z.object({ service: serviceName, reason: z.string() })),
-});
-export type Takeover = z.infer<typeof takeover>;
-
-export const foundVolumes = z.object({
-  service: serviceName,
-  volumes: z.array(volumeName),
-  folder: z.string(),
-  skipped: z.string().nullable().describe('why they are not recovered'),
-});
-export type FoundVolumes = z.infer<typeof foundVolumes>;
-
-const sizes = z.record(volumeName, z.number().nullable());
-/** The name of a volume set: `SERVICE`, or `SERVICE@NODE` for a global service. */
-export const setName = serviceName;
-const ofService = z.object({ service: serviceName });
-const ofVolume = ofService.extend({ name: volumeName });
-export const volumeSpace = ofVolume.extend({
-  bytes: z.number().nullable().describe('null until it is measured'),
-  bytesPerDay: z.number().nullable().describe('its growth over up to two weeks; null in the first hour'),
-  limitBytes: z.number().nullable(),
-  snapshots: z.int().describe("on the holder; all of a service's replicated volumes share them"),
-  snapshotBytes: z.number().nullable().describe('an estimate of what they hold beyond the newest'),
-});
-export type VolumeSpace = z.infer<typeof volumeSpace>;
-const archives = z
-  .array(z.object({ name: volumeName, isLocal: isLocal.default(false) }))
-  .min(1)
-  .max(100);
-const inventory = z.object({
-  volumes: z.array(
-    ofVolume.extend({
-      kind: volumeKind,
-      isInUse: z.boolean(),
-      lastImport: z.int().optional().describe('changes with each import'),
-      holder: z.string().optional().describe('the identity of the node that holds it'),
-      isOffline: z.boolean().optional().describe('its holder is not online'),
-      mayBeAway: z
-        .boolean()
-        .optional()
-        .describe('its holder is a remote device, or is expected to be offline at times'),
-      isOrphaned: z.boolean().optional().describe('its holder has left the mesh'),
-    }),
-  ),
-  removed: z.array(ofVolume),
-});
-export type Inventory = z.infer<typeof inventory>;
 const progress = z.object({ text: z.string() });
-
-/** What placement needs to know of a service's volumes. */
-export interface VolumeState extends Pick<VolumeSet, 'epoch' | 'holder' | 'standbys' | 'policy'> {
-  readonly kinds: VolumeSet['volumes'];
-  readonly canMove: boolean;
-  /** The holder before the last takeover. Set only until that node's lease has ended. */
-  readonly formerHolder?: string | undefined;
-  /**
-   * Whether each standby's copy is recent. Only the holder has this information, so the order of successors must not
-   * depend on it.
-   */
-  readonly copies: Readonly<Record<string, 'recent' | 'old'>>;
-}
-
-/** Where a service's volumes should be. */
-export interface VolumeLayout {
-  /** The present holder, or `nextHolder` if the present holder must hand over. */
-  readonly holder: string;
-  readonly nextHolder: string | undefined;
-  readonly standbys: readonly string[];
-  /** The standbys that can run the service, best first. Of those with the newest copy, the first takes over. */
-  readonly successors: readonly string[];
-}
-
-/** What the services feature has decided for a service's volumes. */
-export interface VolumePlan {
-  readonly volumes: Readonly<
-    Record<string, { readonly copies?: number | undefined; readonly windowMs?: number | undefined }>
-  >;
-  /** Whether the service should run. `stopped`: it is scaled to 0. `removed`: no service uses these volumes. */
-  readonly use: 'running' | 'stopped' | 'removed';
-  /** True if a standby takes over only on the owner's command. */
-  readonly isManual?: boolean | undefined;
-  /** The identities of the only nodes that may run the service. Empty if all nodes may. */
-  readonly on: readonly string[];
-  /**
-   * The reachable nodes that can start the service now, followed by the nodes in `awaitingDevice`, which lack only its
-   * hardware device.
-   */
-  readonly candidates: readonly string[];
-  readonly awaitingDevice?: readonly string[];
-  /** The device names that the service follows from node to node. */
-  readonly devices?: readonly string[];
-  /** The members that may ever run the service, even if they are offline or draining. */
-  readonly allowed: readonly string[];
-  /** The only epoch in which `layout` is valid. Both fields are undefined until the volumes exist. */
-  readonly epoch: number | undefined;
-  readonly layout: VolumeLayout | undefined;
-}
-
-/** A change of the version that runs on a service's volumes. */
-export interface Update {
-  readonly from: string | null;
-  readonly to: string;
-  /** True if clients' connections wait, so that the update can be undone until it is committed. */
-  readonly isTrial: boolean;
-  /** The snapshot on which the new version starts, instead of the present contents. */
-  readonly restore?: string | undefined;
-}
-
-export interface UndoStep {
-  /** The name of the service. */
-  readonly name: string;
-  readonly action: string;
-  /** The snapshot that the step restores. Absent for a move. */
-  readonly snapshot?: string;
-  readonly run: () => Promise<void>;
-}
-
-export interface VolumeUndo {
-  /** The steps in order. A service's data is restored before its volumes move back. */
-  readonly steps: UndoStep[];
-  readonly skips: { name: string; reason: string }[];
-}
-
-export interface HeldFolder {
-  readonly path: string;
-  readonly release?: () => void;
-}
-
-/** Information about this node's volumes, for the guard against apps that fill a disk. */
-export interface LocalSpace {
-  /** Returns the free and total space of the file system of replicated volumes, without starting a process. */
-  measure(): Promise<{ readonly freeBytes: number; readonly totalBytes: number }>;
-  /** Returns the folders of a service's volumes. Empty unless this node holds the volumes. */
-  foldersOf(
-    service: string,
-  ): readonly { volume: string; kind: VolumeView['kind']; path: string; limitBytes: number | null }[];
-  noteSize(service: string, volume: string, bytes: number): void;
-  /**
-   * Whether a volume contains the path. A file that was found is looked up again only after a new snapshot, or once a
-   * minute.
-   */
-  hasFile(service: string, volume: string, path: string): Promise<boolean>;
-  /** Returns a sentence about the space that the service's snapshots hold, or empty advice. */
-  pruningAdvice(service: string): Advice;
-}
-
-/** The steps of moving this node's volumes to another data disk. */
-export interface VolumeRelocation {
-  /**
-   * Returns the folder that has this node's volumes, or undefined if the node has never kept a volume. Throws while the
-   * disk is missing.
-   */
-  folder(): string | undefined;
-  /** Returns the folder that has this node's volumes if that folder is missing, and otherwise undefined. */
-  missingFolder(): string | undefined;
-  /** The services whose volumes this node holds. */
-  heldServices(): readonly string[];
-  /**
-   * Runs one pass of copying the pool to `folder`. Repairs damaged files, and returns the damaged snapshots. The final
-   * pass runs within `whileStopped`.
-   */
-  copyPool(folder: string, isFinal: boolean, rescue: Rescue): Promise<readonly VolumeLoss[]>;
-  /** Repairs the damaged files of local volumes. Returns false if there are none. */
-  mendLocal(rescue: Rescue): Promise<boolean>;
-  /** Resolves when no import, restore, update or transfer is under way. */
-  untilIdle(signal: AbortSignal): Promise<void>;
-  /** Stops every writer, runs `copy`, unmounts the pool, and runs `commit`, which changes the data disk. */
-  whileStopped(copy: () => Promise<void>, commit: () => void): Promise<void>;
-  /** Opens the pool on the present disk, and frees what the passes have kept in it. */
-  end(): Promise<void>;
-}
-
-export interface Volumes {
-  relocation(): VolumeRelocation;
-  readonly space: LocalSpace;
-  /**
-   * Returns the replication window, in milliseconds, that these nodes' disks can afford for the service's volumes, for
-   * a plan. Undefined without standbys.
-   */
-  windowOn(service: string, nodes: readonly string[]): Promise<number | undefined>;
-  /**
-   * Keeps a snapshot for `sentinel undo`. Call this before `by` can change the service's data. Throws if a snapshot is
-   * needed and none can be taken.
-   */
-  keepUndoPoint(service: string, by: Principal): Promise<void>;
-  /** Plans the steps that return all volumes to their state before a node's changes. */
-  planUndo(span: Span, caller: ApiContext): VolumeUndo;
-  /**
-   * Returns the volumes' id, the version that clients last reached, and the version on trial. Undefined without
-   * replicated volumes.
-   */
-  versionsOf(service: string):
-    | {
-        readonly id: string;
-        readonly committed: string | undefined;
-        readonly onTrial: string | undefined;
-        readonly marks: readonly (Mark & { readonly at: number })[];
-      }
-    | undefined;
-  /**
-   * Takes the snapshot that precedes an update. Call this on the holder after `attach`, and attach again if the update
-   * restores a snapshot.
-   */
-  beginUpdate(service: string, update: Update): Promise<void>;
-  /** Makes the data of a version on trial permanent. Must succeed before any client reaches that version. */
-  commitUpdate(service: string, version: string): Promise<void>;
-  /** If this node holds volumes that are on trial, stops the service and returns them to the marked snapshot. */
-  undoUpdate(service: string): Promise<void>;
-  /** The name of this node's volumes of a global service, which need not exist yet. */
-  ownSetOf(service: string): string;
-  /** Returns the state of all existing volumes, by service. */
-  states(): ReadonlyMap<string, VolumeState>;
-  /** Replaces all plans. Volumes without a plan stay where they are. */
-  follow(plans: ReadonlyMap<string, VolumePlan>): void;
-  /**
-   * Sets the listener that renews the plans. The listener runs before a move, and before this feature acts on a changed
-   * record.
-   */
-  onChange(listener: () => void): void;
-  /** The only node that may run the service. Undefined until its volumes have been created. */
-  holderOf(service: string): { readonly node: string; readonly canMove: boolean } | undefined;
-  /** Returns why no standby would take over if the holder failed now, or null if one would. */
-  whyNoFailover(service: string): Promise<string | null>;
-  /**
-   * Returns a folder to read on the holder: a local volume, or a volume in a snapshot. The folder is kept until it is
-   * released.
-   */
-  holdFolder(service: string, name: string, snapshot: string | undefined): HeldFolder;
-  /** Where a volume is on this node, which must be its holder. */
-  folderOf(service: string, name: string): Promise<string>;
-  /**
-   * Prepares a service's volumes on this node, and returns their paths or what to wait for. Call this while the service
-   * is not running, and start it at once. Throws if the data is not here.
-   */
-  attach(service: string, volumes: VolumePlan['volumes']): Promise<AttachedVolumes | Wait>;
-}
-
-export const settings = z.object({
-  disk: z
-    .enum(['auto', 'card', 'other'])
-    .default('auto')
-    .describe(
-      'what holds the volumes; a card has a daily write budget, and auto recognizes SD cards, eMMC and USB sticks',
-    ),
-});
 
 export const contract = {
   settings,

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
-import { lossesOf } from './describe.ts';
-import { handedOver, takenOver, withLoss } from './lease.ts';
-import { changeBy } from './record-writes.ts';
-import { withMark } from './records.ts';
+import { lossesOf } from './model/describe.ts';
+import { handedOver, takenOver, withLoss } from './lease/lease.ts';
+import { changeBy } from './sets/record-writes.ts';
+import { withMark } from './public/records.ts';
 import { parseSnapshot } from './public/snapshot-id.ts';
 import {
   contradictionOf,
@@ -13,7 +13,7 @@ import {
   snapshotAsOf,
   snapshotToRestore,
   surplusSnapshots,
-} from './snapshots.ts';
+} from './model/snapshots.ts';
 
 function thinned(times, first = []) {
   return times.reduce((ids, at) => {

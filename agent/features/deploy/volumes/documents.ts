@@ -11,8 +11,8 @@ import {
   usageView,
   volumeSpace,
   volumeView,
-} from './contract.ts';
-import { retention } from './records.ts';
+} from './public/schemas.ts';
+import { retention } from './public/records.ts';
 
 export const documents = {
   'volume-list': documentOf('volume-list', { volumes: z.array(volumeView), space: z.array(volumeSpace) }).describe(

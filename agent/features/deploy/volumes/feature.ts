@@ -2,7 +2,7 @@
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
 import { REPLICATION_SKILL } from './public/support.ts';
-import { findOldFolders } from './old-folders.ts';
+import { findOldFolders } from './storage/old-folders.ts';
 
 const SUPPORT_CHECK_MS = 60_000;
 const SETS = 'trusted/sets/';
@@ -18,14 +18,14 @@ export const volumes: Feature = {
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),
   moveVolumes: ({ api }, move, signal) => api.call('volumes.move', move, { signal }),
-  operationKinds: () => import('./takeover-steps.ts'),
+  operationKinds: () => import('./takeover/takeover-steps.ts'),
   undoable: [
     {
       prefix: 'trusted/sets/',
       what: 'warnings about lost changes',
       hasRoutineWrites: true,
       isPartial: true,
-      rules: () => import('./undo-dismissal.ts'),
+      rules: () => import('./undo/undo-dismissal.ts'),
     },
   ],
   service: () => import('./service.ts'),

@@ -4,15 +4,15 @@
  */
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
-import { emptySet, swapRecord } from './record-writes.ts';
-import { canReplicate, isOnline, memberOf, nameOf, type Parts, servicePlanOf } from './parts.ts';
+import { emptySet, swapRecord } from './sets/record-writes.ts';
+import { canReplicate, isOnline, memberOf, nameOf, type Parts, servicePlanOf } from './sets/parts.ts';
 import { refused } from './public/errors.ts';
-import { isEmpty, type VolumeSet, volumesOfKind } from './records.ts';
-import type { Input, Output } from './requests.ts';
+import { isEmpty, type VolumeSet, volumesOfKind } from './public/records.ts';
+import type { Input, Output } from './requests/requests.ts';
 import { protectImport } from './rights.ts';
-import { requireOff } from './takeover.ts';
-import { keepUndoPoint, supersedeUndoPoints } from './undo-points.ts';
-import { newHolderOf } from './node-set-holders.ts';
+import { requireOff } from './takeover/takeover.ts';
+import { keepUndoPoint, supersedeUndoPoints } from './undo/undo-points.ts';
+import { newHolderOf } from './sets/node-set-holders.ts';
 import { isNodeSet } from './public/node-sets.ts';
 
 type Request = Input<'volumes.import-all'>;

@@ -1,7 +1,7 @@
 /** Volumes on the web page. */
 import { describeCopies } from './public/describe-copies.ts';
 import type { Cell, Panel } from '#agent/platform/contract/panel.ts';
-import { describeLoss, describeSpace, describeState, lossesOf } from './describe.ts';
+import { describeLoss, describeSpace, describeState, lossesOf } from './model/describe.ts';
 
 const TONES = { ready: 'good', moving: 'active', waiting: 'critical', damaged: 'critical' } as const;
 

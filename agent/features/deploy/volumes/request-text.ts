@@ -2,8 +2,8 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { loss, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
-import { describeLimit, describeRange, describeRetention } from './describe.ts';
-import { KEYS, removal, removedRange, retention, sizeLimit, snapshotId, volumeSet } from './records.ts';
+import { describeLimit, describeRange, describeRetention } from './model/describe.ts';
+import { KEYS, removal, removedRange, retention, sizeLimit, snapshotId, volumeSet } from './public/records.ts';
 import { parseSnapshot } from './public/snapshot-id.ts';
 
 /** Returns the service in a key of the form `SERVICE.ID/ITEM`. */

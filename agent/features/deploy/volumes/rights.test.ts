@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { Fault } from '#core/errors/fault.ts';
 import { Policy } from '#agent/platform/policy/policy.ts';
 import { protectImport, touchesOf } from './rights.ts';
-import { keepUndoPoint } from './undo-points.ts';
+import { keepUndoPoint } from './undo/undo-points.ts';
 import { isProtected } from '#agent/platform/definitions/protected-services.ts';
 
 const admin = { kind: 'operator', name: 'admin', role: 'admin' };

@@ -8,10 +8,10 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import { protect } from '#agent/platform/definitions/protected-services.ts';
 import type { Touches } from '#agent/platform/feature.ts';
 import { isFromBackupRunner } from '#agent/platform/definitions/backup-runners.ts';
-import { isAbsent, isOnline, nameOf, type Parts } from './parts.ts';
+import { isAbsent, isOnline, nameOf, type Parts } from './sets/parts.ts';
 import { isNodeSet } from './public/node-sets.ts';
-import { isEmpty, serviceName } from './records.ts';
-import { lookUp } from './views.ts';
+import { isEmpty, serviceName } from './public/records.ts';
+import { lookUp } from './sets/views.ts';
 
 type Verb = 'export' | 'replace' | 'move' | 'dismiss a loss in';
 

@@ -4,46 +4,54 @@ import { accountedTo } from '#agent/platform/contract/activity.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { canMove } from './holder.ts';
+import { canMove } from './holder/holder.ts';
 import { PartReader } from '#agent/platform/codec/parts-stream.ts';
-import { fingerprintOf, hasLostVolume } from './contents.ts';
+import { fingerprintOf, hasLostVolume } from './sets/contents.ts';
 import { importAll } from './import-request.ts';
-import { importVolumes } from './imports.ts';
-import { Integrity } from './integrity.ts';
-import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import { type LocalSet, retentionOf } from './local-set.ts';
-import { LocalVolumes } from './local-volumes.ts';
-import { nameOf, type Parts } from './parts.ts';
-import { sealLastChanges } from './last-changes.ts';
-import { Nesting, nestingProblems } from './nesting.ts';
-import { NodeLeases, renewAll } from './node-leases.ts';
-import { Pool } from './pool.ts';
-import { holdingsOn, Problems } from './problems.ts';
-import { swapFor } from './record-writes.ts';
-import { isEmpty, KEYS, volumeSet, volumesOfKind } from './records.ts';
-import { relocationOf } from './relocation.ts';
-import { Removals } from './removals.ts';
-import { Requests } from './requests.ts';
+import { importVolumes } from './node/imports.ts';
+import { Integrity } from './replication/integrity.ts';
+import { VOLUME_LIMITS as LIMITS } from './public/limits.ts';
+import { type LocalSet, retentionOf } from './sets/local-set.ts';
+import { LocalVolumes } from './node/local-volumes.ts';
+import { nameOf, type Parts } from './sets/parts.ts';
+import { sealLastChanges } from './holder/last-changes.ts';
+import { Nesting, nestingProblems } from './replication/nesting.ts';
+import { NodeLeases, renewAll } from './lease/node-leases.ts';
+import { Pool } from './storage/pool.ts';
+import { holdingsOn, Problems } from './status/problems.ts';
+import { swapFor } from './sets/record-writes.ts';
+import { isEmpty, KEYS, volumeSet, volumesOfKind } from './public/records.ts';
+import { relocationOf } from './node/relocation.ts';
+import { Removals } from './requests/removals.ts';
+import { Requests } from './requests/requests.ts';
 import { protectImport, touchesOf } from './rights.ts';
-import { Sizes } from './sizes.ts';
-import { find, inventoryOf, listSnapshots, listVolumes, measureSnapshots, whyNoFailover, windowOn } from './views.ts';
-import { PromiseServer } from './promise-server.ts';
-import { Recovery } from './recovery.ts';
-import { takeOverFrom } from './takeover.ts';
+import { Sizes } from './space/sizes.ts';
+import {
+  find,
+  inventoryOf,
+  listSnapshots,
+  listVolumes,
+  measureSnapshots,
+  whyNoFailover,
+  windowOn,
+} from './sets/views.ts';
+import { PromiseServer } from './lease/promise-server.ts';
+import { Recovery } from './node/recovery.ts';
+import { takeOverFrom } from './takeover/takeover.ts';
 import { planUndo } from './undo.ts';
-import { editOnHolder, keepUndoPoint, supersedeUndoPoints } from './undo-points.ts';
+import { editOnHolder, keepUndoPoint, supersedeUndoPoints } from './undo/undo-points.ts';
 import { Wait } from './public/wait.ts';
-import { localSpace } from './local-space.ts';
-import { Reclaimer } from './reclaimer.ts';
-import { nearLimit } from './space-problems.ts';
-import { deleteFile, spaceMethods } from './space-requests.ts';
-import { ownSetOf } from './node-set-holders.ts';
+import { localSpace } from './space/local-space.ts';
+import { Reclaimer } from './space/reclaimer.ts';
+import { nearLimit } from './space/space-problems.ts';
+import { deleteFile, spaceMethods } from './space/space-requests.ts';
+import { ownSetOf } from './sets/node-set-holders.ts';
 import { parseSnapshot } from './public/snapshot-id.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { runsBackups } from '#agent/platform/definitions/backup-runners.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
-import { lostChangesOf } from './lost-changes.ts';
-import { volumeConsequences } from './consequences.ts';
+import { lostChangesOf } from './model/lost-changes.ts';
+import { volumeConsequences } from './status/consequences.ts';
 
 export async function start(platform: Platform): Promise<Service<'volumes'>> {
   const { store, members, health } = platform;

@@ -2,13 +2,13 @@
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import { isInSpan, type Span } from '#agent/platform/definitions/undo-points.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
-import type { UndoStep, VolumeUndo } from './contract.ts';
-import { nameOf, type Parts } from './parts.ts';
-import { volumesOfKind } from './records.ts';
-import { Requests } from './requests.ts';
+import type { UndoStep, VolumeUndo } from './public/interfaces.ts';
+import { nameOf, type Parts } from './sets/parts.ts';
+import { volumesOfKind } from './public/records.ts';
+import { Requests } from './requests/requests.ts';
 import { volumesOf } from './rights.ts';
-import { snapshotBefore } from './undo-plan.ts';
-import { editUndoPoints } from './undo-points.ts';
+import { snapshotBefore } from './undo/undo-plan.ts';
+import { editUndoPoints } from './undo/undo-points.ts';
 
 type Caller = Pick<ApiContext, 'principal' | 'signal'>;
 

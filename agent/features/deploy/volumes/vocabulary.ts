@@ -16,8 +16,8 @@ import {
 } from '#agent/platform/contract/vocabulary.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import type { VolumeView } from './contract.ts';
-import { describeLoss, describeState, lossesOf } from './describe.ts';
+import type { VolumeView } from './public/schemas.ts';
+import { describeLoss, describeState, lossesOf } from './model/describe.ts';
 
 /** The names of volumes in sentences. A service's name stands for all its volumes. */
 const VOLUME: NameType = {

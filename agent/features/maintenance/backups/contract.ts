@@ -5,7 +5,7 @@ import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { credentialsSchema } from './storage/credentials.ts';
 import { errors } from './storage/errors.ts';
-import { setName } from '#agent/features/deploy/volumes/contract.ts';
+import { setName } from '#agent/features/deploy/volumes/public/schemas.ts';
 import { bucket } from './model/generations.ts';
 import { periods } from './model/history.ts';
 import { key as publicKey } from '#agent/lib/secrets/schemas.ts';

@@ -1,7 +1,7 @@
 /** What a move copies, and whether it may begin. */
 import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { VolumeRelocation } from '#agent/features/deploy/volumes/contract.ts';
+import type { VolumeRelocation } from '#agent/features/deploy/volumes/public/interfaces.ts';
 import type { MovePlan } from '#agent/features/storage/objects/contract.ts';
 import { isSameFolder } from '#agent/features/storage/objects/public/same-folder.ts';
 import type { Platform } from '#agent/platform/feature.ts';

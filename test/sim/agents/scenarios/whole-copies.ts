@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { POOL } from '#agent/features/deploy/volumes/disk/calls.ts';
 import { volumes as feature } from '#agent/features/deploy/volumes/feature.ts';
-import { VOLUME_LIMITS as LIMITS } from '#agent/features/deploy/volumes/limits.ts';
+import { VOLUME_LIMITS as LIMITS } from '#agent/features/deploy/volumes/public/limits.ts';
 import { isBad, rot, ZEROS } from '../fakes/bad-blocks.ts';
 import { inject } from '../faults.ts';
 import { SHARED_FOLDER } from '../os/files.ts';

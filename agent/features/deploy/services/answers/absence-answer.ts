@@ -1,5 +1,5 @@
 /** Answers about where services do not run. Pure. */
-import type { VolumeView } from '#agent/features/deploy/volumes/contract.ts';
+import type { VolumeView } from '#agent/features/deploy/volumes/public/schemas.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import type { Answer } from '#agent/platform/contract/vocabulary.ts';

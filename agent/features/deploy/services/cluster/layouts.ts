@@ -1,5 +1,5 @@
 /** Gathers what `place` needs from this node's copy of the store and its member list, and keeps the result until either changes. */
-import type { VolumePlan, VolumeState } from '#agent/features/deploy/volumes/contract.ts';
+import type { VolumePlan, VolumeState } from '#agent/features/deploy/volumes/public/interfaces.ts';
 import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/public/support.ts';
 import { copiesWanted } from '#agent/features/deploy/volumes/public/copies.ts';
 import type { Platform } from '#agent/platform/feature.ts';

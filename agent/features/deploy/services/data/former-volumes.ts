@@ -2,7 +2,7 @@
  * Keeps a reinstalled machine from creating a second set of a global service's volumes while the set of its former
  * identity has been neither restored nor removed.
  */
-import type { VolumeState } from '#agent/features/deploy/volumes/contract.ts';
+import type { VolumeState } from '#agent/features/deploy/volumes/public/interfaces.ts';
 import { isNodeSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';

@@ -1,5 +1,5 @@
 /** Connects services to the volumes feature, which starts only once a service has volumes. */
-import type { VolumePlan, Volumes, VolumeState, VolumeUndo } from '#agent/features/deploy/volumes/contract.ts';
+import type { VolumePlan, Volumes, VolumeState, VolumeUndo } from '#agent/features/deploy/volumes/public/interfaces.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Span } from '#agent/platform/definitions/undo-points.ts';

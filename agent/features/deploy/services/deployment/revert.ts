@@ -2,7 +2,7 @@
  * Reverts one node's changes to services: definitions and sources, then data. A service counts as reverted only once it
  * runs.
  */
-import type { UndoStep } from '#agent/features/deploy/volumes/contract.ts';
+import type { UndoStep } from '#agent/features/deploy/volumes/public/interfaces.ts';
 import { fieldDiffs, labelOf } from '../public/difference.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { versionOf } from '../public/versions.ts';

@@ -2,7 +2,7 @@
  * Places each app: its replicas, the holder of its volumes, their standbys, and who continues it after a failure. Pure.
  * Every node evaluates it on its own copy of the store, so a takeover needs no scheduler (docs/internals/app-life.md).
  */
-import type { VolumeLayout, VolumeState } from '#agent/features/deploy/volumes/contract.ts';
+import type { VolumeLayout, VolumeState } from '#agent/features/deploy/volumes/public/interfaces.ts';
 import { assert } from '#core/errors/assert.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 

@@ -2,7 +2,7 @@
  * The steps of one replica's change of version, which `nextStep` orders (docs/internals/updates.md).
  * No client reaches the service while its volumes are on trial.
  */
-import type { Volumes } from '#agent/features/deploy/volumes/contract.ts';
+import type { Volumes } from '#agent/features/deploy/volumes/public/interfaces.ts';
 import { publishedPorts } from '#agent/platform/workloads/container-spec.ts';
 import type { Hold, PortHolds } from '#agent/platform/workloads/port-hold.ts';
 import { isFault } from '#core/errors/fault.ts';

@@ -1,6 +1,6 @@
 /** A service's versions, each with the snapshot of its data. */
 import { isDeepStrictEqual } from 'node:util';
-import type { SnapshotView } from '#agent/features/deploy/volumes/contract.ts';
+import type { SnapshotView } from '#agent/features/deploy/volumes/public/schemas.ts';
 import { versionOf } from '../public/versions.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';

@@ -2,7 +2,7 @@
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { restoreVolumes } from '#agent/features/deploy/volumes/public/data-changes.ts';
 import type { HistoryEntry, ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
-import type { SnapshotView } from '#agent/features/deploy/volumes/contract.ts';
+import type { SnapshotView } from '#agent/features/deploy/volumes/public/schemas.ts';
 import type { DeployRequest } from '#agent/features/deploy/services/public/deployment.ts';
 import { hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
 import { fieldDiffs } from '#agent/features/deploy/services/public/difference.ts';

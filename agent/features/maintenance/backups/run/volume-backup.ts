@@ -5,7 +5,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { patient } from '#agent/features/storage/objects/public/transfer.ts';
 import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
-import type { Inventory as MeshVolumes } from '#agent/features/deploy/volumes/contract.ts';
+import type { Inventory as MeshVolumes } from '#agent/features/deploy/volumes/public/schemas.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

@@ -1,0 +1,559 @@
+/**
+ * The holder's side of a service's volumes, for one epoch. It follows the plan, and stops the service for a move, a
+ * restore or an import.
+ */
+import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
+import { sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { isLiveLost, openLive, pathOf, prepare } from '../sets/contents.ts';
+import type { HeldFolder, Update, VolumeLayout, VolumePlan } from '../public/interfaces.ts';
+import { isBoundToDevices } from '../lease/device-lease.ts';
+import { DeviceTerms, withTerms } from './device-terms.ts';
+import { classOf } from '#agent/platform/peers/node-class.ts';
+import { refused, unavailable } from '../public/errors.ts';
+import { fetchSnapshot } from '../replication/fetch.ts';
+import { packFolder } from '../storage/folders.ts';
+import { handedOver, needsNoLease } from '../lease/lease.ts';
+import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
+import type { LocalSet } from '../sets/local-set.ts';
+import { canReplicate, isOnline, nameOf } from '../sets/parts.ts';
+import { POOL } from '../disk/calls.ts';
+import { type VolumeSet, volumesOfKind, withFork, withMark, withoutTrial } from '../public/records.ts';
+import { postponementOfMove } from './postponed-move.ts';
+import type { Postponement } from '#agent/features/cluster/holds/public/schemas.ts';
+import { LeaseRenewal } from './renewal.ts';
+import { Replicator } from '../replication/replicator.ts';
+import { hasVotersForFailover } from '../sets/placement.ts';
+import { pastUndoneTakeover } from '../lease/split-brain.ts';
+import { assert } from '#core/errors/assert.ts';
+import { type HolderFacts, nextHolderStep } from './holder-step.ts';
+import { copiesWanted } from '../public/copies.ts';
+import { Wait } from '../public/wait.ts';
+
+export const canMove = (record: VolumeSet): boolean => volumesOfKind(record, 'local').length === 0;
+const isReplicated = (record: VolumeSet): boolean => volumesOfKind(record, 'replicated').length > 0;
+
+/** The activity of a holder whose service has been stopped, or whose node shuts down. */
+const STOPPING = 'stopping';
+
+export class Holder {
+  readonly epoch: number;
+  readonly replicator: Replicator;
+  readonly renewal: LeaseRenewal;
+  readonly deviceTerms: DeviceTerms;
+  /** A move, restore or import in progress. */
+  activity: string | null = null;
+  /** Why the last round failed. */
+  failure: { readonly text: string; readonly next: string | undefined } | undefined;
+  readonly #set: LocalSet;
+  /** Resolves when the latest activity has ended, whether or not it has failed. */
+  #activityEnded: Promise<unknown> = Promise.resolve();
+  #target: string | undefined;
+  #isStopped = false;
+  #mayHaveFence = true;
+  #isSyncedSinceStop = false;
+  #moveFailedAt = -Infinity;
+  readonly #createdAt = sinceBoot();
+
+  constructor(set: LocalSet) {
+    this.#set = set;
+    this.epoch = set.record.epoch;
+    this.deviceTerms = new DeviceTerms(set);
+    this.replicator = new Replicator(set, this.epoch, (node) => this.renewal.ask(node));
+    this.renewal = new LeaseRenewal(set, this.replicator, (record) => this.#wanted(record));
+  }
+
+  async replicate(): Promise<void> {
+    const { record, disk, parts, service } = this.#set;
+    if (!isReplicated(record) || record.waitMs > 0) return;
+    try {
+      await disk.run(async () => {
+        if (this.#set.record.epoch !== this.epoch) return;
+        await openLive(this.#set);
+        const isIdle = !this.#mayHaveFence && parts.plans.get(service)?.use !== 'running' && record.standbys.length > 0;
+        // Unlike a round's snapshot, this one syncs, and does not wait for the write budget of an SD card.
+        if (isIdle && !this.#isSyncedSinceStop) await this.snapshotOfStopped();
+        this.#isSyncedSinceStop = isIdle;
+        const current = await this.replicator.round();
+        this.#set.finalSnapshot = isIdle ? current : undefined;
+        this.#requireNewest();
+        // After the transfer, so that the standby that takes over has all that could be written.
+        if (parts.pool.isDiskFull) throw unavailable('the disk that holds volumes is full', 'Free space on it.');
+      });
+      this.replicator.brokenSince = undefined;
+      this.failure = undefined;
+    } catch (error) {
+      this.failure = { text: messageOf(error), next: isFault(error) ? error.next : undefined };
+      const isDiskFailure = isFault(error, ERROR_CODE.volumeDataUnavailable) || parts.pool.isDiskFull;
+      if (isDiskFailure) this.replicator.brokenSince ??= sinceBoot();
+      throw error;
+    }
+  }
+
+  /**
+   * Performs the holder's next step, such as moving the volumes off a node that drains, shuts down or may no longer run
+   * the service.
+   */
+  async follow(): Promise<void> {
+    const step = nextHolderStep(this.#observe());
+    switch (step.kind) {
+      case 'none':
+        return;
+      case 'skip-epochs':
+        return this.#passUndoneTakeover();
+      case 'hand-over':
+        // The next round repeats a move that was postponed.
+        await this.handOver(step.to).catch((error: unknown) => {
+          this.#moveFailedAt = sinceBoot();
+          throw error;
+        });
+        return;
+      case 'shut-down':
+        return this.#shutDown(step.to);
+      case 'close-fence':
+        this.#mayHaveFence = await this.#set.fence.isActive();
+        if (this.#observe().hasIdleFence) await this.#closeFence();
+    }
+  }
+
+  #observe(): HolderFacts {
+    const { parts, service, record, fence, self } = this.#set;
+    const { use, candidates = [], awaitingDevice = [] } = parts.plans.get(service) ?? {};
+    const canTakeOver = (node: string): boolean =>
+      candidates.includes(node) && !awaitingDevice.includes(node) && canReplicate(parts, node);
+    // A failed file system can be mounted again only when no service uses it.
+    const isUnused = use === 'stopped' || use === 'removed' || parts.pool.hasFailed;
+    return {
+      self,
+      standbys: canMove(record) && record.policy?.isManual !== true ? record.standbys.filter(canTakeOver) : [],
+      layout: this.#layout(),
+      isBusy: this.activity !== null || record.waitMs > 0,
+      isShuttingDown: fence.isStopping,
+      refusesWork: !parts.platform.settings.tasks,
+      hasMoveJustFailed: sinceBoot() - this.#moveFailedAt < LIMITS.retryMs,
+      hasUndoneTakeover: this.replicator.hasUndoneTakeover,
+      hasIdleFence: isUnused && this.#mayHaveFence && isReplicated(record),
+    };
+  }
+
+  #closeFence(): Promise<void> {
+    return this.#exclusive(STOPPING, () => this.#whileStopped(() => Promise.resolve()));
+  }
+
+  async folderOf(name: string): Promise<string> {
+    const kind = this.#set.record.volumes[name];
+    if (kind === undefined) throw refused(`${this.#set.service} has no volume ${name}`);
+    if (kind === 'replicated') await this.#set.disk.run(() => openLive(this.#set));
+    return pathOf(this.#set, name, kind);
+  }
+
+  async attach(volumes: VolumePlan['volumes']): Promise<AttachedVolumes | Wait> {
+    const { lease, entry } = this.#set;
+    if (!lease.hasWritten(entry.revision) && !lease.isPinned && lease.binding === undefined)
+      await this.renewal.step().catch(() => undefined); // reported below
+    return (
+      this.#obstacle() ??
+      this.#set.disk.run(async () => {
+        const paths = this.#obstacle() ?? (await prepare(this.#set, volumes));
+        if (paths instanceof Wait) return paths;
+        if (!isReplicated(this.#set.record)) return { paths };
+        this.#requireNewest();
+        const isResumed = this.replicator.isResumed && canMove(this.#set.record);
+        if (isResumed && !this.replicator.hasCompared && sinceBoot() - this.#createdAt < LIMITS.compareMs)
+          return new Wait('standby', 'comparing its volumes with their copies');
+        this.#set.applyLease();
+        this.#mayHaveFence = true;
+        this.#isSyncedSinceStop = false;
+        this.#set.finalSnapshot = undefined;
+        await this.#set.fence.start(POOL);
+        return this.#obstacle() ?? { paths, fence: this.#set.fence.unit };
+      })
+    );
+  }
+
+  /**
+   * Moves the volumes to the node `to`. The service keeps running until that node has nearly everything, and starts
+   * here again if the move fails. Returns null once the volumes have moved, or else the hold that keeps them here. A
+   * shutdown of the node waits for no hold.
+   */
+  async handOver(to: string): Promise<Postponement | null> {
+    const { parts, service, disk, fence } = this.#set;
+    const name = nameOf(parts, to);
+    const checkHolds = async (): Promise<Postponement | null> =>
+      fence.isStopping ? null : postponementOfMove(this.#set);
+    const requireMovable = (): void => {
+      if (!canMove(this.#set.record)) throw refused(`${service} has a local volume, and cannot move`);
+    };
+    requireMovable();
+    const beforeCopy = await checkHolds();
+    if (beforeCopy !== null) return beforeCopy;
+    return this.#exclusive(`moving to ${name}`, async () => {
+      requireMovable();
+      this.#target = to;
+      if (!this.#set.record.standbys.includes(to)) await this.#set.write((record) => this.#wanted(record));
+      // The second pass sends what was written during a long first one.
+      for (let pass = 0; pass < 2 && !this.#set.fence.isStopping; pass += 1) {
+        await disk.run(() => this.#snapshot()).then(() => this.replicator.flushPatiently(to));
+        if (pass === 0) await this.#verifyCopyOn(to);
+      }
+      const afterCopy = await checkHolds();
+      if (afterCopy !== null) return afterCopy;
+      await this.#whileStopped(async () => {
+        const base = await this.snapshotOfStopped();
+        await this.replicator.flush(to);
+        await this.#set.write((record) => handedOver(record, to, base));
+      }, this.#set.fence.isStopping);
+      parts.platform.node.record({
+        code: 'VOLUME_MOVED',
+        severity: 'info',
+        text: `the volumes of ${service} moved to ${name}`,
+      });
+      return null;
+    }).finally(() => {
+      this.#target = undefined;
+    });
+  }
+
+  /** Restores a snapshot. Returns the snapshot that undoes the restore, or null if the present contents were lost. */
+  restore(snapshot: string): Promise<string | null> {
+    const { self } = this.#set;
+    return this.#exclusive('restoring a snapshot', async () => {
+      await fetchSnapshot(this.#set, snapshot);
+      return this.#whileStopped(async () => {
+        const undo = isLiveLost(this.#set) ? null : await this.snapshotOfStopped('undo');
+        await this.#set.write((record) => handedOver(withoutTrial(record), self, snapshot));
+        await this.#set.retireLives(undo === null ? [] : [undo]);
+        return undo;
+      });
+    }).finally(this.replicator.hold(snapshot));
+  }
+
+  /** Takes the snapshot that precedes an update, and records the update; see `Volumes.beginUpdate`. */
+  async beginUpdate({ from, to, isTrial, restore }: Update): Promise<void> {
+    const set = this.#set;
+    const begin = async (snapshot: string): Promise<void> => {
+      const mark = { snapshot, from, to };
+      // A standby accepts the snapshot only in this epoch. A standby that misses it shows as lagging.
+      if (restore !== undefined)
+        await Promise.allSettled(set.record.standbys.map((node) => this.replicator.flush(node)));
+      await set.edit((record) => {
+        const next = withMark(restore === undefined ? record : handedOver(record, set.self, restore), mark);
+        return isTrial ? { ...next, trial: { ...mark, epoch: next.epoch } } : { ...next, version: to };
+      });
+      if (restore === undefined) this.replicator.sendAll();
+      else await set.retireLives([mark.snapshot]);
+    };
+    const beginStopped = (): Promise<void> => this.#whileStopped(async () => begin(await this.snapshotOfStopped()));
+    if (restore === undefined) {
+      const hasBegun = await set.disk.run(async () => {
+        if ((await this.#findNested()).length > 0) return false;
+        await begin(await this.#snapshot());
+        return true;
+      });
+      // The containers that the update leaves alone still run, and may write.
+      if (!hasBegun) await this.#exclusive('turning subvolumes into folders', beginStopped);
+      return;
+    }
+    return this.#exclusive('restoring a snapshot', async () => {
+      await fetchSnapshot(set, restore);
+      await beginStopped();
+    }).finally(this.replicator.hold(restore));
+  }
+
+  /** Makes the data of a version on trial permanent; see `Volumes.commitUpdate`. */
+  commitUpdate(version: string): Promise<void> {
+    return this.#set.edit((record) => {
+      const isUndone =
+        record.trial !== undefined && (record.trial.to !== version || record.trial.epoch !== record.epoch);
+      if (isUndone) throw refused(`the volumes of ${this.#set.service} are from before this update`);
+      return { ...withoutTrial(record), version };
+    });
+  }
+
+  /** Returns volumes that are on trial to their snapshot from before the update; see `Volumes.undoUpdate`. */
+  async undoUpdate(): Promise<void> {
+    const set = this.#set;
+    if (set.record.trial === undefined) return;
+    // After a restart, the local copy of the store may show a trial that has been committed.
+    if (!set.isSoleWriter && (await set.read()).value.trial === undefined) return;
+    const undo = (record: VolumeSet): VolumeSet => {
+      const { trial, epoch } = record;
+      // A node that took over has received nothing from the trial.
+      if (trial?.epoch !== epoch) return withoutTrial(record);
+      return withFork(handedOver(withoutTrial(record), set.self, trial.snapshot));
+    };
+    await this.#exclusive('undoing an update', () =>
+      this.#whileStopped(async () => {
+        await set.copy.load();
+        await set.edit(undo);
+        await set.retireLives([], 'undo');
+      }),
+    );
+  }
+
+  /** Runs `work` on the disk queue, while the service cannot run. */
+  whileStopped<Result>(activity: string, work: () => Promise<Result>): Promise<Result> {
+    return this.#exclusive(activity, () => this.#whileStopped(work));
+  }
+
+  /** Streams a volume as a tar archive. A replicated volume is read from a new snapshot. */
+  async *pack(name: string): AsyncGenerator<Uint8Array> {
+    if (this.#set.record.volumes[name] !== 'local') {
+      yield* this.packSnapshot(name, await this.checkpoint());
+      return;
+    }
+    const { pool } = this.#set.parts;
+    const release = pool.beginRead();
+    try {
+      yield* packFolder(pool.disk, pathOf(this.#set, name, 'local'));
+    } finally {
+      release();
+    }
+  }
+
+  /**
+   * Returns a snapshot of the present contents, which is protected from thinning for a while. Reading it includes
+   * nested subvolumes.
+   */
+  checkpoint(): Promise<string> {
+    return this.#set.disk.run(async () => {
+      const isOnTrial = this.#set.record.trial?.epoch === this.epoch;
+      const nested = isOnTrial ? [] : await this.#findNested();
+      // No comparison shows a change within a nested subvolume.
+      const snapshot = await this.#snapshot(nested.length > 0);
+      if (nested.length > 0) await this.#set.copy.makeWhole(this.epoch, snapshot, nested);
+      this.replicator.hold(snapshot)();
+      return snapshot;
+    });
+  }
+
+  /**
+   * Takes a snapshot that, unlike other snapshots, has the contents of nested subvolumes. Call this on the disk queue,
+   * while the service cannot run.
+   */
+  async snapshotOfStopped(label?: 'undo'): Promise<string> {
+    await this.#openLive();
+    await this.#set.copy.flatten(this.epoch);
+    return this.replicator.snapshot(label);
+  }
+
+  holdFolder(name: string, snapshot: string | undefined): HeldFolder {
+    const { record, copy, service } = this.#set;
+    const kind = record.volumes[name];
+    if (kind === 'local' && snapshot === undefined)
+      return { path: pathOf(this.#set, name, kind), release: this.#set.parts.pool.beginRead() };
+    if (kind !== 'replicated' || snapshot === undefined || !copy.snapshots.includes(snapshot))
+      throw refused(`the holder of ${service} has no such volume or snapshot`, 'Try again.');
+    return { path: `${copy.readPath(snapshot)}/${name}`, release: this.replicator.hold(snapshot) };
+  }
+
+  async *packSnapshot(name: string, snapshot: string, path?: string): AsyncGenerator<Uint8Array> {
+    const release = this.replicator.hold(snapshot);
+    try {
+      yield* packFolder(this.#set.parts.pool.disk, `${this.#set.copy.readPath(snapshot)}/${name}`, path);
+    } finally {
+      release();
+    }
+  }
+
+  /**
+   * Marks the record as paused when the agent shuts down cleanly. The service keeps running under the longer lease, and
+   * no standby takes over by itself.
+   */
+  async pause(): Promise<void> {
+    // The longer lease would only delay the takeover after a shutdown, when the owner moves the devices.
+    const awaitsDevices = this.#followsDevices() && !this.#mayHaveFence;
+    if (needsNoLease(this.#set.record) || awaitsDevices) return;
+    await this.#set.write((record) => ({ ...record, isPaused: true }));
+  }
+
+  #obstacle(): Wait | null {
+    const { lease, record } = this.#set;
+    if (this.#isStopped || record.epoch !== this.epoch)
+      return new Wait('busy', `its volumes are busy: ${this.activity ?? 'moving'}`);
+    if (this.#set.fence.isStopping) return new Wait('shutdown', 'this node is shutting down');
+    const { guard, parts } = this.#set;
+    const successor = guard.supersededBy(record);
+    if (successor !== undefined)
+      return new Wait('holder', `its volumes were taken over, according to ${nameOf(parts, successor)}`);
+    const [awaited] = guard.awaited({ ...record, isPinned: record.isPinned || lease.isPinned }, lease.isCurrent);
+    if (awaited !== undefined)
+      return new Wait('standby', `waiting for ${nameOf(parts, awaited)} to confirm that it has not taken over`);
+    if (lease.mayStart(record, sinceBoot())) return null;
+    if (record.waitMs > 0) return new Wait('lease', "waiting until the lease of its volumes' former holder has ended");
+    const [unaware] = record.unawareHolders ?? [];
+    if (unaware !== undefined && lease.lacksDevices) {
+      const name = nameOf(parts, unaware);
+      return new Wait('holder', `it needs all of its devices until ${name} returns or is forgotten`);
+    }
+    return isBoundToDevices(record) && !lease.lacksDevices
+      ? new Wait('lease', 'waiting until no other node can still be running it with its devices')
+      : new Wait('quorum', 'waiting for a quorum to confirm that this node holds its volumes');
+  }
+
+  #followsDevices(): boolean {
+    const { devices = [] } = this.#set.parts.plans.get(this.#set.service) ?? {};
+    return devices.length > 0;
+  }
+
+  async #passUndoneTakeover(): Promise<void> {
+    const set = this.#set;
+    // The service must not stop unless the record can be written.
+    const { value } = await set.read();
+    if (value.epoch !== this.epoch || value.trial !== undefined) return;
+    await this.#exclusive('undoing a takeover', () =>
+      this.#whileStopped(async () => {
+        const base = await this.snapshotOfStopped();
+        await set.write((record) => pastUndoneTakeover(record, base));
+      }),
+    );
+  }
+
+  #layout(): VolumeLayout | undefined {
+    const plan = this.#set.parts.plans.get(this.#set.service);
+    return plan?.epoch === this.epoch ? plan.layout : undefined;
+  }
+
+  /**
+   * Hands the volumes over, or sends their last changes, when the node shuts down. The fence delays the shutdown until
+   * it is closed.
+   */
+  async #shutDown(to: string | undefined): Promise<void> {
+    try {
+      if (to === undefined) return await this.#sendLastChanges();
+      await this.handOver(to);
+      // The new holder may need this node's vote to confirm its epoch and to be assigned the service.
+      const { parts, record } = this.#set;
+      if (!hasVotersForFailover(parts, record)) await parts.platform.clock.sleep(LIMITS.roundMs + LIMITS.responseMsMax);
+    } finally {
+      await this.#closeFence();
+    }
+  }
+
+  /**
+   * Sends every change to the standbys at a shutdown, for volumes that stay with their devices, in case the owner moves
+   * the devices next.
+   */
+  async #sendLastChanges(): Promise<void> {
+    const { parts, record } = this.#set;
+    const reachable = record.standbys.filter((node) => isOnline(parts, node));
+    if (!this.#followsDevices() || reachable.length === 0) return;
+    const send = async (): Promise<void> => {
+      await this.snapshotOfStopped();
+      await Promise.allSettled(reachable.map((node) => this.replicator.flush(node)));
+    };
+    await this.#exclusive(STOPPING, () => this.#whileStopped(send, true));
+  }
+
+  #wanted(record: VolumeSet): VolumeSet {
+    const { parts, service, self } = this.#set;
+    const plan = parts.plans.get(service);
+    const copies = copiesWanted(record.volumes, plan?.volumes ?? {});
+    // The target of a move needs a copy whatever the plan says, and displaces no standby before the move.
+    const planned = this.#target === undefined ? this.#layout()?.standbys : [...record.standbys, this.#target];
+    const standbys = [...new Set(planned ?? record.standbys)].sort();
+    assert(!standbys.includes(self), 'the holder is not its own standby');
+    // A holder whose disk has failed serves nothing, but still votes.
+    const mayFailOver = this.renewal.hasDiskFailed || hasVotersForFailover(parts, { holder: self, standbys });
+    const terms = this.deviceTerms.wanted(record);
+    // A robot must not pause when out of range, even if another USB device could have the same name as its own.
+    const isEdgeWithSharedNames =
+      this.#followsDevices() && terms.devices.length === 0 && classOf(parts.platform.members.self()) === 'edge';
+    const isManual = (plan ?? record.policy)?.isManual === true || isEdgeWithSharedNames;
+    const staysHere = isManual || standbys.length === 0 || !canMove(record);
+    const devices = staysHere && terms.unawareHolders.length === 0 ? [] : terms.devices;
+    const isPinned = staysHere || devices.length > 0 || !mayFailOver;
+    return {
+      ...withTerms(record, { ...terms, devices }),
+      ...(plan !== undefined && copies > 1 && { policy: { on: plan.on, copies, ...(isManual && { isManual }) } }),
+      standbys,
+      waitMs: 0,
+      isPinned,
+      isDegraded: this.renewal.isDegraded(record, standbys) && !isPinned,
+      isPaused: parts.platform.signal.aborted,
+    };
+  }
+
+  #requireNewest(): void {
+    const { parts, service } = this.#set;
+    const node = this.replicator.standbyAhead();
+    if (node === undefined) return;
+    const name = nameOf(parts, node);
+    throw unavailable(
+      `the holder of ${service} has lost changes that the copy on ${name} has`,
+      `Use that copy with \`robonet volume move ${service} --to ${name} --accept-loss\`, or the holder's with \`robonet volume restore ${service} --at 0s\`.`,
+    );
+  }
+
+  /**
+   * Has a standby check its copy for damage. A damaged standby then offers no parent, and so gets a full snapshot.
+   * Failures are only logged, because an earlier release lacks the method.
+   */
+  async #verifyCopyOn(node: string): Promise<void> {
+    const { parts, service, fence } = this.#set;
+    if (fence.isStopping) return;
+    await parts.platform.rpc
+      .call(node, 'volumes.verify-here', { service }, { timeoutMs: LIMITS.verifyBeforeMoveMs })
+      .catch((error: unknown) =>
+        parts.platform.log(
+          'info',
+          `${nameOf(parts, node)} has not verified its copy of ${service}: ${messageOf(error)}`,
+        ),
+      );
+  }
+
+  async #findNested(): Promise<readonly string[]> {
+    await this.#openLive();
+    return this.#set.copy.findNested(this.epoch);
+  }
+
+  async #snapshot(isChanged = false): Promise<string> {
+    await this.#openLive();
+    return this.replicator.snapshot(undefined, isChanged);
+  }
+
+  async #openLive(): Promise<void> {
+    const { epoch, waitMs } = this.#set.record;
+    if (epoch !== this.epoch || waitMs > 0)
+      throw refused(`the volumes of ${this.#set.service} are changing their holder`, 'Try again.');
+    await openLive(this.#set);
+  }
+
+  /**
+   * Runs one activity at a time, and refuses a second one. A stop is awaited instead, because the holder begins it by
+   * itself, possibly after the command that stopped the service has ended.
+   */
+  async #exclusive<Result>(activity: string, work: () => Promise<Result>): Promise<Result> {
+    while (this.activity === STOPPING) await this.#activityEnded;
+    if (this.activity !== null)
+      throw refused(`the volumes of ${this.#set.service} are busy: ${this.activity}`, 'Try again when that has ended.');
+    this.activity = activity;
+    const result = work().finally(() => {
+      this.activity = null;
+    });
+    this.#activityEnded = Promise.allSettled([result]);
+    return result;
+  }
+
+  /** Stops the service in order, and then ends the fence, which also kills a start that was under way. `work` runs on the disk queue. */
+  async #whileStopped<Result>(work: () => Promise<Result>, keepsFence = false): Promise<Result> {
+    const set = this.#set;
+    this.#isStopped = true;
+    try {
+      await set.parts.platform.workloads.services.stop(set.workload);
+      return await set.disk.run(async () => {
+        if (keepsFence) return work();
+        set.isClosed = true;
+        if (set.hasSystemd && isReplicated(set.record)) await set.fence.revoke();
+        else await set.parts.platform.workloads.services.stop(set.workload);
+        this.#mayHaveFence = false;
+        return work();
+      });
+    } finally {
+      set.isClosed = false;
+      this.#isStopped = false;
+    }
+  }
+}

@@ -1,0 +1,132 @@
+/** The next step of a holder that keeps its lease, and of a standby that may take over. Pure. */
+import { type StandbyCopy, wasRecent } from './choices.ts';
+import { isBoundToDevices } from './device-lease.ts';
+import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
+import type { VolumeSet } from '../public/records.ts';
+import { newestOf } from '../model/snapshots.ts';
+
+export interface RenewalFacts {
+  readonly record: Pick<VolumeSet, 'isDegraded' | 'isPinned' | 'waitMs'>;
+  /** The time until every earlier holder has been fenced. */
+  readonly waitLeftMs: number;
+  /** A standby knows of a later holder. */
+  readonly isSuperseded: boolean;
+  /** This agent wrote the present revision, so promises count. */
+  readonly isConfirmed: boolean;
+  /** The record differs from the one that the holder wants. */
+  readonly isOutdated: boolean;
+  readonly isRenewedByFence: boolean;
+  readonly isDiskHung: boolean;
+  /** The devices that renew the lease are unplugged, and a standby's promise is overdue. */
+  readonly lacksOtherRenewal: boolean;
+  /** The node from which this one took over, if it is reachable and its last changes may still be fetched. */
+  readonly formerHolder: string | undefined;
+}
+
+export type RenewalStep =
+  | { readonly kind: 'none' | 'read' | 'write' }
+  | { readonly kind: 'fetch'; readonly from: string }
+  | { readonly kind: 'wait'; readonly ms: number };
+
+export function decideRenewal(facts: RenewalFacts): RenewalStep {
+  const { record, formerHolder, waitLeftMs } = facts;
+  if (facts.isSuperseded) return { kind: 'none' };
+  if (record.waitMs > 0 && formerHolder !== undefined) return { kind: 'fetch', from: formerHolder };
+  if (waitLeftMs > LIMITS.roundMs) return { kind: 'none' };
+  if (waitLeftMs > 0) return { kind: 'wait', ms: waitLeftMs };
+  if (!facts.isConfirmed) return { kind: 'write' };
+  // The standbys respond to the fence, so it is this agent that is slow. Its view of the other nodes may be wrong.
+  if (facts.isRenewedByFence && !record.isDegraded) return { kind: 'none' };
+  if (facts.isOutdated) return { kind: 'write' };
+  const needsRead = facts.lacksOtherRenewal || (record.isDegraded && !record.isPinned);
+  return { kind: needsRead && !facts.isDiskHung ? 'read' : 'none' };
+}
+
+/** What the other nodes reported to a standby, after a read with a quorum. */
+export interface Survey {
+  readonly revision: number;
+  readonly at: number;
+  readonly holderResponds: boolean;
+  readonly isMissedByOther: boolean;
+  /** The copies on the standbys that can run the service, the preferred standby first. */
+  readonly copies: readonly StandbyCopy[];
+}
+
+export interface DeviceFacts {
+  /** A reachable node other than the holder has all of the service's devices, and those of the record. */
+  readonly haveMoved: boolean;
+  /**
+   * How long the holder has sent no changes. The owner takes time to move a device, which does not count towards a
+   * copy's age.
+   */
+  readonly waitedMs: number;
+}
+
+export interface StandbyFacts {
+  readonly self: string;
+  readonly now: number;
+  readonly record: Pick<VolumeSet, 'devices' | 'isDegraded' | 'isPaused' | 'isPinned' | 'standbys'>;
+  readonly revision: number;
+  /** This agent has read the record with a quorum, so it can promise. */
+  readonly isCurrent: boolean;
+  /** The service is meant to run, or its holder's disk has failed and this copy lacks nothing. */
+  readonly isWanted: boolean;
+  /** The facts about the service's hardware devices. Undefined for a service that follows no device. */
+  readonly devices?: DeviceFacts | undefined;
+  /**
+   * The holder's state. `failed`: it has left the mesh, or reports that its disk has failed. Otherwise the failure
+   * detector's verdict.
+   */
+  readonly holder: 'up' | 'down' | 'failed';
+  /** The time since this node last promised not to take over, or first saw this revision. */
+  readonly silenceMs: number;
+  /** This node was cut off itself, and its links may not all be back. */
+  readonly isReconnecting: boolean;
+  readonly survey: Survey | undefined;
+}
+
+export type StandbyStep =
+  | { readonly kind: 'none' | 'read' | 'survey' }
+  | { readonly kind: 'prepare'; readonly ms: number }
+  | { readonly kind: 'take-over'; readonly ifRevision: number };
+
+export function decideStandby(facts: StandbyFacts): StandbyStep {
+  const { self, record, revision, survey } = facts;
+  if (!record.standbys.includes(self)) return { kind: 'none' };
+  if (!facts.isCurrent) return { kind: 'read' };
+  if (!facts.isWanted || !mayReplaceHolder(facts)) return { kind: 'none' };
+  // The fence of a holder whose agent waits for its disk still renews the lease, whatever the failure detector says.
+  const isSilent = facts.silenceMs >= LIMITS.silenceMsMin && !facts.isReconnecting;
+  if (facts.holder !== 'failed' && !isSilent) return { kind: 'none' };
+  if (survey?.revision !== revision) return { kind: 'survey' };
+  const rank = successorsAmong(survey.copies, facts.devices?.waitedMs).indexOf(self);
+  const dueAt = lostAt(facts, survey);
+  if (rank < 0 || dueAt === undefined) return { kind: 'none' };
+  // Standbys can disagree about the order, so the others follow the preferred one after a while.
+  const ms = dueAt + rank * LIMITS.successorStepMs - facts.now;
+  return ms > 0 ? { kind: 'prepare', ms } : { kind: 'take-over', ifRevision: revision };
+}
+
+function mayReplaceHolder({ record, devices }: StandbyFacts): boolean {
+  if (devices === undefined) return !record.isPinned && !record.isPaused;
+  return devices.haveMoved && (!record.isPinned || isBoundToDevices(record));
+}
+
+/** Returns the time at which the holder counts as lost unless it renews its lease. Undefined if it may be working. */
+function lostAt({ record, holder, silenceMs, now }: StandbyFacts, survey: Survey): number | undefined {
+  if (holder === 'failed') return survey.at;
+  // A holder with a quorum would mark the record as degraded. The wait counts from the last promise, so an earlier
+  // takeover would start nothing sooner, and would kill a service that may yet go on.
+  if (!record.isDegraded)
+    return survey.holderResponds ? undefined : Math.max(survey.at, now - silenceMs + LIMITS.leaseMs);
+  if (survey.isMissedByOther) return survey.at;
+  // A working holder leaves a degraded record unchanged, so the failure detector gets some time to find it again.
+  return holder === 'down' ? survey.at + LIMITS.responseMsMax : undefined;
+}
+
+/** The nodes that have the newest of the recent copies, in the given order. */
+function successorsAmong(copies: readonly StandbyCopy[], waitedMs = 0): readonly string[] {
+  const recent = copies.filter((copy) => wasRecent(copy, waitedMs));
+  const best = newestOf(recent.flatMap(({ newest }) => newest?.id ?? []));
+  return recent.flatMap(({ node, newest }) => (newest !== undefined && newest.id === best?.id ? [node] : []));
+}

@@ -1,0 +1,198 @@
+/** What the volumes feature offers to other features in the same agent. */
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { Span } from '#agent/platform/definitions/undo-points.ts';
+import type { ApiContext } from '#agent/platform/contract/contract.ts';
+import type { Advice } from '#agent/platform/health/remedy.ts';
+import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
+import { type VolumeSet, type Mark } from './records.ts';
+import type { Rescue, VolumeLoss } from './relocation.ts';
+import type { Wait } from './wait.ts';
+import type { VolumeView } from './schemas.ts';
+
+/** What placement needs to know of a service's volumes. */
+export interface VolumeState extends Pick<VolumeSet, 'epoch' | 'holder' | 'standbys' | 'policy'> {
+  readonly kinds: VolumeSet['volumes'];
+  readonly canMove: boolean;
+  /** The holder before the last takeover. Set only until that node's lease has ended. */
+  readonly formerHolder?: string | undefined;
+  /**
+   * Whether each standby's copy is recent. Only the holder has this information, so the order of successors must not
+   * depend on it.
+   */
+  readonly copies: Readonly<Record<string, 'recent' | 'old'>>;
+}
+
+/** Where a service's volumes should be. */
+export interface VolumeLayout {
+  /** The present holder, or `nextHolder` if the present holder must hand over. */
+  readonly holder: string;
+  readonly nextHolder: string | undefined;
+  readonly standbys: readonly string[];
+  /** The standbys that can run the service, best first. Of those with the newest copy, the first takes over. */
+  readonly successors: readonly string[];
+}
+
+/** What the services feature has decided for a service's volumes. */
+export interface VolumePlan {
+  readonly volumes: Readonly<
+    Record<string, { readonly copies?: number | undefined; readonly windowMs?: number | undefined }>
+  >;
+  /** Whether the service should run. `stopped`: it is scaled to 0. `removed`: no service uses these volumes. */
+  readonly use: 'running' | 'stopped' | 'removed';
+  /** True if a standby takes over only on the owner's command. */
+  readonly isManual?: boolean | undefined;
+  /** The identities of the only nodes that may run the service. Empty if all nodes may. */
+  readonly on: readonly string[];
+  /**
+   * The reachable nodes that can start the service now, followed by the nodes in `awaitingDevice`, which lack only its
+   * hardware device.
+   */
+  readonly candidates: readonly string[];
+  readonly awaitingDevice?: readonly string[];
+  /** The device names that the service follows from node to node. */
+  readonly devices?: readonly string[];
+  /** The members that may ever run the service, even if they are offline or draining. */
+  readonly allowed: readonly string[];
+  /** The only epoch in which `layout` is valid. Both fields are undefined until the volumes exist. */
+  readonly epoch: number | undefined;
+  readonly layout: VolumeLayout | undefined;
+}
+
+/** A change of the version that runs on a service's volumes. */
+export interface Update {
+  readonly from: string | null;
+  readonly to: string;
+  /** True if clients' connections wait, so that the update can be undone until it is committed. */
+  readonly isTrial: boolean;
+  /** The snapshot on which the new version starts, instead of the present contents. */
+  readonly restore?: string | undefined;
+}
+
+export interface UndoStep {
+  /** The name of the service. */
+  readonly name: string;
+  readonly action: string;
+  /** The snapshot that the step restores. Absent for a move. */
+  readonly snapshot?: string;
+  readonly run: () => Promise<void>;
+}
+
+export interface VolumeUndo {
+  /** The steps in order. A service's data is restored before its volumes move back. */
+  readonly steps: UndoStep[];
+  readonly skips: { name: string; reason: string }[];
+}
+
+export interface HeldFolder {
+  readonly path: string;
+  readonly release?: () => void;
+}
+
+/** Information about this node's volumes, for the guard against apps that fill a disk. */
+export interface LocalSpace {
+  /** Returns the free and total space of the file system of replicated volumes, without starting a process. */
+  measure(): Promise<{ readonly freeBytes: number; readonly totalBytes: number }>;
+  /** Returns the folders of a service's volumes. Empty unless this node holds the volumes. */
+  foldersOf(
+    service: string,
+  ): readonly { volume: string; kind: VolumeView['kind']; path: string; limitBytes: number | null }[];
+  noteSize(service: string, volume: string, bytes: number): void;
+  /**
+   * Whether a volume contains the path. A file that was found is looked up again only after a new snapshot, or once a
+   * minute.
+   */
+  hasFile(service: string, volume: string, path: string): Promise<boolean>;
+  /** Returns a sentence about the space that the service's snapshots hold, or empty advice. */
+  pruningAdvice(service: string): Advice;
+}
+
+/** The steps of moving this node's volumes to another data disk. */
+export interface VolumeRelocation {
+  /**
+   * Returns the folder that has this node's volumes, or undefined if the node has never kept a volume. Throws while the
+   * disk is missing.
+   */
+  folder(): string | undefined;
+  /** Returns the folder that has this node's volumes if that folder is missing, and otherwise undefined. */
+  missingFolder(): string | undefined;
+  /** The services whose volumes this node holds. */
+  heldServices(): readonly string[];
+  /**
+   * Runs one pass of copying the pool to `folder`. Repairs damaged files, and returns the damaged snapshots. The final
+   * pass runs within `whileStopped`.
+   */
+  copyPool(folder: string, isFinal: boolean, rescue: Rescue): Promise<readonly VolumeLoss[]>;
+  /** Repairs the damaged files of local volumes. Returns false if there are none. */
+  mendLocal(rescue: Rescue): Promise<boolean>;
+  /** Resolves when no import, restore, update or transfer is under way. */
+  untilIdle(signal: AbortSignal): Promise<void>;
+  /** Stops every writer, runs `copy`, unmounts the pool, and runs `commit`, which changes the data disk. */
+  whileStopped(copy: () => Promise<void>, commit: () => void): Promise<void>;
+  /** Opens the pool on the present disk, and frees what the passes have kept in it. */
+  end(): Promise<void>;
+}
+
+export interface Volumes {
+  relocation(): VolumeRelocation;
+  readonly space: LocalSpace;
+  /**
+   * Returns the replication window, in milliseconds, that these nodes' disks can afford for the service's volumes, for
+   * a plan. Undefined without standbys.
+   */
+  windowOn(service: string, nodes: readonly string[]): Promise<number | undefined>;
+  /**
+   * Keeps a snapshot for `sentinel undo`. Call this before `by` can change the service's data. Throws if a snapshot is
+   * needed and none can be taken.
+   */
+  keepUndoPoint(service: string, by: Principal): Promise<void>;
+  /** Plans the steps that return all volumes to their state before a node's changes. */
+  planUndo(span: Span, caller: ApiContext): VolumeUndo;
+  /**
+   * Returns the volumes' id, the version that clients last reached, and the version on trial. Undefined without
+   * replicated volumes.
+   */
+  versionsOf(service: string):
+    | {
+        readonly id: string;
+        readonly committed: string | undefined;
+        readonly onTrial: string | undefined;
+        readonly marks: readonly (Mark & { readonly at: number })[];
+      }
+    | undefined;
+  /**
+   * Takes the snapshot that precedes an update. Call this on the holder after `attach`, and attach again if the update
+   * restores a snapshot.
+   */
+  beginUpdate(service: string, update: Update): Promise<void>;
+  /** Makes the data of a version on trial permanent. Must succeed before any client reaches that version. */
+  commitUpdate(service: string, version: string): Promise<void>;
+  /** If this node holds volumes that are on trial, stops the service and returns them to the marked snapshot. */
+  undoUpdate(service: string): Promise<void>;
+  /** The name of this node's volumes of a global service, which need not exist yet. */
+  ownSetOf(service: string): string;
+  /** Returns the state of all existing volumes, by service. */
+  states(): ReadonlyMap<string, VolumeState>;
+  /** Replaces all plans. Volumes without a plan stay where they are. */
+  follow(plans: ReadonlyMap<string, VolumePlan>): void;
+  /**
+   * Sets the listener that renews the plans. The listener runs before a move, and before this feature acts on a changed
+   * record.
+   */
+  onChange(listener: () => void): void;
+  /** The only node that may run the service. Undefined until its volumes have been created. */
+  holderOf(service: string): { readonly node: string; readonly canMove: boolean } | undefined;
+  /** Returns why no standby would take over if the holder failed now, or null if one would. */
+  whyNoFailover(service: string): Promise<string | null>;
+  /**
+   * Returns a folder to read on the holder: a local volume, or a volume in a snapshot. The folder is kept until it is
+   * released.
+   */
+  holdFolder(service: string, name: string, snapshot: string | undefined): HeldFolder;
+  /** Where a volume is on this node, which must be its holder. */
+  folderOf(service: string, name: string): Promise<string>;
+  /**
+   * Prepares a service's volumes on this node, and returns their paths or what to wait for. Call this while the service
+   * is not running, and start it at once. Throws if the data is not here.
+   */
+  attach(service: string, volumes: VolumePlan['volumes']): Promise<AttachedVolumes | Wait>;
+}

@@ -1,0 +1,210 @@
+/** What the replicated store holds about the volumes of one service (docs/internals/volumes.md). */
+import * as z from 'zod';
+import { undoPoint } from '#agent/platform/definitions/undo-points.ts';
+import { DAY } from '#core/time/time.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import { parseSnapshot, SNAPSHOT_ID } from './snapshot-id.ts';
+
+/** The number of latest marks that are always kept, however soon they follow the previous mark. */
+const LATEST_MARKS = 3;
+
+/** The key prefixes of volumes in the store. Only a key under `approved/` lets a node delete data. */
+export const KEYS = {
+  /** The record of each volume set. Followed by `SERVICE`. */
+  sets: 'trusted/sets/',
+  /** The removed volume sets. Followed by the `id` of the set. */
+  removed: 'approved/removed/',
+  /** The retention rules for snapshots. Followed by `SERVICE.ID`. */
+  retention: 'approved/retention/',
+  /** The single snapshots to delete. Followed by `SERVICE.ID/SNAPSHOT`. */
+  removedSnapshots: 'approved/removed-snapshots/',
+  /**
+   * The single volumes to delete. Followed by `SERVICE.ID/VOLUME`. The value is the epoch in which the holder deletes
+   * the folder.
+   */
+  removedVolumes: 'approved/removed-volumes/',
+  /**
+   * The ranges of snapshots to delete. Followed by `SERVICE.ID/SNAPSHOT`. The range lies between the snapshot in the
+   * value and the snapshot in the key.
+   */
+  removedRanges: 'approved/removed-ranges/',
+  /** The size limits. Followed by `SERVICE.ID/VOLUME`. */
+  limits: 'approved/limits/',
+} as const;
+
+/**
+ * The name of a service or volume set. It is restricted, like `volumeName` and `snapshotId`, because it becomes part of
+ * paths.
+ */
+export const serviceName = z
+  .string()
+  .regex(/^[a-z0-9][a-z0-9-]{0,39}(?:@[\w-]{1,100})?$/, { error: 'expected the name of a service' });
+export const volumeName = z.string().regex(/^[a-zA-Z0-9][\w.-]{0,63}$/, { error: 'expected the name of a volume' });
+export const snapshotId = z
+  .string()
+  .max(60)
+  .regex(SNAPSHOT_ID, { error: 'expected a snapshot as `robonet volume snapshots` lists it' });
+
+export const removedRange = z.object({ after: snapshotId.nullable() });
+/** The size limit of a volume in bytes, or 0 for none. */
+export const sizeLimit = z.int().min(0);
+
+export const volumeKind = z.enum(['replicated', 'local']);
+export type VolumeKind = z.infer<typeof volumeKind>;
+
+/** The changes on `node` after the time `since` by its own clock, which a takeover has lost. */
+export const loss = z.object({
+  node: z.string(),
+  since: z.number(),
+  maxMs: z.number(),
+  snapshot: snapshotId.optional().describe('the snapshot from which the service went on'),
+  isAccepted: z.boolean().optional().describe('the owner asked for this takeover'),
+  until: z
+    .number()
+    .nullable()
+    .optional()
+    .describe(
+      'only for a pinned holder: its last change, or null until it reports that; maxMs then assumes that it was off',
+    ),
+});
+/** The writes to a volume that a takeover may have left behind on its previous holder. */
+export type LostWrites = z.infer<typeof loss>;
+
+const periods = z.int().min(0).max(LIMITS.retainedSnapshotsMax);
+export const retention = z.object({ tenMinutely: periods, hourly: periods, daily: periods, weekly: periods });
+
+/** The data as the version `from` of the service left it, before `to` first started. */
+export const mark = z.object({ snapshot: snapshotId, from: z.string().nullable(), to: z.string() });
+export type Mark = z.infer<typeof mark>;
+
+/**
+ * The snapshot from before a node changed a service's data, for `sentinel undo`. `replacedBy` names whoever has
+ * imported or restored data afterwards.
+ */
+const dataPoint = undoPoint.extend({ snapshot: snapshotId.nullable(), replacedBy: z.string().optional() });
+const holderPoint = undoPoint.extend({ holder: z.string() });
+
+/**
+ * An import whose data is not in place yet. The epoch `epoch` begins with what its holder has staged under `id`. The
+ * snapshot `undo` has the earlier contents.
+ */
+const pendingImport = z.object({ id: z.int(), epoch: z.int(), undo: snapshotId.nullable() });
+export type PendingImport = z.infer<typeof pendingImport>;
+
+export const volumeSet = z.object({
+  id: z.string().regex(/^[0-9a-f]{12}$/),
+  /** A counter that rises with each new holder, restore and import. */
+  epoch: z.int().min(1),
+  holder: z.string(),
+  /** The snapshot from which this epoch starts. */
+  base: snapshotId.nullable(),
+  /** The nodes that keep a copy. Only the holder adds to this list, and only these nodes may take over. */
+  standbys: z.array(z.string()).readonly(),
+  /**
+   * How long an earlier holder may still write, counted from when the new holder learns of this record. The holder then
+   * sets it to 0.
+   */
+  waitMs: z.int().min(0),
+  /**
+   * True if no standby may take over unless the owner declares the holder off, so that the holder needs no lease.
+   * `devices` describes an exception.
+   */
+  isPinned: z.boolean(),
+  /**
+   * The service's hardware devices that exist only once. If the record is pinned, they renew the holder's lease, and a
+   * standby may take over once another node has them. Agents up to release 0.5 see only the pin.
+   */
+  devices: z.array(z.string()).readonly().optional(),
+  /** The service's device names that two nodes have had at the same time. */
+  sharedDevices: z.array(z.string()).readonly().optional(),
+  /** Former holders that have not learned of their replacement, and would write again if one of `devices` returned. */
+  unawareHolders: z.array(z.string()).readonly().optional(),
+  /** True if the holder's agent has shut down cleanly, and has the longer lease. */
+  isPaused: z.boolean(),
+  /** True while a standby does not respond, so that reads with a quorum renew the lease in place of promises. */
+  isDegraded: z.boolean(),
+  /** The kind of each existing volume, by name. A volume that is listed here is never created again. */
+  volumes: z.record(volumeName, volumeKind),
+  /**
+   * The placement settings that the service last had, which still apply after it is stopped. An empty `on` allows all
+   * nodes.
+   */
+  policy: z
+    .object({ on: z.array(z.string()).readonly(), copies: z.int().min(1), isManual: z.boolean().optional() })
+    .optional(),
+  /**
+   * The changes that the last takeover lost, until they are dismissed. `earlierLosses` has the same for earlier
+   * takeovers.
+   */
+  loss: loss.nullable(),
+  earlierLosses: z.array(loss).readonly().optional(),
+  /** The epochs that began from an older snapshot and abandoned later changes, oldest first. */
+  forks: z
+    .array(z.object({ epoch: z.int(), base: snapshotId }))
+    .readonly()
+    .optional(),
+  /** The version of the service that clients last reached. */
+  version: z.string().optional(),
+  /** The snapshots from before updates, oldest first. Thinning keeps them. */
+  marks: z.array(mark).readonly().optional(),
+  /** The snapshots for `sentinel undo`, oldest first. Thinning keeps them. */
+  dataPoints: z.array(dataPoint).readonly().optional(),
+  holderPoints: z.array(holderPoint).readonly().optional(),
+  /**
+   * The update that is on trial. While this is set, no client has reached the service since its snapshot, and its
+   * `epoch` replicates nothing newer.
+   */
+  trial: mark.extend({ epoch: z.int() }).optional(),
+  /** The last import, until the holder has moved the imported volumes into place. */
+  pendingImport: pendingImport.optional(),
+  /** The id of the last import, from which a resumed restore learns that its data is already in use. */
+  lastImport: z.int().optional(),
+});
+export type VolumeSet = Readonly<z.infer<typeof volumeSet>>;
+
+export const removal = z.object({ service: serviceName, holder: z.string(), volumes: z.array(volumeName) });
+
+/**
+ * Whether the record lists no volume. The first start or import has then not succeeded yet, so another node may replace
+ * the record.
+ */
+export const isEmpty = ({ volumes }: VolumeSet): boolean => Object.keys(volumes).length === 0;
+
+export function volumesOfKind({ volumes }: VolumeSet, kind: VolumeKind): readonly string[] {
+  return Object.keys(volumes).filter((name) => volumes[name] === kind);
+}
+
+/** The snapshots that thinning must keep. Undo points that ended before `cutoff` have expired. */
+export function keptSnapshots({ marks = [], dataPoints = [] }: VolumeSet, cutoff: number): readonly string[] {
+  return [...marks, ...dataPoints.filter(({ until }) => until >= cutoff)].flatMap(({ snapshot }) => snapshot ?? []);
+}
+
+/** Records that the changes between the base and this epoch are abandoned. */
+export function withFork(record: VolumeSet): VolumeSet {
+  const { epoch, base, forks = [] } = record;
+  return base === null ? record : { ...record, forks: [...forks, { epoch, base }].slice(-LIMITS.forksMax) };
+}
+
+export const withoutTrial = ({ trial: _trial, ...record }: VolumeSet): VolumeSet => record;
+
+/**
+ * Returns the record with a new mark. The mark replaces that of an undone attempt, so that failing updates evict no
+ * earlier version's mark.
+ */
+export function withMark(record: VolumeSet, added: Mark): VolumeSet {
+  const { marks = [] } = record;
+  const earlier = marks.at(-1)?.from === added.from ? marks.slice(0, -1) : marks;
+  return { ...record, marks: thinned([...earlier, added]) };
+}
+
+/**
+ * Trims the marks to their limit. Many updates in one day lose their middle marks, and never evict the marks of earlier
+ * days.
+ */
+function thinned(marks: readonly Mark[]): Mark[] {
+  if (marks.length <= LIMITS.markedSnapshots) return [...marks];
+  const times = marks.map(({ snapshot }) => parseSnapshot(snapshot).at);
+  const followsSoon = (at: number, index: number): boolean => Math.abs(at - (times[index - 1] ?? Infinity)) < DAY / 2;
+  const repeated = times.slice(0, -LATEST_MARKS).findIndex(followsSoon);
+  return thinned(marks.toSpliced(Math.max(0, repeated), 1));
+}

@@ -1,0 +1,68 @@
+/** Continues the services of a node that its owner has declared switched off. */
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { refused } from '../public/errors.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import type { Takeover } from '../public/schemas.ts';
+import { canMove } from '../holder/holder.ts';
+import type { LocalSet } from '../sets/local-set.ts';
+import { isAbsent, nameOf, type Parts } from '../sets/parts.ts';
+import { usableCopies } from '../sets/placement.ts';
+import { isEmpty } from '../public/records.ts';
+import { isNodeSet } from '../public/node-sets.ts';
+import { ageOfCopy } from './spare.ts';
+
+export async function takeOverFrom(
+  parts: Parts,
+  sets: readonly LocalSet[],
+  { node, dryRun }: { readonly node: string; readonly dryRun: boolean },
+  principal: Principal,
+): Promise<Takeover> {
+  const { platform } = parts;
+  const lost = platform.members.find(node);
+  await requireOff(parts, lost);
+  const result: Takeover = { moved: [], resumed: [], skipped: [] };
+  for (const { service, record, guard, lease, self } of sets) {
+    if (record.holder === self && guard.awaited(record, lease.isCurrent).includes(lost.aid)) {
+      if (!dryRun) guard.onResponse(record, lost.aid, guard.supersededBy(record) === lost.aid);
+      result.resumed.push(service);
+    }
+    if (record.holder !== lost.aid || isEmpty(record) || isNodeSet(service)) continue;
+    const [copy] = await usableCopies(parts, service, record);
+    if (copy === undefined || !canMove(record)) {
+      const reason = canMove(record)
+        ? 'no reachable node that can run it has a copy'
+        : 'it has a volume without copies';
+      result.skipped.push({ service, reason });
+      continue;
+    }
+    const to = nameOf(parts, copy.node);
+    if (dryRun) {
+      const { at, behindMs } = ageOfCopy(parts, service, record, copy);
+      result.moved.push({ service, from: lost.name, to, lostSince: at, behindMs });
+      continue;
+    }
+    const request = { service, epoch: record.epoch, isHolderOff: true };
+    const lostSince = await platform.as(principal).rpc.call(copy.node, 'volumes.take-over', request);
+    const text = `${lost.name} was declared off, and the volumes of ${service} were taken over by ${to}`;
+    platform.authority.record(principal, { code: 'VOLUME_MOVED', text });
+    result.moved.push({ service, from: lost.name, to, lostSince });
+  }
+  return result;
+}
+
+/**
+ * Throws unless the node is absent and nothing responds at its address. A pinned service outlives its agent, so a
+ * machine that responds at all may still run it.
+ */
+export async function requireOff(parts: Parts, { aid, name, address }: NodeView): Promise<void> {
+  if (!isAbsent(parts, aid))
+    throw refused(
+      `${name} is not known to be offline`,
+      `To move its services, run \`robonet node drain ${name}\`. If it has just failed, try again in a few seconds.`,
+    );
+  if (address !== null && (await parts.platform.node.probePort(address)) !== 'unreachable')
+    throw refused(
+      `a machine still answers at ${address}, so the services of ${name} may be running`,
+      `Switch it off, or start its agent. If it was reinstalled, run \`robonet node forget ${name}\`, after \`robonet voters repair\` if the mesh is read-only.`,
+    );
+}
