@@ -55,7 +55,8 @@ test('methods, error codes and JSON documents are declared once', async () => {
   const documents = await Promise.all(
     features.map(async (feature) => Object.keys((await feature.documents?.())?.documents ?? {})),
   );
-  const codes = [catalogue, ...contracts.map(({ errors = {} }) => errors)].flatMap(Object.keys);
+  const declared = contracts.flatMap(({ errors = {} }) => Object.values(errors).map(({ code }) => code));
+  const codes = [...Object.keys(catalogue), ...declared];
   for (const all of [contracts.flatMap(methodsOf), codes, documents.flat()])
     expect(all.filter((name, index) => all.indexOf(name) !== index)).toEqual([]);
 });

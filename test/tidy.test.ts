@@ -4,6 +4,8 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { features } from '#agent/features.ts';
+import { allErrors } from '#agent/runtime/declarations.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { checkCommandTypes } from '#scripts/tidy/command-types.ts';
 import { checkCycles } from '#scripts/tidy/cycles.ts';
@@ -41,9 +43,8 @@ describe('the repository keeps its own rules', () => {
   test("only commands import the command line's types", () => {
     expectTidy(checkCommandTypes(tree), 500);
   });
-  test('every named error code is declared, and has one name', () => {
-    const sources = [...typescriptOf(tree)].filter(([path]) => !isTest(path));
-    const declared = sources.flatMap(([, text]) => text.match(/(?<=')RN-[A-Z\d]+-\d+(?=': \{)/g) ?? []);
+  test('every named error code is declared, and has one name', async () => {
+    const declared = Object.keys(await allErrors(features));
     const named = Object.values(ERROR_CODE);
     expect(named.filter((code) => !declared.includes(code))).toEqual([]);
     expect(new Set(named).size).toBe(named.length);

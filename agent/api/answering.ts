@@ -19,11 +19,14 @@ export async function answering(client: AgentClient, signal: AbortSignal): Promi
       if (!isFault(error, ERROR_CODE.agentNotRunning)) throw error;
       const end = lastEnd(dirname(client.path));
       if (end?.retry === 'never')
-        throw new Fault('RN-AGENT-017', `the agent did not start: ${endWords(end)}`, { cause: error, next: end.next });
+        throw new Fault(ERROR_CODE.agentDidNotStart, `the agent did not start: ${endWords(end)}`, {
+          cause: error,
+          next: end.next,
+        });
       if (systemClock.mono() > deadline) {
         const silence = `the agent did not respond on ${client.path} within ${String(START_MS_MAX / 1_000)} s`;
-        if (end === undefined) throw new Fault('RN-AGENT-017', silence, { cause: error });
-        throw new Fault('RN-AGENT-017', `${silence}: ${endWords(end)}`, { cause: error, next: end.next });
+        if (end === undefined) throw new Fault(ERROR_CODE.agentDidNotStart, silence, { cause: error });
+        throw new Fault(ERROR_CODE.agentDidNotStart, `${silence}: ${endWords(end)}`, { cause: error, next: end.next });
       }
     }
     await systemClock.sleep(POLL_MS);

@@ -7,6 +7,7 @@ import { connect, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import type { ApiCaller, CallOptions } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, faultFromReport, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -92,7 +93,7 @@ export function createClient(
     const onSuccess = (headers: IncomingHttpHeaders): void => {
       isWrite = WRITE_HEADER in headers;
       if (Object.values(STREAM_TYPES).some((type) => type === headers['content-type']))
-        throw new Fault('RN-AGENT-008', `${method} is a streaming method`, {
+        throw new Fault(ERROR_CODE.invalidRequest, `${method} is a streaming method`, {
           effect: 'The call was begun, then cancelled.',
           next: 'Use `stream` instead of `call`.',
         });
@@ -146,7 +147,7 @@ export function createClient(
 
 async function only(results: AsyncIterable<unknown>): Promise<unknown> {
   for await (const result of results) return result;
-  throw new Fault('RN-AGENT-009', "the agent's response is empty");
+  throw new Fault(ERROR_CODE.agentResponseUnreadable, "the agent's response is empty");
 }
 
 /**
@@ -163,7 +164,8 @@ async function* exchange(
   const remote = await target.remote();
   const wasAborted = signal?.aborted === true;
   const session = await target.session?.();
-  if (signal?.aborted === true && (remote !== undefined || !wasAborted)) throw new Fault('RN-CLI-003', 'interrupted');
+  if (signal?.aborted === true && (remote !== undefined || !wasAborted))
+    throw new Fault(ERROR_CODE.interrupted, 'interrupted');
   const via = remote === undefined ? { createConnection: () => connectLocal(target.path) } : { agent: remote.agent };
   // Keep-alive lets the agent refuse an upload half-way without resetting the connection.
   const headers =
@@ -188,9 +190,9 @@ async function* exchange(
     abandon(error);
     sent.destroy();
   };
-  const interrupt = (): void => fail(new Fault('RN-CLI-003', 'interrupted'));
+  const interrupt = (): void => fail(new Fault(ERROR_CODE.interrupted, 'interrupted'));
   const expire = (): void =>
-    fail(new Fault('RN-AGENT-002', `the agent did not respond within ${formatDuration(timeoutMs)}`));
+    fail(new Fault(ERROR_CODE.agentTimeout, `the agent did not respond within ${formatDuration(timeoutMs)}`));
   const timer = timeoutMs > 0 && timeoutMs <= TIMER_MS_MAX ? systemClock.after(timeoutMs, expire) : undefined;
   signal?.addEventListener('abort', interrupt, { once: true });
   if (body === undefined) sent.end(JSON.stringify(input));
@@ -251,7 +253,10 @@ async function* readResponse(response: IncomingMessage): AsyncIterable<unknown> 
     for await (const chunk of response.setEncoding('utf8')) {
       text += String(chunk);
       if (text.length > ANSWER_BYTES_MAX)
-        throw new Fault('RN-AGENT-009', `the agent's response is larger than ${String(ANSWER_BYTES_MAX)} bytes`);
+        throw new Fault(
+          ERROR_CODE.agentResponseUnreadable,
+          `the agent's response is larger than ${String(ANSWER_BYTES_MAX)} bytes`,
+        );
       if (type !== STREAM_TYPES.items || !String(chunk).includes('\n')) continue;
       const lines = text.split('\n');
       text = lines.pop() ?? '';
@@ -265,20 +270,21 @@ async function* readResponse(response: IncomingMessage): AsyncIterable<unknown> 
 
 function resultOf(document: Readonly<Record<string, unknown>>): unknown {
   if ('error' in document) throw faultFromReport(document['error']);
-  if (!('result' in document)) throw new Fault('RN-AGENT-009', "the agent's response has no result");
+  if (!('result' in document))
+    throw new Fault(ERROR_CODE.agentResponseUnreadable, "the agent's response has no result");
   return document['result'];
 }
 
 function connectionLost(error: unknown, { member }: Endpoint): Fault {
   if (isFault(error)) return error;
-  return new Fault('RN-AGENT-001', `the connection to ${member} was lost: ${messageOf(error)}`, {
+  return new Fault(ERROR_CODE.agentNotRunning, `the connection to ${member} was lost: ${messageOf(error)}`, {
     effect: 'Work that had started may still finish.',
     next: 'Check with `robonet status`, which uses another member if this one is down.',
   });
 }
 
 function localConnectionLost(error: unknown): Fault {
-  return new Fault('RN-AGENT-001', `the connection to the agent was lost: ${messageOf(error)}`, {
+  return new Fault(ERROR_CODE.agentNotRunning, `the connection to the agent was lost: ${messageOf(error)}`, {
     cause: error,
     effect: "The request may have been partly applied. The agent's stored state is consistent.",
   });
@@ -295,11 +301,17 @@ function connectionFault(error: NodeJS.ErrnoException, path: string): Fault {
       return localConnectionLost(error);
     case 'EACCES':
     case 'EPERM':
-      return new Fault('RN-AGENT-003', `user ${String(process.getuid?.() ?? 'unknown')} may not use ${path}`, {
+      return new Fault(
+        ERROR_CODE.socketAccessDenied,
+        `user ${String(process.getuid?.() ?? 'unknown')} may not use ${path}`,
+        {
+          cause: error,
+        },
+      );
+    default:
+      return new Fault(ERROR_CODE.agentNotRunning, `the agent cannot be reached on ${path}: ${error.message}`, {
         cause: error,
       });
-    default:
-      return new Fault('RN-AGENT-001', `the agent cannot be reached on ${path}: ${error.message}`, { cause: error });
   }
 }
 
@@ -309,12 +321,12 @@ function connectionFault(error: NodeJS.ErrnoException, path: string): Fault {
  */
 function notRunning(path: string, what: string, cause: Error): Fault {
   if (process.platform !== 'linux')
-    return new Fault('RN-AGENT-001', 'no mesh is selected, and the agent runs only on Linux', {
+    return new Fault(ERROR_CODE.agentNotRunning, 'no mesh is selected, and the agent runs only on Linux', {
       next: 'Run `provision --found NAME HOST` or `robonet context add HOST`.',
     });
   const end = lastEnd(dirname(path));
-  if (end === undefined) return new Fault('RN-AGENT-001', `the agent is not running: ${what}`, { cause });
-  return new Fault('RN-AGENT-001', `the agent is not running: ${endWords(end)}`, { cause, next: end.next });
+  if (end === undefined) return new Fault(ERROR_CODE.agentNotRunning, `the agent is not running: ${what}`, { cause });
+  return new Fault(ERROR_CODE.agentNotRunning, `the agent is not running: ${endWords(end)}`, { cause, next: end.next });
 }
 
 function parse(text: string): Readonly<Record<string, unknown>> {
@@ -324,14 +336,17 @@ function parse(text: string): Readonly<Record<string, unknown>> {
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }
-  throw new Fault('RN-AGENT-009', `the agent's response is not JSON (${String(text.length)} characters)`);
+  throw new Fault(
+    ERROR_CODE.agentResponseUnreadable,
+    `the agent's response is not JSON (${String(text.length)} characters)`,
+  );
 }
 
 function eventOf(line: Readonly<Record<string, unknown>>): EventRecord {
   const { v, type, ...event } = line;
   if (v !== 1 || type !== 'event')
     throw new Fault(
-      'RN-AGENT-009',
+      ERROR_CODE.agentResponseUnreadable,
       `the event stream contains an unsupported document (type ${String(type)}, version ${String(v)})`,
     );
   return event as unknown as EventRecord; // written by our own agent from the same type

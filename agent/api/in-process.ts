@@ -3,6 +3,7 @@ import { Readable } from 'node:stream';
 import type { ApiCaller, ApiRouter, CallOptions } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { outsideCall } from '#agent/platform/control/call-scope.ts';
 import { checkCallInDryRun } from '#agent/platform/control/dry-run.ts';
@@ -15,7 +16,7 @@ export function inProcessCaller(router: ApiRouter, principalOf: () => Principal,
     { signal = stopping, body }: CallOptions = {},
   ): Promise<unknown> => {
     const route = await router(method);
-    if (route === undefined) throw new Fault('RN-AGENT-008', `no method ${method.slice(0, 80)}`);
+    if (route === undefined) throw new Fault(ERROR_CODE.invalidRequest, `no method ${method.slice(0, 80)}`);
     checkCallInDryRun(method, route.spec, input);
     const principal = principalFor(principalOf(), method);
     // The dispatcher checks the role too, but only after the input has been validated. It alone knows a step's role.

@@ -102,7 +102,10 @@ async function reachAny({ name, meshId, members }: MeshContext, signer: Signer):
   const reasons = [...failures].slice(0, FAILURES_SHOWN).map(([address, error]) => `${address}: ${messageOf(error)}`);
   const next =
     'Check that the nodes have power and this computer is on the same network, or name a member with `robonet context add HOST`.';
-  throw refusal() ?? new Fault('RN-AGENT-001', `no member of ${name} can be reached (${reasons.join('; ')})`, { next });
+  throw (
+    refusal() ??
+    new Fault(ERROR_CODE.agentNotRunning, `no member of ${name} can be reached (${reasons.join('; ')})`, { next })
+  );
 }
 
 async function loginPatiently(address: Address, options: LoginOptions): Promise<Login> {

@@ -14,6 +14,7 @@ import { validate } from '#agent/platform/codec/validate.ts';
 import { isDryRun } from '#agent/platform/control/dry-run.ts';
 import { authorize } from '#agent/platform/policy/roles.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { releaseIfHandedOver } from '#core/node/block-pool.ts';
@@ -74,15 +75,20 @@ export interface ApiServer {
 /** Starts the API server. Throws if another agent holds the socket, or its folder cannot be written. */
 export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
   const { path } = options;
-  if (await somebodyListens(path)) throw new Fault('RN-AGENT-004', `another agent is listening on ${path}`);
+  if (await somebodyListens(path))
+    throw new Fault(ERROR_CODE.agentAlreadyRunning, `another agent is listening on ${path}`);
   try {
     mkdirSync(dirname(path), { recursive: true, mode: DIRECTORY_MODE });
     rmSync(path, { force: true }); // left behind by an agent that was killed
   } catch (error) {
-    throw new Fault('RN-AGENT-007', `the run directory ${dirname(path)} cannot be used: ${messageOf(error)}`, {
-      cause: error,
-      next: 'Make it writable for the agent, or choose another with --run-dir.',
-    });
+    throw new Fault(
+      ERROR_CODE.stateDirectoryUnusable,
+      `the run directory ${dirname(path)} cannot be used: ${messageOf(error)}`,
+      {
+        cause: error,
+        next: 'Make it writable for the agent, or choose another with --run-dir.',
+      },
+    );
   }
   const streams = new Set<ServerResponse>();
   const remote = new Set<Duplex>();
@@ -147,16 +153,18 @@ async function serve(
   const method = (isCall ? /^\/v1\/([\w.-]{1,64})$/ : /^\/v1\/allowed\/([\w.-]{1,64})$/).exec(path)?.[1];
   const route = method === undefined ? undefined : await options.route(method);
   if (route === undefined)
-    throw new Fault('RN-AGENT-008', UNKNOWN_METHOD, {
+    throw new Fault(ERROR_CODE.invalidRequest, UNKNOWN_METHOD, {
       next: 'Compare the versions in `robonet version` and `robonet status -v`, and upgrade the older one. Programs: check the route in docs/reference/api.md.',
     });
   if (isCall && /\?./.test(target))
-    throw new Fault('RN-AGENT-008', 'a method takes no query string', { next: 'Send every field in the JSON input.' });
+    throw new Fault(ERROR_CODE.invalidRequest, 'a method takes no query string', {
+      next: 'Send every field in the JSON input.',
+    });
   // The dispatcher checks the role too, but only after the input has been read.
   authorize(principal, route.spec);
   if (!isCall) return send(response, 200, { v: API_VERSION, result: null });
   if ((request.headers[STREAM_ERRORS_HEADER] ?? 'abort') !== 'abort')
-    throw new Fault('RN-AGENT-008', `the header ${STREAM_ERRORS_HEADER} can only be "abort"`, {
+    throw new Fault(ERROR_CODE.invalidRequest, `the header ${STREAM_ERRORS_HEADER} can only be "abort"`, {
       next: 'Correct it, or leave it out.',
     });
   const input = validate(route.spec.input, await readInput(request, route.spec.upload === true));
@@ -197,7 +205,7 @@ async function readInput(request: IncomingMessage, takesUpload: boolean): Promis
   } catch (error) {
     if (!takesUpload || !isFault(error)) throw error;
     throw new Fault(
-      'RN-AGENT-008',
+      ERROR_CODE.invalidRequest,
       `the header ${INPUT_HEADER} is missing, so the body was read as the input: ${error.message}`,
       {
         next: `Send the input in ${INPUT_HEADER}, as JSON in base64url.`,
@@ -217,7 +225,7 @@ async function readBody(request: IncomingMessage): Promise<unknown> {
     if (!Buffer.isBuffer(part)) continue;
     length += part.length;
     if (length > BODY_BYTES_MAX)
-      throw new Fault('RN-AGENT-008', `the request is larger than ${String(BODY_BYTES_MAX)} bytes`);
+      throw new Fault(ERROR_CODE.invalidRequest, `the request is larger than ${String(BODY_BYTES_MAX)} bytes`);
     parts.push(part);
   }
   return length === 0 ? {} : parseInput(Buffer.concat(parts));
@@ -225,18 +233,19 @@ async function readBody(request: IncomingMessage): Promise<unknown> {
 
 function parseInput(bytes: Buffer): unknown {
   if (!isUtf8(bytes))
-    throw new Fault('RN-AGENT-008', 'the request is not UTF-8', { next: 'Encode the JSON as UTF-8.' });
+    throw new Fault(ERROR_CODE.invalidRequest, 'the request is not UTF-8', { next: 'Encode the JSON as UTF-8.' });
   try {
     return JSON.parse(bytes.toString('utf8'));
   } catch (error) {
-    if (error instanceof SyntaxError) throw new Fault('RN-AGENT-008', 'the request is not JSON', { cause: error });
+    if (error instanceof SyntaxError)
+      throw new Fault(ERROR_CODE.invalidRequest, 'the request is not JSON', { cause: error });
     throw error;
   }
 }
 
 function stream(url: URL, response: ServerResponse, events: EventSource, streams: Set<ServerResponse>): void {
   if (streams.size >= STREAMS_MAX)
-    throw new Fault('RN-AGENT-002', `${String(STREAMS_MAX)} event streams are already open`);
+    throw new Fault(ERROR_CODE.agentTimeout, `${String(STREAMS_MAX)} event streams are already open`);
   const limit = Math.min(EVENTS_MAX, Math.max(0, Number(url.searchParams.get('limit') ?? '0') || 0));
   response.writeHead(200, { 'content-type': 'application/x-ndjson' });
   const write = (event: EventRecord): void => {
@@ -274,7 +283,7 @@ function listen(server: Server, path: string): Promise<void> {
   return new Promise((resolve, reject) => {
     const failed = (error: Error): void => {
       reject(
-        new Fault('RN-AGENT-007', `cannot listen on ${path}: ${error.message}`, {
+        new Fault(ERROR_CODE.stateDirectoryUnusable, `cannot listen on ${path}: ${error.message}`, {
           cause: error,
           next: 'Choose a shorter or writable place with --run-dir.',
         }),

@@ -1,5 +1,6 @@
 /** Confirmation of a plan before it runs. */
 import { createInterface } from 'node:readline/promises';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -16,15 +17,15 @@ export async function confirmed(
 ): Promise<void> {
   const given = invocation.text('confirm');
   if (given === id) return;
-  if (given !== undefined) throw new Fault('RN-ACT-005', `the plan ID is ${id}, not ${given}`);
+  if (given !== undefined) throw new Fault(ERROR_CODE.commandNotConfirmed, `the plan ID is ${id}, not ${given}`);
   if (invocation.flag('yes')) return;
   if (!process.stdin.isTTY || !process.stderr.isTTY)
-    throw new Fault('RN-ACT-005', `there is no terminal to confirm on; add --confirm ${id}`);
+    throw new Fault(ERROR_CODE.commandNotConfirmed, `there is no terminal to confirm on; add --confirm ${id}`);
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   try {
     const typed = await lines.question(`Type "${action}" to continue, or anything else to cancel: `, { signal });
     if (typed.trim() !== action)
-      throw new Fault('RN-ACT-005', 'cancelled at the prompt', {
+      throw new Fault(ERROR_CODE.commandNotConfirmed, 'cancelled at the prompt', {
         next: `To go ahead, run it again and type "${action}".`,
       });
   } finally {

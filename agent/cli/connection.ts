@@ -50,7 +50,7 @@ export function reconnectAvoiding(invocation: Invocation, aid: string): AgentCli
  */
 export function localClient(invocation: Invocation): AgentClient {
   if ((invocation.text('context') || 'local') !== 'local')
-    throw new Fault('RN-CLI-001', 'this command works only on the node itself', {
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'this command works only on the node itself', {
       next: 'Run it there, without --context.',
     });
   const client =

@@ -1,4 +1,5 @@
 /** Resolves a node named on the command line. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
@@ -15,11 +16,11 @@ export function findNode(
   const [node] = found;
   if (node !== undefined && found.length === 1) return node;
   if (node !== undefined)
-    throw new Fault('RN-AGENT-019', `${String(found.length)} nodes are called '${text}'`, {
+    throw new Fault(ERROR_CODE.unknownNode, `${String(found.length)} nodes are called '${text}'`, {
       next: `Use a fingerprint: ${found.map((other) => other.fingerprint).join(', ')}.`,
     });
   if (status.federated?.some(({ name }) => name.toLowerCase() === wanted) === true)
-    throw new Fault('RN-AGENT-019', `'${text}' is a federated mesh, which only runs tasks`, {
+    throw new Fault(ERROR_CODE.unknownNode, `'${text}' is a federated mesh, which only runs tasks`, {
       next: '`robonet federation` shows its link, rights and capabilities.',
     });
   const suggestion = nearest(
@@ -27,7 +28,7 @@ export function findNode(
     status.nodes.map((other) => other.name),
   );
   throw new Fault(
-    'RN-AGENT-019',
+    ERROR_CODE.unknownNode,
     `no node is called '${text}'${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`,
   );
 }

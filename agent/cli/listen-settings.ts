@@ -1,6 +1,7 @@
 import { HTTP_LIMITS } from '#agent/platform/http/limits.ts';
 import { LOOPBACK } from '#agent/platform/http/loopback.ts';
 import { isLoopback, type ListenSettings } from '#agent/platform/http/settings.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
@@ -16,13 +17,13 @@ export function listenSettings(invocation: Invocation, defaultPort: number): Lis
   if (cert === undefined && key === undefined)
     return { ...place, tls: (wantsTls ?? !isLoopback(host)) ? 'self-signed' : 'off' };
   if (cert === undefined || key === undefined)
-    throw new Fault('RN-CLI-001', '--tls-cert and --tls-key must be given together');
-  if (wantsTls === false) throw new Fault('RN-CLI-001', '--no-tls cannot be used with --tls-cert');
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--tls-cert and --tls-key must be given together');
+  if (wantsTls === false) throw new Fault(ERROR_CODE.invalidCommandLine, '--no-tls cannot be used with --tls-cert');
   return { ...place, tls: { cert: readPem(cert), key: readPem(key) } };
 }
 
 function readPem(path: string): string {
   const file = readTextFile(path, HTTP_LIMITS.pemBytesMax);
-  if (file.kind === 'problem') throw new Fault('RN-HTTP-002', `cannot read ${path}: ${file.why}`);
+  if (file.kind === 'problem') throw new Fault(ERROR_CODE.certificateUnusable, `cannot read ${path}: ${file.why}`);
   return file.text;
 }

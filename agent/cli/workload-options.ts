@@ -1,5 +1,6 @@
 /** Options that tasks and services share. */
 import type { Grant } from '#agent/platform/sandbox/grant.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { type OptionSpec, under } from '#core/node/command-line/verb.ts';
@@ -40,7 +41,7 @@ export function variablesOf(invocation: Invocation, option: 'env' | 'secret'): R
       const at = text.indexOf('=');
       if (at < 1)
         throw new Fault(
-          'RN-TASK-003',
+          ERROR_CODE.invalidTask,
           `'${text}' is not a variable; write ${option === 'env' ? '--env NAME=value' : '--secret VARIABLE=NAME'}`,
         );
       return [text.slice(0, at), text.slice(at + 1)];

@@ -1,6 +1,7 @@
 /** What the npm package exports (docs/guides/api.md). It runs on the user's own Node, version 20.15 or newer. */
 import { PassThrough, pipeline, Readable } from 'node:stream';
 import type { AgentClient, ClientOptions } from '#agent/api/client.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { Connections } from './connections.ts';
 import type { CallOptions, Connect, EventOptions, IsRobonetError, MeshEvent } from './types.ts';
@@ -47,7 +48,7 @@ async function* leased<Item>(
 async function* followEvents(client: AgentClient, options: EventOptions): AsyncIterable<MeshEvent> {
   checkKeys(options, ['limit', 'signal'], 'the options of events');
   yield* client.events(options.limit ?? 0, options.signal);
-  if (options.signal?.aborted !== true) throw new Fault('RN-AGENT-001', 'the agent stopped sending events');
+  if (options.signal?.aborted !== true) throw new Fault(ERROR_CODE.agentNotRunning, 'the agent stopped sending events');
 }
 
 /**
@@ -56,7 +57,7 @@ async function* followEvents(client: AgentClient, options: EventOptions): AsyncI
  */
 function checkKeys(options: unknown, known: readonly string[], what: string): void {
   if (typeof options !== 'object' || options === null || Object.keys(options).some((key) => !known.includes(key)))
-    throw new Fault('RN-AGENT-008', `${what} must be an object with only ${known.join(', ')}`, {
+    throw new Fault(ERROR_CODE.invalidRequest, `${what} must be an object with only ${known.join(', ')}`, {
       next: "A method's fields belong in its input.",
     });
 }
@@ -65,7 +66,7 @@ function clientOptions(options: CallOptions = {}): ClientOptions {
   checkKeys(options, ['signal', 'timeoutMs', 'body'], "a call's options");
   const { signal, timeoutMs = 0, body } = options;
   if (signal?.aborted === true)
-    throw new Fault('RN-CLI-003', 'interrupted', { effect: 'Nothing was sent.', changedNothing: true });
+    throw new Fault(ERROR_CODE.interrupted, 'interrupted', { effect: 'Nothing was sent.', changedNothing: true });
   return { timeoutMs, ...(signal && { signal }), ...(body !== undefined && { body: chunksOf(body) }) };
 }
 
@@ -76,11 +77,11 @@ function clientOptions(options: CallOptions = {}): ClientOptions {
 function chunksOf(body: NonNullable<CallOptions['body']>): AsyncIterable<Uint8Array> {
   if (typeof body === 'string' || body instanceof Uint8Array) return Readable.from([Buffer.from(body)]);
   if (!(Symbol.asyncIterator in Object(body)))
-    throw new Fault('RN-AGENT-008', 'a body must be a string, a Uint8Array or a stream of bytes', {
+    throw new Fault(ERROR_CODE.invalidRequest, 'a body must be a string, a Uint8Array or a stream of bytes', {
       next: 'Convert it, for example with `blob.stream()`.',
     });
   if (usedBodies.has(body) || Readable.isDisturbed(body as Readable))
-    throw new Fault('RN-AGENT-008', 'this body was already read, or passed to another call', {
+    throw new Fault(ERROR_CODE.invalidRequest, 'this body was already read, or passed to another call', {
       next: 'Open the stream again for each attempt.',
     });
   usedBodies.add(body);

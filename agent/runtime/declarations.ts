@@ -35,6 +35,6 @@ export async function findDeclaration<Section extends NamedSection>(
 }
 
 export async function allErrors(features: readonly Feature[]): Promise<Readonly<Record<string, FaultEntry>>> {
-  const declared = (await Promise.all(features.map(contractOf))).flatMap(({ errors = {} }) => Object.entries(errors));
-  return { ...catalogue, ...Object.fromEntries(declared) };
+  const declared = (await Promise.all(features.map(contractOf))).flatMap(({ errors = {} }) => Object.values(errors));
+  return { ...catalogue, ...Object.fromEntries(declared.map((error) => [error.code, error])) };
 }

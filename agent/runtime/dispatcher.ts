@@ -12,6 +12,7 @@ import { authorize, isDeclared } from '#agent/platform/policy/roles.ts';
 import { refusalOfWrite } from '#agent/platform/policy/safeguards.ts';
 import { touchOf } from '#agent/platform/policy/touches.ts';
 import { assert } from '#core/errors/assert.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { DataLoss } from '#core/errors/loss.ts';
 import { requestingAs } from '#mesh/driver/requester.ts';
@@ -51,9 +52,13 @@ export class Dispatcher {
    */
   admit(method: Method, principal: Principal): void {
     if (!isDeclared(method.spec))
-      throw new Fault('RN-MESH-131', `${method.name} does not declare its effects, so nobody may call it`, {
-        next: 'This is a bug in roboNet. Please report it.',
-      });
+      throw new Fault(
+        ERROR_CODE.operatorNotPermitted,
+        `${method.name} does not declare its effects, so nobody may call it`,
+        {
+          next: 'This is a bug in roboNet. Please report it.',
+        },
+      );
     if (method.section === 'api') authorize(principal, method.spec);
   }
 
@@ -64,9 +69,13 @@ export class Dispatcher {
   refuseRemote(name: string, from: string): void {
     const device = this.#parts.remoteName(from);
     if (device !== undefined)
-      throw new Fault('RN-MESH-030', `${device} is a remote device, and may not call ${name} on other members`, {
-        next: 'Run this on a node at the main site, or on your own computer.',
-      });
+      throw new Fault(
+        ERROR_CODE.nodeNotPermitted,
+        `${device} is a remote device, and may not call ${name} on other members`,
+        {
+          next: 'Run this on a node at the main site, or on your own computer.',
+        },
+      );
   }
 
   /**

@@ -1,5 +1,6 @@
 /** `robonet explain [CODE]`. */
 import type { Feature } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -53,7 +54,7 @@ export async function explain(
   if (text === undefined) {
     const suggestion = nearest(code, [...Object.keys(faults), ...refusalCodes, ...eventCodes.keys()]);
     throw new Fault(
-      'RN-AGENT-013',
+      ERROR_CODE.unknownErrorCode,
       `unknown code '${printable(code)}'${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`,
     );
   }

@@ -10,7 +10,8 @@ import { defineErrors, Fault } from '#core/errors/fault.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 
 const errors = defineErrors({
-  'RN-SAMPLE-001': {
+  full: {
+    code: 'RN-SAMPLE-001',
     title: 'full',
     why: 'A test.',
     effect: 'Nothing was stored.',
@@ -57,7 +58,7 @@ const contract = {
 };
 const seen: string[] = [];
 const fail = () => {
-  throw new Fault(errors['RN-SAMPLE-001'], 'no room');
+  throw new Fault(errors.full, 'no room');
 };
 const NOTES = [
   { id: 'notes:a', text: 'the notes of a' },

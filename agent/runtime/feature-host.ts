@@ -33,6 +33,7 @@ import { FeatureStore } from '#agent/platform/store/store.ts';
 import { WorkloadRegistry } from '#agent/platform/workloads/registry.ts';
 import { type MeshClock, systemClock } from '#agent/platform/time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { findDeclaration } from './declarations.ts';
@@ -320,13 +321,13 @@ export class FeatureHost {
 
   async #checkRole(name: string, principal: Principal): Promise<void> {
     const route = await this.#routeApi(name);
-    if (route === undefined) throw new Fault('RN-AGENT-008', `no method ${name}`);
+    if (route === undefined) throw new Fault(ERROR_CODE.invalidRequest, `no method ${name}`);
     authorize(principalFor(principal, name), route.spec);
   }
 
   async #lossesOf(name: string, input: unknown, { principal, signal }: PolicyContext): Promise<readonly DataLoss[]> {
     const declared = await findDeclaration(this.#environment.features, 'api', name);
-    if (declared === undefined) throw new Fault('RN-AGENT-008', `no method ${name}`);
+    if (declared === undefined) throw new Fault(ERROR_CODE.invalidRequest, `no method ${name}`);
     const method = { section: 'api', name, spec: declared.spec } as const;
     const context = { principal: principalFor(principal, name), signal };
     this.#dispatcher.admit(method, context.principal);
@@ -427,7 +428,7 @@ export class FeatureHost {
 
   async #start(feature: Feature): Promise<AnyService> {
     await this.#nodeStarted;
-    if (this.#stopping.signal.aborted) throw new Fault('RN-AGENT-001', 'the agent is stopping');
+    if (this.#stopping.signal.aborted) throw new Fault(ERROR_CODE.agentNotRunning, 'the agent is stopping');
     const attempt = new AbortController();
     const signal = AbortSignal.any([this.#stopping.signal, attempt.signal]);
     setMaxListeners(0, signal);

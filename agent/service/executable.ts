@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { UNIT_PATH } from '#agent/platform/host/paths.ts';
 import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { supervisorPid } from '#agent/service/supervisor-pid.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -48,7 +49,7 @@ export function copyThisProgram(path: string): void {
     replaceFile(path, readFileSync(process.execPath), 0o755);
     chmodSync(path, 0o755);
   } catch (error) {
-    throw new Fault('RN-AGENT-011', `${path} could not be written: ${messageOf(error)}`, {
+    throw new Fault(ERROR_CODE.systemctlFailed, `${path} could not be written: ${messageOf(error)}`, {
       cause: error,
       next: `Check that ${dirname(path)} is writable and has 100 MB free.`,
     });

@@ -27,6 +27,7 @@ import { previousPath } from '#provisioner/plan/gate.ts';
 import { packagedUnitPath, volumePool } from '#provisioner/target/paths.ts';
 import { unitText } from '#provisioner/plan/unit.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -127,7 +128,7 @@ export async function startService(): Promise<void> {
   } catch (error) {
     const end = lastEnd(RUN_DIRECTORY);
     if (end === undefined) throw error;
-    throw new Fault('RN-AGENT-011', `the agent did not start: ${endWords(end)}`, {
+    throw new Fault(ERROR_CODE.systemctlFailed, `the agent did not start: ${endWords(end)}`, {
       cause: error,
       effect: 'The agent is not running.',
       next: end.next,
@@ -218,7 +219,7 @@ async function performStep(step: ServiceStep): Promise<void> {
       const { status, stderr } = systemctl(step.arguments);
       if (status !== 0 && !step.optional)
         throw new Fault(
-          'RN-AGENT-011',
+          ERROR_CODE.systemctlFailed,
           `systemctl ${step.arguments.join(' ')} exited with code ${String(status)}: ${stderr.trim().split('\n')[0] ?? ''}`,
         );
       return;
@@ -259,7 +260,7 @@ async function until(condition: () => boolean, otherwise: string): Promise<void>
   const deadline = systemClock.mono() + STOP_MS_MAX;
   while (!condition()) {
     if (systemClock.mono() > deadline)
-      throw new Fault('RN-AGENT-011', `${otherwise} within ${String(STOP_MS_MAX / 1_000)} s`);
+      throw new Fault(ERROR_CODE.systemctlFailed, `${otherwise} within ${String(STOP_MS_MAX / 1_000)} s`);
     await systemClock.sleep(POLL_MS);
   }
 }
@@ -272,5 +273,5 @@ function cleanEnvironment(): NodeJS.ProcessEnv {
 /** Throws unless this process runs as root. */
 export function requireRoot(): void {
   const uid = process.getuid?.();
-  if (uid !== 0) throw new Fault('RN-AGENT-010', `user ${String(uid)} may not change the agent's service`);
+  if (uid !== 0) throw new Fault(ERROR_CODE.rootRequired, `user ${String(uid)} may not change the agent's service`);
 }

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 import { PID_PATH, supervisorPid } from '#agent/service/supervisor-pid.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nextBackoffMs } from '#core/time/backoff.ts';
@@ -45,7 +46,7 @@ export async function supervise({ command, gate, pidPath, logDirectory, signal }
   };
   const running = supervisorPid(pidPath);
   if (running !== undefined && running !== process.pid)
-    throw new Fault('RN-AGENT-004', `process ${String(running)} already supervises an agent`);
+    throw new Fault(ERROR_CODE.agentAlreadyRunning, `process ${String(running)} already supervises an agent`);
   mkdirSync(dirname(pidPath), { recursive: true, mode: 0o750 });
   mkdirSync(logDirectory, { recursive: true, mode: 0o700 });
   writeFileSync(pidPath, `${String(process.pid)}\n`, { mode: 0o644 });

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { UNIT_PATH } from '#agent/platform/host/paths.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { systemctl } from './plan.ts';
 import { hasSystemd, isServiceRunning, perform, requireRoot, restartService } from './service.ts';
@@ -15,7 +16,10 @@ export async function allowAgentWrites(folder: string, restarts: boolean, note: 
   if (!hasSystemd() || !(await isServiceRunning())) return;
   const mountPoint = mountPointOf(realpathSync(folder));
   if (/[\p{Cc}"\\]/u.test(mountPoint))
-    throw new Fault('RN-CLI-001', 'the path of the disk has a quote, a backslash or a control character');
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      'the path of the disk has a quote, a backslash or a control character',
+    );
   const { path, text } = dropInFor(mountPoint);
   if (!existsSync(path)) {
     requireRoot();

@@ -1,6 +1,7 @@
 /** Runs jobs while workers, the coordinator and the log's leader are killed, and compares every result that a client ever saw. */
 import type { JobView } from '#agent/features/work/pools/contract.ts';
 import { NODES } from '#bench/loopback-mesh.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
 import type { KillFigures } from './figures.ts';
@@ -51,7 +52,7 @@ export async function measureKills(mesh: Mesh, count: number): Promise<KillFigur
     try {
       for await (const results of mesh.run(node, POOL, 'k', count)) note(results, delivered);
     } catch (error) {
-      if (!isFault(error, 'RN-AGENT-001') && !isFault(error, 'RN-POOL-003')) throw error;
+      if (!isFault(error, ERROR_CODE.agentNotRunning) && !isFault(error, ERROR_CODE.noPoolCoordinator)) throw error;
       process.stderr.write(`pools: the client moves on: ${error.message}\n`);
       await runAll((node + 1) % NODES.length);
     }

@@ -2,8 +2,9 @@ import { expect, test } from 'vitest';
 import { afterEarlierSteps, defineErrors, Fault, faultFromReport } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 
-const { 'RN-TEST-001': kind } = defineErrors({
-  'RN-TEST-001': {
+const { full: kind } = defineErrors({
+  full: {
+    code: 'RN-TEST-001',
     title: 'full',
     why: '',
     effect: 'The file is as it was.',

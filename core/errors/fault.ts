@@ -3,6 +3,7 @@
  * CODE` are generated from the catalogue.
  */
 import { catalogue } from '#core/errors/catalogue.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
 import { type DataLoss, parseLosses } from '#core/errors/loss.ts';
@@ -14,12 +15,11 @@ export interface DeclaredError extends FaultEntry {
   readonly code: `RN-${string}`;
 }
 
-export function defineErrors<Code extends DeclaredError['code']>(
-  entries: Readonly<Record<Code, FaultEntry>>,
-): Readonly<Record<Code, DeclaredError>> {
-  return Object.fromEntries(
-    Object.entries<FaultEntry>(entries).map(([code, entry]) => [code, { ...entry, code }]),
-  ) as Record<Code, DeclaredError>;
+/** Declares a feature's faults, each under a name that says what went wrong. */
+export function defineErrors<Name extends string>(
+  entries: Readonly<Record<Name, DeclaredError>>,
+): Readonly<Record<Name, DeclaredError>> {
+  return entries;
 }
 
 /**
@@ -118,5 +118,8 @@ export function faultFromReport(report: unknown): Fault {
       message,
       { losses },
     );
-  return new Fault('RN-AGENT-009', `the agent reports ${code === '' ? 'an error' : code}: ${message}`);
+  return new Fault(
+    ERROR_CODE.agentResponseUnreadable,
+    `the agent reports ${code === '' ? 'an error' : code}: ${message}`,
+  );
 }

@@ -5,6 +5,7 @@
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { bytesEqual } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, type FaultCode, isFault } from '#core/errors/fault.ts';
 
 /** The fields of `fs.Stats` that are used. */
@@ -88,7 +89,10 @@ export function replaceFile(
   });
   const back = readWholeFile(path, contents.length, calls);
   if (back === undefined || !bytesEqual(back, contents))
-    throw new Fault('RN-MESH-103', `${path} read back differs from the ${String(contents.length)} bytes written`);
+    throw new Fault(
+      ERROR_CODE.diskDataCorrupted,
+      `${path} read back differs from the ${String(contents.length)} bytes written`,
+    );
 }
 
 /** Remove a file if it is there; a folder in its place is a fault. */
@@ -138,7 +142,10 @@ export function openForAppend(path: string, calls: DiskCalls = fs): number {
 export function readAll(path: string, descriptor: number, bytesMax: number, calls: DiskCalls = fs): Uint8Array {
   const { size } = calls.fstatSync(descriptor);
   if (size > bytesMax)
-    throw new Fault('RN-MESH-104', `${path} has ${String(size)} bytes; the limit is ${String(bytesMax)}`);
+    throw new Fault(
+      ERROR_CODE.stateFileTooLarge,
+      `${path} has ${String(size)} bytes; the limit is ${String(bytesMax)}`,
+    );
   const bytes = new Uint8Array(size);
   let offset = 0;
   while (offset < size) {
@@ -195,9 +202,9 @@ export function diskRefusalOf(error: unknown): string | undefined {
 }
 
 function faultFor(verb: 'read' | 'write', code: string): FaultCode {
-  if (code === 'ENOSPC' || code === 'EDQUOT') return 'RN-MESH-106';
-  if (code === 'ELOOP' || code === 'ENOTDIR' || code === 'EISDIR') return 'RN-MESH-101';
-  return verb === 'read' ? 'RN-MESH-105' : 'RN-MESH-102';
+  if (code === 'ENOSPC' || code === 'EDQUOT') return ERROR_CODE.diskFull;
+  if (code === 'ELOOP' || code === 'ENOTDIR' || code === 'EISDIR') return ERROR_CODE.stateFileNotRegular;
+  return verb === 'read' ? ERROR_CODE.stateFileUnreadable : ERROR_CODE.stateFileUnwritable;
 }
 
 /**
@@ -224,7 +231,7 @@ function refuseUnlessPlain(path: string, calls: DiskCalls): void {
 }
 
 function notPlain(path: string, expected: string): Fault {
-  return new Fault('RN-MESH-101', `${path} is not ${expected}, or is a link`);
+  return new Fault(ERROR_CODE.stateFileNotRegular, `${path} is not ${expected}, or is a link`);
 }
 
 function lstatOrNothing(path: string, calls: DiskCalls): FileStat | undefined {

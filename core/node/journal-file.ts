@@ -8,6 +8,7 @@ import type { Checksum } from '#core/journal/record.ts';
 import { encodeBatches } from '#core/journal/record.ts';
 import { type Recovery, recoverJournal, salvageRecords } from '#core/journal/recovery.ts';
 import { concat } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import {
   type DiskCalls,
@@ -140,7 +141,8 @@ export class JournalFile {
       if (this.#closed || descriptor !== this.#descriptor) this.#calls.closeSync(descriptor);
       else if (error === null && end === this.#bytes) this.#unsynced = false;
       if (this.#closed) return;
-      if (error !== null) this.#fault ??= new Fault('RN-MESH-102', `${this.path} cannot be written`, { cause: error });
+      if (error !== null)
+        this.#fault ??= new Fault(ERROR_CODE.stateFileUnwritable, `${this.path} cannot be written`, { cause: error });
       if (this.#waiting.length > 0) this.#commitGroup();
       for (const done of waiting) done(this.#fault);
     };
@@ -201,7 +203,7 @@ export class JournalFile {
       if (this.#fault === undefined) this.sync();
     } finally {
       this.#closeDescriptor();
-      this.#fault ??= new Fault('RN-MESH-102', `${this.path} has been closed`);
+      this.#fault ??= new Fault(ERROR_CODE.stateFileUnwritable, `${this.path} has been closed`);
     }
   }
 
@@ -211,7 +213,9 @@ export class JournalFile {
       attempt('write', this.path, action);
     } catch (error) {
       this.#fault =
-        error instanceof Fault ? error : new Fault('RN-MESH-102', `${this.path} cannot be written`, { cause: error });
+        error instanceof Fault
+          ? error
+          : new Fault(ERROR_CODE.stateFileUnwritable, `${this.path} cannot be written`, { cause: error });
       throw error;
     }
   }

@@ -4,6 +4,7 @@
  */
 import { nextBackoffMs } from '#core/time/backoff.ts';
 import type { Stand } from '#mesh/federation/backing.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { createRng } from '#core/random/random.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -333,7 +334,7 @@ export class BorderKeeper {
     const job = this.jobs.get(content.job);
     const done =
       job === undefined
-        ? Promise.reject(new Fault('RN-MESH-082', content.job))
+        ? Promise.reject(new Fault(ERROR_CODE.unknownFederatedMesh, content.job))
         : job(content.body, {
             id: letter.id,
             mayHaveBegun: this.#begun.has(key),

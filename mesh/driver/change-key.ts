@@ -1,4 +1,5 @@
 /** Rotates a running node's key, or recovers an identity whose device is lost. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { ReadIdentity } from '#mesh/hcth/identity-document.ts';
 import { aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
@@ -37,7 +38,7 @@ export async function changeKey(node: KeyOwner, order: RotationOrder): Promise<R
   // A newer identity document lists all rotations. Without one, a member must have confirmed that the local key log is current.
   const log = keeper.newer(document?.established ?? null);
   const fault = log === null ? swarm.rotationFault() : undefined;
-  if (fault !== undefined) throw new Fault('RN-MESH-062', fault);
+  if (fault !== undefined) throw new Fault(ERROR_CODE.rotationUnsafe, fault);
   const before = log ?? keeper.identity.established;
   keeper.plan(nextKey, before);
   const answer = { rotation: before.rotations + 1, aid: swarm.self.text };
@@ -60,10 +61,10 @@ async function takeOver(node: KeyOwner, document: ReadIdentity, { nextKey, dryRu
   const { keeper, state } = node;
   const { established } = document;
   if (nextKey === null)
-    throw new Fault('RN-MESH-061', `recovering ${fingerprintOf(established.aid)} needs its next key`);
+    throw new Fault(ERROR_CODE.nextKeyMissing, `recovering ${fingerprintOf(established.aid)} needs its next key`);
   const { self, state: standing } = node.status();
   if (standing !== 'unjoined' || state === null)
-    throw new Fault('RN-MESH-064', `this machine is ${self.fingerprint}, ${standing}`);
+    throw new Fault(ERROR_CODE.identityInUse, `this machine is ${self.fingerprint}, ${standing}`);
   const begun = keeper.holds(nextKey);
   if (!begun) keeper.plan(nextKey, established);
   const answer = { rotation: established.rotations + 1, aid: aidText(established.aid) };

@@ -1,4 +1,5 @@
 /** Assembles a running node from its lifecycle and the services on top: store, streams, topics, approvals and federation. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import { NodeStore } from '#mesh/driver/store/node-store.ts';
@@ -172,7 +173,7 @@ class RunningNode extends MeshCommands implements MeshNode {
 
   status(): StatusView {
     const status = this.#lifecycle.status();
-    if (status === undefined) throw new Fault('RN-MESH-032', 'the node is not running');
+    if (status === undefined) throw new Fault(ERROR_CODE.nodeStopped, 'the node is not running');
     return status;
   }
 
@@ -198,7 +199,7 @@ class RunningNode extends MeshCommands implements MeshNode {
   async found(options: FoundOptions): Promise<StatusView> {
     if (this.#env.clock.rate !== 1 && options.trustProfile !== 'lab')
       throw new Fault(
-        'RN-MESH-031',
+        ERROR_CODE.clockRateNeedsLabProfile,
         `clock rate ${this.#env.clock.rate} with the trust profile ${options.trustProfile}`,
       );
     await this.command({ kind: 'found', options });
@@ -242,7 +243,7 @@ class RunningNode extends MeshCommands implements MeshNode {
     await this.#lifecycle.restarting;
     this.#lifecycle.requireDisk();
     const keeper = this.#identityKeeper();
-    if (this.#loop.swarm === null) throw new Fault('RN-MESH-032', 'the node is not running');
+    if (this.#loop.swarm === null) throw new Fault(ERROR_CODE.nodeStopped, 'the node is not running');
     const owner = {
       keeper,
       swarm: this.#loop.swarm,
@@ -261,7 +262,8 @@ class RunningNode extends MeshCommands implements MeshNode {
 
   async #identityParts(aidOrName: string | null): Promise<IdentityParts> {
     if (this.status().mesh !== null) return this.command<IdentityParts>({ kind: 'identity-document', who: aidOrName });
-    if (aidOrName !== null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh and knows no other identity');
+    if (aidOrName !== null)
+      throw new Fault(ERROR_CODE.notInMesh, 'this node belongs to no mesh and knows no other identity');
     return {
       established: this.#identityKeeper().identity.established,
       name: this.#lifecycle.facts.name,
@@ -272,7 +274,7 @@ class RunningNode extends MeshCommands implements MeshNode {
   }
 
   #identityKeeper(): IdentityKeeper {
-    if (this.#lifecycle.storage.keeper === null) throw new Fault('RN-MESH-032', 'the node is not running');
+    if (this.#lifecycle.storage.keeper === null) throw new Fault(ERROR_CODE.nodeStopped, 'the node is not running');
     return this.#lifecycle.storage.keeper;
   }
 
@@ -282,13 +284,14 @@ class RunningNode extends MeshCommands implements MeshNode {
 
   highRiskRequest(typed: string): CommandView {
     const found = this.#loop.swarm?.request(typed);
-    if (found === undefined) throw new Fault('RN-MESH-073', `no request, or more than one, begins with "${typed}"`);
+    if (found === undefined)
+      throw new Fault(ERROR_CODE.unknownApprovalRequest, `no request, or more than one, begins with "${typed}"`);
     return found;
   }
 
   policy(): PolicyView {
     const policy = this.#loop.swarm?.policy();
-    if (policy == null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
+    if (policy == null) throw new Fault(ERROR_CODE.notInMesh, 'this node belongs to no mesh');
     return policy;
   }
 

@@ -110,7 +110,7 @@ export class EffectLoop {
       const refusal = this.#host.refusalOf(command);
       if (refusal !== undefined) return reject(refusal);
       if (!this.#host.isRunning() || this.swarm === null)
-        return reject(new Fault('RN-MESH-032', 'the node is not running'));
+        return reject(new Fault(ERROR_CODE.nodeStopped, 'the node is not running'));
       const id = this.#pending.add({ verb: null, resolve, reject });
       this.#commands.push({ kind: 'command', id, command, requester: currentRequester() });
       if (this.#commands.length === 1) process.nextTick(this.#decide);
@@ -126,7 +126,7 @@ export class EffectLoop {
     return new Promise((resolve, reject: (error: unknown) => void) => {
       const swarm = this.swarm;
       if (this.offline !== undefined) return reject(this.offline);
-      if (swarm === null) return reject(new Fault('RN-MESH-032', 'the node is not running'));
+      if (swarm === null) return reject(new Fault(ERROR_CODE.nodeStopped, 'the node is not running'));
       const id = this.#pending.add({ verb, resolve, reject });
       this.#perform(swarm.ask(id, aidOrName, verb, question, timeoutMs, this.#now()));
     });
@@ -137,7 +137,7 @@ export class EffectLoop {
     this.#commands.length = 0;
     this.#turn = null;
     for (const { reject } of this.#pending.takeAll())
-      reject(typeof why === 'string' ? new Fault('RN-MESH-032', why) : why);
+      reject(typeof why === 'string' ? new Fault(ERROR_CODE.nodeStopped, why) : why);
   }
 
   #now(): Instant {
@@ -237,7 +237,7 @@ export class EffectLoop {
     if (answer !== undefined && reader.atEnd) pending.resolve(answer as never);
     else
       pending.reject(
-        new Fault('RN-MESH-022', 'the response cannot be read; check that both agents are the same version'),
+        new Fault(ERROR_CODE.peerRefused, 'the response cannot be read; check that both agents are the same version'),
       );
   }
 

@@ -1,5 +1,6 @@
 /** The agent's federation interface on any member. It reads the log locally, and asks the gateway for live state. */
 import { hex } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { BORDER_LIMITS } from '#mesh/border/limits.ts';
@@ -44,17 +45,18 @@ export class FederationService implements Federation {
    */
   readonly onView = (): Uint8Array => {
     const { border } = this.#keeper;
-    if (border === null) throw new Fault('RN-MESH-019', 'this node is not the gateway');
+    if (border === null) throw new Fault(ERROR_CODE.noQuorum, 'this node is not the gateway');
     const sites = Object.fromEntries(border.readings().map((reading) => [reading.aid, liveView(reading)]));
     return encodeAnswer({ sites, applicants: border.applicants() } satisfies Live);
   };
 
   /** Handles `site.card` on the leader: returns the mesh's federation identity, creating it if there is none. */
   readonly onCard = async (): Promise<Uint8Array> => {
-    if (!this.#port.leads()) throw new Fault('RN-MESH-019', 'this node does not lead');
+    if (!this.#port.leads()) throw new Fault(ERROR_CODE.noQuorum, 'this node does not lead');
     if (!(await this.#keeper.seats.areSeated())) await this.#keeper.seats.seat();
     const site = this.#sites.seats?.site;
-    if (site === undefined) throw new Fault('RN-MESH-081', 'the voters did not agree on the federation signing keys');
+    if (site === undefined)
+      throw new Fault(ERROR_CODE.federationNotSigned, 'the voters did not agree on the federation signing keys');
     return site;
   };
 
@@ -70,14 +72,18 @@ export class FederationService implements Federation {
     const by = parseAid(from);
     const way = this.#keeper.border?.wayTo(to);
     if (!fields.sound || by === undefined || way === undefined)
-      throw new Fault('RN-MESH-082', 'the gateway has no route to that mesh');
+      throw new Fault(ERROR_CODE.unknownFederatedMesh, 'the gateway has no route to that mesh');
     // Refuse here, because the log would reject the entry but still store it.
     const next = this.#sites.known.get(aidText(way[1] ?? to));
     if (next !== undefined && next.waiting.length >= FEDERATION_LIMITS.messagesWaitingMax)
-      throw new Fault('RN-MESH-084', `${next.waiting.length} messages are already queued for ${next.name}`, {
-        effect: 'Nothing was sent.',
-        changedNothing: true,
-      });
+      throw new Fault(
+        ERROR_CODE.federatedJobFailed,
+        `${next.waiting.length} messages are already queued for ${next.name}`,
+        {
+          effect: 'Nothing was sent.',
+          changedNothing: true,
+        },
+      );
     const id = this.#port.entropy(SITE_MESSAGE_ID_BYTES);
     await this.#port.enter({ kind: 'site-ask', letter: { way, id, content: { kind: 'ask', job, body: args } }, by });
     return id;
@@ -124,7 +130,7 @@ export class FederationService implements Federation {
   ): Promise<Uint8Array> {
     const gateway = this.#port.nodes().find(({ leader }) => leader);
     if (gateway === undefined)
-      throw new Fault('RN-MESH-019', 'the mesh has no leader at the moment, so it has no federation gateway');
+      throw new Fault(ERROR_CODE.noQuorum, 'the mesh has no leader at the moment, so it has no federation gateway');
     return gateway.self ? own(body, gateway.aid) : (await this.#port.call(gateway.aid, verb, body, ASK_MS)).slice();
   }
 
@@ -150,7 +156,7 @@ export class FederationService implements Federation {
 
   async card(doors: readonly string[]): Promise<string> {
     const name = this.#port.mesh()?.name;
-    if (name === undefined) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
+    if (name === undefined) throw new Fault(ERROR_CODE.notInMesh, 'this node belongs to no mesh');
     const aid = await this.#atGateway('site.card', new Uint8Array(0), this.onCard);
     return cardText(this.#port.crypto, { aid, name, doors });
   }
@@ -160,12 +166,15 @@ export class FederationService implements Federation {
     if (card !== undefined) return card;
     const fingerprint = parseFingerprint(typed);
     if (fingerprint === undefined)
-      throw new Fault('RN-MESH-083', `"${typed.slice(0, 24)}…" is neither a card nor a fingerprint`);
+      throw new Fault(ERROR_CODE.invalidFederationCard, `"${typed.slice(0, 24)}…" is neither a card nor a fingerprint`);
     const { applicants } = await this.#live();
     const applicant = applicants.find((known) => known.fingerprint === fingerprint);
     const aid = applicant === undefined ? undefined : parseAid(applicant.aid);
     if (applicant === undefined || aid === undefined)
-      throw new Fault('RN-MESH-082', `no mesh with the fingerprint ${fingerprint} has asked to federate`);
+      throw new Fault(
+        ERROR_CODE.unknownFederatedMesh,
+        `no mesh with the fingerprint ${fingerprint} has asked to federate`,
+      );
     return { aid, name: applicant.name, doors: [] };
   }
 
@@ -179,7 +188,7 @@ export class FederationService implements Federation {
 
   #known(name: string): Site {
     const site = findSite(this.#sites, name);
-    if (site === undefined) throw new Fault('RN-MESH-082', `no mesh is called "${name}" here`);
+    if (site === undefined) throw new Fault(ERROR_CODE.unknownFederatedMesh, `no mesh is called "${name}" here`);
     return site;
   }
 
@@ -195,7 +204,7 @@ export class FederationService implements Federation {
     );
     const aid = parseAid(found[0]?.aid ?? '');
     if (aid === undefined)
-      throw new Fault('RN-MESH-082', `no mesh is called "${name}" here or in the federated meshes`);
+      throw new Fault(ERROR_CODE.unknownFederatedMesh, `no mesh is called "${name}" here or in the federated meshes`);
     return aid;
   }
 
@@ -207,7 +216,7 @@ export class FederationService implements Federation {
         : [...this.#sites.asked.values()].filter((request) => request.id.startsWith(wanted));
     const [request] = found;
     if (request === undefined || found.length > 1)
-      throw new Fault('RN-MESH-073', `no request, or more than one, begins with "${id}"`);
+      throw new Fault(ERROR_CODE.unknownApprovalRequest, `no request, or more than one, begins with "${id}"`);
     return this.#askedView(request);
   }
 

@@ -5,6 +5,7 @@
 import * as fs from 'node:fs';
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { DiskCalls } from '#core/node/disk.ts';
 import type { Entropy } from '#core/random/random.ts';
@@ -67,7 +68,7 @@ export class IdentityKeeper {
     const { established, nextSeed } = this.#identity;
     if (nextSeed === null)
       throw new Fault(
-        'RN-MESH-061',
+        ERROR_CODE.nextKeyMissing,
         `the next key of ${fingerprintOf(established.aid)} is ${placeWords(this.nextKey)}`,
       );
     return nextKeyText(this.#crypto, established.aid, established.rotations + 1, nextSeed);
@@ -77,7 +78,7 @@ export class IdentityKeeper {
   async letNextKeyGo(digest: string, place: NextKeyPlace): Promise<void> {
     if (digest !== this.nextKey.digest)
       throw new Fault(
-        'RN-MESH-060',
+        ERROR_CODE.wrongNextKey,
         `the key with the digest ${digest.slice(0, 16)}… is not the next key of this machine`,
         {
           effect: 'Nothing was deleted.',
@@ -94,10 +95,13 @@ export class IdentityKeeper {
    */
   plan(given: NextKey | null, log: Established = this.#identity.established): Uint8Array {
     const wrong = given === null ? undefined : nextKeyFault(this.#crypto, log, given);
-    if (wrong !== undefined) throw new Fault('RN-MESH-060', wrong);
+    if (wrong !== undefined) throw new Fault(ERROR_CODE.wrongNextKey, wrong);
     const seed = given?.seed ?? this.#identity.nextSeed;
     if (seed === null)
-      throw new Fault('RN-MESH-061', `the next key of ${fingerprintOf(log.aid)} is ${placeWords(this.nextKey)}`);
+      throw new Fault(
+        ERROR_CODE.nextKeyMissing,
+        `the next key of ${fingerprintOf(log.aid)} is ${placeWords(this.nextKey)}`,
+      );
     return seed;
   }
 
@@ -124,7 +128,10 @@ export class IdentityKeeper {
   async #rotate(before: Established, seed: Uint8Array, old: Identity['signKey'] | null): Promise<RotationDone> {
     const rotated = rotateIdentity(this.#crypto, before, seed, old, this.#entropy(ROTATION_RANDOM_BYTES));
     if (rotated.kind === 'refused')
-      throw new Fault(rotated.because === 'worn-out' ? 'RN-MESH-063' : 'RN-MESH-060', rotated.why);
+      throw new Fault(
+        rotated.because === 'worn-out' ? ERROR_CODE.rotationsExhausted : ERROR_CODE.wrongNextKey,
+        rotated.why,
+      );
     await this.#store(rotated.identity, 'keep former');
     return { event: rotated.event, number: rotated.identity.established.rotations };
   }

@@ -5,6 +5,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type DiskCalls, moveAside } from '#core/node/disk.ts';
 import { openTwoSlot } from '#core/node/two-slot-file.ts';
@@ -75,7 +76,7 @@ export async function openOrCreateIdentity(
       files.updateCopy(file);
       return { identity: outcome.identity, origin: 'opened', mismatch: null, isRestored };
     case 'corrupt':
-      throw new Fault('RN-MESH-002', `${files.path} cannot be opened: ${outcome.why}`);
+      throw new Fault(ERROR_CODE.identityFileUnreadable, `${files.path} cannot be opened: ${outcome.why}`);
     case 'wrong-hardware': {
       files.eraseCopy();
       moveAside(files.path, freeName(`${files.path}.other-hardware`, calls), calls);
@@ -177,7 +178,7 @@ export function startIncarnation(
     });
   if (decision.kind !== 'start')
     throw new Fault(
-      'RN-MESH-001',
+      ERROR_CODE.stateDirectoryUnwritable,
       `the incarnation of this start cannot be decided: ${decision.kind === 'refuse' ? decision.why : 'nothing is readable'}`,
     );
   const nonce = entropy(16);
@@ -195,7 +196,8 @@ export function startIncarnation(
   });
   state.persist([{ kind: 'statement', record: packStatement(bootObject), durable: true }]);
   const boot = decodeBoot(bootObject.body);
-  if (boot === undefined) throw new Fault('RN-MESH-001', 'the boot event of this start does not decode');
+  if (boot === undefined)
+    throw new Fault(ERROR_CODE.stateDirectoryUnwritable, 'the boot event of this start does not decode');
   return {
     local: { aid: established.aid, text: aidText(established.aid), signKey, staticKey, established, bootObject, boot },
     why: decision.why,

@@ -3,6 +3,7 @@
  * the node must not promise what it cannot remember.
  */
 import * as fs from 'node:fs';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { DiskCalls } from '#core/node/disk.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -204,7 +205,10 @@ export class NodeLifecycle {
   #checkClockRate(): void {
     const profile = this.loop.swarm?.status().mesh?.trustProfile;
     if (this.#env.clock.rate === 1 || profile === undefined || profile === 'lab') return;
-    throw new Fault('RN-MESH-031', `clock rate ${this.#env.clock.rate} in a mesh of the trust profile ${profile}`);
+    throw new Fault(
+      ERROR_CODE.clockRateNeedsLabProfile,
+      `clock rate ${this.#env.clock.rate} in a mesh of the trust profile ${profile}`,
+    );
   }
 
   /** Releases all resources. Resolves when the port is free. */

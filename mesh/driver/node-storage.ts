@@ -1,5 +1,6 @@
 /** Opens a node's state folder and identity, finishes changes that a power cut interrupted, and starts incarnations from them. */
 import { bytesEqual } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { type DiskCalls, ensureDirectory } from '#core/node/disk.ts';
 import { createRng } from '#core/random/random.ts';
@@ -69,7 +70,9 @@ export class NodeStorage {
     } catch (error) {
       throw isFault(error)
         ? error
-        : new Fault('RN-MESH-001', `${folder} cannot be used: ${wordsOf(error)}`, { cause: error });
+        : new Fault(ERROR_CODE.stateDirectoryUnwritable, `${folder} cannot be used: ${wordsOf(error)}`, {
+            cause: error,
+          });
     }
     this.#state = state;
     this.#events.open(folder);

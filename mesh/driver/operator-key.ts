@@ -2,6 +2,7 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { existsSync, linkSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
@@ -29,9 +30,13 @@ export function parsePublicKey(text: string): Uint8Array {
     return new Uint8Array(Buffer.from(text.trim().slice('rnop1.'.length), 'base64url'));
   const ssh = text.trim().startsWith('ssh-') ? decodeOpenSshKey(text) : undefined;
   if (ssh !== undefined) return ssh.publicKey;
-  throw new Fault('RN-CLI-001', 'an operator key is "rnop1." followed by 43 characters, or an ssh-ed25519 public key', {
-    next: 'Its owner can print it with `robonet operator key`.',
-  });
+  throw new Fault(
+    ERROR_CODE.invalidCommandLine,
+    'an operator key is "rnop1." followed by 43 characters, or an ssh-ed25519 public key',
+    {
+      next: 'Its owner can print it with `robonet operator key`.',
+    },
+  );
 }
 
 /** Reads the invoking user's operator key. Returns null if the user has none. */
@@ -65,7 +70,7 @@ export function ensureOperatorKey(env: Environment): OperatorKey {
 /** Returns a signer for the invoking user's operator key. May prompt for the key's passphrase. */
 export async function operatorSigner(env: Environment): Promise<Signer> {
   const file = loadOperatorKey(env);
-  if (file === null) throw new Fault('RN-MESH-131', 'you have no operator key');
+  if (file === null) throw new Fault(ERROR_CODE.operatorNotPermitted, 'you have no operator key');
   return unlock(file, env);
 }
 
@@ -83,7 +88,9 @@ function withKeyFile<Result>(env: Environment, action: (path: string) => Result)
     try {
       return action(path);
     } catch (error) {
-      throw new Fault('RN-MESH-130', `cannot use the operator key ${path}: ${messageOf(error)}`, { cause: error });
+      throw new Fault(ERROR_CODE.operatorKeyUnavailable, `cannot use the operator key ${path}: ${messageOf(error)}`, {
+        cause: error,
+      });
     }
   });
 }

@@ -1,6 +1,7 @@
 /** Site signatures. Each voter holds a site signing key and signs only what the leader requests; the leader collects the signatures. */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { SignKey } from '#core/crypto/crypto.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { isBacked, signStand, type Stand } from '#mesh/federation/backing.ts';
@@ -47,7 +48,7 @@ export class SiteSigner {
     const keys = await this.#keys();
     const isAll =
       seats?.keys.length === keys.length && keys.every((key) => seats.keys.some((seat) => bytesEqual(seat, key)));
-    if (self === null || !isAll) throw new Fault('RN-MESH-081', 'the list is not that of all voters');
+    if (self === null || !isAll) throw new Fault(ERROR_CODE.federationNotSigned, 'the list is not that of all voters');
     return encodeFields({
       ...this.#word(signSiteKeys(crypto, this.#seat, body)),
       m: signSiteKeys(crypto, self.signKey, body),
@@ -61,7 +62,8 @@ export class SiteSigner {
     const fields = readFields(body);
     const stand = { line: fields.bytes('l', 32), to: fields.bytes('t', 32), challenge: fields.bytes('c', 32) };
     const isKnown = this.#port.sites()?.known.has(aidText(stand.to)) === true;
-    if (seats == null || !fields.sound || !isKnown) throw new Fault('RN-MESH-081', 'no such mesh is known here');
+    if (seats == null || !fields.sound || !isKnown)
+      throw new Fault(ERROR_CODE.federationNotSigned, 'no such mesh is known here');
     return encodeFields(this.#word(signStand(this.#port.crypto, this.#seat, seats, stand)));
   };
 
@@ -71,7 +73,7 @@ export class SiteSigner {
 
   #mustLead(from: string): void {
     if (!this.#port.nodes().some(({ aid, leader }) => leader && aid === from))
-      throw new Fault('RN-MESH-081', 'only the leader can sign for the mesh');
+      throw new Fault(ERROR_CODE.federationNotSigned, 'only the leader can sign for the mesh');
   }
 
   get #voters(): readonly string[] {

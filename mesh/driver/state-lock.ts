@@ -25,11 +25,11 @@ export function lockState(folder: string, calls: DiskCalls = fs): StateLock {
     const holder = read(path, calls);
     const [pid, started, boot] = (holder ?? '').split(' ');
     if (isAlive(Number(pid), started, boot)) {
-      throw new Fault('RN-MESH-029', `${folder} is in use by process ${pid ?? '?'}`);
+      throw new Fault(ERROR_CODE.stateDirectoryInUse, `${folder} is in use by process ${pid ?? '?'}`);
     }
     if (holder !== undefined) removeStale(path, holder, calls);
   }
-  throw new Fault('RN-MESH-029', `cannot lock ${path}`);
+  throw new Fault(ERROR_CODE.stateDirectoryInUse, `cannot lock ${path}`);
 }
 
 /** Creates the lock atomically, because a partly written one would look stale. */
@@ -70,9 +70,13 @@ function link(path: string, newPath: string, calls: DiskCalls): boolean {
     return true;
   } catch (error) {
     if (codeOf(error) === 'EEXIST') return false;
-    throw new Fault('RN-MESH-001', `${newPath} cannot be written: ${codeOf(error) ?? 'unknown error'}`, {
-      cause: error,
-    });
+    throw new Fault(
+      ERROR_CODE.stateDirectoryUnwritable,
+      `${newPath} cannot be written: ${codeOf(error) ?? 'unknown error'}`,
+      {
+        cause: error,
+      },
+    );
   }
 }
 

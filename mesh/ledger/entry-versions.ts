@@ -1,4 +1,5 @@
 /** The mesh version that each kind of log entry needs, and the entry that raises the version. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { encodeFields, readFields } from '#mesh/hcth/fields.ts';
 import { MESH_VERSION, MESH_VERSION_MAX } from '#mesh/wire/mesh-version.ts';
 
@@ -55,10 +56,13 @@ export function versionRefusal(
   version: number,
   needed: number,
   what: string,
-): { readonly code: 'RN-MESH-110'; readonly text: string } | undefined {
+): { readonly code: typeof ERROR_CODE.meshVersionTooOld; readonly text: string } | undefined {
   return version >= needed
     ? undefined
-    : { code: 'RN-MESH-110', text: `${what} needs mesh version ${needed}; this mesh is at version ${version}` };
+    : {
+        code: ERROR_CODE.meshVersionTooOld,
+        text: `${what} needs mesh version ${needed}; this mesh is at version ${version}`,
+      };
 }
 
 /** Why this agent cannot follow a mesh of that version; null if it can. */

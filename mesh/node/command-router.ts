@@ -1,4 +1,5 @@
 /** Routes commands to the layer that runs them. Every command gets exactly one reply. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { NEVER } from '#core/time/time.ts';
 import { findToken } from '#mesh/admission/invitation.ts';
 import { commandNameOf } from '#mesh/approvals/catalogue.ts';
@@ -84,15 +85,16 @@ export class CommandRouter {
         if (this.#node.mesh !== null)
           return this.#node.refuse(
             id,
-            'RN-MESH-004',
+            ERROR_CODE.alreadyInMesh,
             `this node belongs to the mesh "${this.#node.mesh.mesh.genesis.name}"`,
           );
         return this.#deps.joining.startJoin(id, command.options);
       case 'ping': {
         const peer = this.#node.findPeer(command.who);
-        if (peer === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${command.who}"`);
+        if (peer === undefined)
+          return this.#node.refuse(id, ERROR_CODE.unknownMember, `no member is called "${command.who}"`);
         return this.#deps.topology.withLink(peer, NEVER, (session) => {
-          if (session === null) this.#node.refuse(id, 'RN-MESH-023', `there is no link to ${command.who}`);
+          if (session === null) this.#node.refuse(id, ERROR_CODE.noLinkToPeer, `there is no link to ${command.who}`);
           else this.#deps.links.ping(session, id);
         });
       }
@@ -101,10 +103,10 @@ export class CommandRouter {
         if (mesh === null) {
           // `leave` also cancels a join in progress.
           if (command.kind === 'leave' && this.#deps.joining.joiner !== null) {
-            this.#deps.joining.endJoin({ code: 'RN-MESH-032', text: 'the join attempt was cancelled' });
+            this.#deps.joining.endJoin({ code: ERROR_CODE.nodeStopped, text: 'the join attempt was cancelled' });
             return this.#node.fx.reply({ id, kind: 'done', value: null });
           }
-          return this.#node.refuse(id, 'RN-MESH-005', 'this node belongs to no mesh');
+          return this.#node.refuse(id, ERROR_CODE.notInMesh, 'this node belongs to no mesh');
         }
         const leader = this.#node.peers.get(mesh.log.leader ?? '');
         if (
@@ -114,7 +116,7 @@ export class CommandRouter {
         )
           return this.#node.refuse(
             id,
-            'RN-MESH-112',
+            ERROR_CODE.cannotFinalizeUpgrade,
             `the leader, ${this.#node.nameOf(leader.text)}, runs an older agent`,
           );
         // Never forward a forwarded command, which could loop while leadership changes.
@@ -170,7 +172,7 @@ export class CommandRouter {
         if (tokenId === undefined)
           return this.#node.refuse(
             id,
-            'RN-MESH-033',
+            ERROR_CODE.invitationNotFound,
             `no invitation, or more than one, has an id that begins with "${command.tokenId}"`,
           );
         return this.#deps.proposals.decide(id, { kind: 'token-revoke', tokenId, by: this.#node.self.aid }, null);
@@ -229,7 +231,7 @@ export class CommandRouter {
       case 'request-entry': {
         const state = mesh.approvals.requests.get(command.request);
         if (state === undefined)
-          return this.#node.refuse(id, 'RN-MESH-073', `no request has the id "${command.request}"`);
+          return this.#node.refuse(id, ERROR_CODE.unknownApprovalRequest, `no request has the id "${command.request}"`);
         return this.#node.fx.reply({
           id,
           kind: 'done',
@@ -245,7 +247,7 @@ export class CommandRouter {
       case 'explain-trust': {
         const peer = this.#node.findPeer(command.who);
         if (peer === undefined)
-          return this.#node.refuse(id, 'RN-MESH-020', `no other member is called "${command.who}"`);
+          return this.#node.refuse(id, ERROR_CODE.unknownMember, `no other member is called "${command.who}"`);
         peer.advanceTrust(this.#node.now.mono);
         return this.#node.fx.reply({
           id,
@@ -262,11 +264,12 @@ export class CommandRouter {
     if (command.kind === 'set-rights-policy')
       return this.#deps.requests.decide(id, { kind: 'rights-policy', policy: command.policy }, null);
     const member = mesh.find(command.who);
-    if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${command.who}"`);
+    if (member === undefined)
+      return this.#node.refuse(id, ERROR_CODE.unknownMember, `no member is called "${command.who}"`);
     if (mesh.registry.strict && command.grants.length > 0)
       return this.#node.refuse(
         id,
-        'RN-MESH-030',
+        ERROR_CODE.nodeNotPermitted,
         'the strict policy ties all rights to trust; first run `robonet policy rights admission`',
       );
     this.#deps.requests.decide(id, { kind: 'grant', member: member.aid, grants: [...new Set(command.grants)] }, null);
@@ -298,7 +301,11 @@ export class CommandRouter {
       case 'set-quorum': {
         const name = commandNameOf(command.command);
         if (name === undefined)
-          return this.#node.refuse(id, 'RN-MESH-075', `no command or command class is called "${command.command}"`);
+          return this.#node.refuse(
+            id,
+            ERROR_CODE.unknownCommandClass,
+            `no command or command class is called "${command.command}"`,
+          );
         return this.#deps.requests.order(
           id,
           { operation: 'quorum-set', args: writeQuorumArgs({ command: name, quorum: command.quorum }), targets: [] },
@@ -309,7 +316,7 @@ export class CommandRouter {
       case 'unfederate': {
         const operation = command.kind === 'federate' ? 'federation-create' : 'federation-delete';
         const fault = command.kind === 'federate' ? siteFault(mesh.ledger.sites, command.site) : undefined;
-        if (fault !== undefined) return this.#node.refuse(id, 'RN-MESH-080', fault);
+        if (fault !== undefined) return this.#node.refuse(id, ERROR_CODE.federationRefused, fault);
         return this.#deps.requests.order(id, { operation, args: writeSiteOrder(command.site), targets: [] }, null);
       }
       case 'order':
@@ -320,7 +327,8 @@ export class CommandRouter {
       case 'push-agent': {
         const members = command.targets.map((who) => ({ who, member: mesh.find(who) }));
         const missing = members.find(({ member }) => member === undefined);
-        if (missing !== undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${missing.who}"`);
+        if (missing !== undefined)
+          return this.#node.refuse(id, ERROR_CODE.unknownMember, `no member is called "${missing.who}"`);
         const targets = members.flatMap(({ member }) => (member === undefined ? [] : [member.aid]));
         if (command.kind === 'order')
           return this.#deps.requests.order(

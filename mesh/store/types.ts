@@ -1,4 +1,5 @@
 /** The store's data model: entries, transactions, rules and errors. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { FaultCode } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 
@@ -144,14 +145,14 @@ export interface StoreEntry {
 
 /** Fault codes by cause. */
 export const STORE_ERRORS = {
-  invalid: 'RN-STORE-001',
-  tooLarge: 'RN-STORE-002',
-  quota: 'RN-STORE-003',
-  forbidden: 'RN-STORE-004',
-  unavailable: 'RN-STORE-005',
-  unknownOutcome: 'RN-STORE-006',
-  compacted: 'RN-STORE-007',
-  leaseEnded: 'RN-STORE-008',
-  busy: 'RN-STORE-009',
-  undecryptable: 'RN-STORE-010',
+  invalid: ERROR_CODE.invalidStoreRequest,
+  tooLarge: ERROR_CODE.storeRequestTooLarge,
+  quota: ERROR_CODE.storeQuotaFull,
+  forbidden: ERROR_CODE.storeWriteNotPermitted,
+  unavailable: ERROR_CODE.storeHasNoQuorum,
+  unknownOutcome: ERROR_CODE.storeWriteOutcomeUnknown,
+  compacted: ERROR_CODE.watchTooFarBehind,
+  leaseEnded: ERROR_CODE.leaseEnded,
+  busy: ERROR_CODE.storeBusy,
+  undecryptable: ERROR_CODE.storedValueUndecryptable,
 } as const satisfies Record<string, FaultCode>;

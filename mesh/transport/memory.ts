@@ -2,6 +2,7 @@
  * An in-process transport that behaves like TCP, for tests. Each transport is one named machine on a shared network. Events are always delivered in a later
  * microtask.
  */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { WRITABLE_BYTES_HIGH } from './limits.ts';
 import type {
@@ -39,7 +40,9 @@ export function createMemoryNetwork(): MemoryNetwork {
       const bound: Address = { host, port: address.port === 0 ? freePort() : address.port };
       const name = nameOf(bound);
       if (listeners.has(name))
-        return Promise.reject(new Fault('RN-MESH-003', `port ${bound.port} on ${host} cannot be opened: EADDRINUSE`));
+        return Promise.reject(
+          new Fault(ERROR_CODE.meshPortUnavailable, `port ${bound.port} on ${host} cannot be opened: EADDRINUSE`),
+        );
       listeners.set(name, accept);
       return Promise.resolve({
         address: bound,

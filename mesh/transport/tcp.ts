@@ -1,5 +1,6 @@
 /** The TCP transport. Nagle's algorithm is off, because the session already writes once per event-loop turn. Timeouts are left to the protocol machines. */
 import { type Server, type Socket, connect, createServer, isIP } from 'node:net';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { freeBuffer } from '#core/node/free-buffer.ts';
 import { connectOutgoing } from '#core/node/outgoing.ts';
@@ -39,7 +40,7 @@ function listenTcp(address: Address, accept: (connection: Connection) => void): 
     server.once('error', (error: Error & { code?: string }) => {
       reject(
         new Fault(
-          'RN-MESH-003',
+          ERROR_CODE.meshPortUnavailable,
           `port ${String(address.port)} on ${address.host} cannot be opened: ${error.code ?? error.message}`,
           { cause: error },
         ),

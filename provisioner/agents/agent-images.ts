@@ -10,6 +10,7 @@ import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import * as z from 'zod';
 import { jsonOf } from '#core/bytes/json.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { embeddedAsset } from '#core/node/embedded-asset.ts';
 import type { AgentArch } from '#provisioner/inspect/judge.ts';
@@ -50,7 +51,10 @@ export function findAgentImages(folder: string | null, programPath: string = pro
   if (folder !== null) {
     const found = fromFolder(folder);
     if (found.available.length === 0)
-      throw new Fault('RN-PROV-026', `${folder} contains no agent (looked for ${arches.map(fileName).join(', ')})`);
+      throw new Fault(
+        ERROR_CODE.noAgentForArchitecture,
+        `${folder} contains no agent (looked for ${arches.map(fileName).join(', ')})`,
+      );
     return found;
   }
   const embedded = fromAssets();
@@ -95,7 +99,9 @@ function imagesOf(where: string, source: Source): AgentImages {
     describe: (arch, zstd = false) => {
       if (!available.includes(arch)) {
         const there = available.length === 0 ? 'none' : available.join(', ');
-        return Promise.reject(new Fault('RN-PROV-026', `there is no agent for ${arch} (${where} has: ${there})`));
+        return Promise.reject(
+          new Fault(ERROR_CODE.noAgentForArchitecture, `there is no agent for ${arch} (${where} has: ${there})`),
+        );
       }
       const described = known.get(arch) ?? describe(arch, where, source);
       known.set(arch, described);
@@ -123,9 +129,13 @@ async function describe(arch: AgentArch, where: string, source: Source): Promise
       }
     });
   } catch (error) {
-    throw new Fault('RN-PROV-026', `${fileName(arch)} (${where}) cannot be unpacked: ${messageOf(error)}`, {
-      cause: error,
-    });
+    throw new Fault(
+      ERROR_CODE.noAgentForArchitecture,
+      `${fileName(arch)} (${where}) cannot be unpacked: ${messageOf(error)}`,
+      {
+        cause: error,
+      },
+    );
   }
   return { arch, bytes, gzipBytes, sha256: hash.digest('hex') };
 }

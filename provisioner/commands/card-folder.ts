@@ -1,5 +1,6 @@
 /** `provision image --personalise FOLDER`: prepares a card that is already written and mounted. */
 import { join } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -20,7 +21,7 @@ export async function personaliseFolder(
   context: VerbContext,
 ): Promise<ExitCode> {
   if (invocation.texts('name').length > 1 || (invocation.text('write') ?? invocation.text('out')) !== undefined)
-    throw new Fault('RN-CLI-001', `${folder} is a single card and is changed in place`, {
+    throw new Fault(ERROR_CODE.invalidCommandLine, `${folder} is a single card and is changed in place`, {
       next: 'Give at most one --name, and leave out --write and --out.',
     });
   const { output } = context;

@@ -33,9 +33,13 @@ function effectOfConfirming({ install }: Seed, invocation: Invocation): string {
  */
 function refuseUnmarked(seed: Seed, invocation: Invocation): void {
   if (invocation.flag('remote') && !needsInvitation(seed))
-    throw new Fault('RN-CLI-001', '--remote needs a new invitation, but the card is given another way to join', {
-      next: 'Leave out the mesh, the invitation and --setup. An invitation from `robonet invite --remote` needs no --remote here.',
-    });
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      '--remote needs a new invitation, but the card is given another way to join',
+      {
+        next: 'Leave out the mesh, the invitation and --setup. An invitation from `robonet invite --remote` needs no --remote here.',
+      },
+    );
 }
 
 interface Inviter {
@@ -80,7 +84,7 @@ export async function withInvitation(
   const member = await sponsor().catch((error: unknown) => {
     if (!isFault(error, ERROR_CODE.noMeshToJoin) || invocation.text('via') !== undefined) throw error;
     const next = 'For the first card of a mesh, add --setup. Otherwise name a running member with --via USER@HOST.';
-    throw new Fault('RN-PROV-022', error.message, { next });
+    throw new Fault(ERROR_CODE.noMeshToJoin, error.message, { next });
   });
   const {
     meshName: mesh,

@@ -3,6 +3,7 @@
  * file.
  */
 import { randomInt } from 'node:crypto';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { OptionSpec, VerbContext } from '#core/node/command-line/verb.ts';
@@ -59,10 +60,11 @@ export async function seedsOf(
     output.note('warning: the Wi-Fi password begins or ends with a space, which is kept as part of it');
   const names = invocation.texts('name');
   const twice = names.find((name, index) => names.indexOf(name) !== index);
-  if (twice !== undefined) throw new Fault('RN-PROV-077', `two boards have the name ${twice}`);
+  if (twice !== undefined) throw new Fault(ERROR_CODE.invalidBoardSettings, `two boards have the name ${twice}`);
   const seeds = names.length === 0 ? [wanted] : names.map((name): Seed => ({ ...wanted, name }));
   const reserved = names.map(reservedNameFault).find((fault) => fault !== undefined);
-  if (reserved !== undefined) throw new Fault('RN-PROV-077', reserved, { next: 'Choose another --name.' });
+  if (reserved !== undefined)
+    throw new Fault(ERROR_CODE.invalidBoardSettings, reserved, { next: 'Choose another --name.' });
   return (invocation.flag('setup') ? seeds.map(withSetupCode) : seeds).map(judged);
 }
 
@@ -88,7 +90,7 @@ async function wifiOf(invocation: Invocation, asker: Asker): Promise<Pick<Seed, 
   if (network === undefined) return {};
   const country = invocation.text('wifiCountry')?.toUpperCase();
   if (country === undefined)
-    throw new Fault('RN-CLI-001', '--wifi needs --wifi-country', {
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--wifi needs --wifi-country', {
       next: 'Add the country the board will be in, for example --wifi-country DE.',
     });
   const file = invocation.text('wifiPasswordFile');
@@ -104,7 +106,7 @@ function wifiPassword(file: string): string {
   const text = textOf(file, 'the Wi-Fi password');
   if (splitLines(text).join('') === '') return '';
   const reading = parsePassword(text);
-  if (reading.kind === 'problem') throw new Fault('RN-PROV-077', `${file} ${reading.why}`);
+  if (reading.kind === 'problem') throw new Fault(ERROR_CODE.invalidBoardSettings, `${file} ${reading.why}`);
   return reading.password;
 }
 
@@ -113,7 +115,7 @@ function keyOf(invocation: Invocation): Pick<Seed, 'ssh_key'> {
   if (file === undefined) return {};
   const text = textOf(file, 'the SSH key');
   if (text.includes('PRIVATE KEY'))
-    throw new Fault('RN-PROV-077', `${file} is a private key and must not be put on a card`, {
+    throw new Fault(ERROR_CODE.invalidBoardSettings, `${file} is a private key and must not be put on a card`, {
       next: `Use the public key: ${file}.pub`,
     });
   return { ssh_key: splitLines(text).filter((line) => line.trim() !== '' && !line.startsWith('#')) };
@@ -121,7 +123,7 @@ function keyOf(invocation: Invocation): Pick<Seed, 'ssh_key'> {
 
 function readSeedFile(file: string, output: VerbContext['output']): Seed {
   const reading = readSeed(textOf(file, 'the seed'));
-  if (reading.kind === 'bad') throw new Fault('RN-PROV-077', `${file}: ${seedComplaint(reading)}`);
+  if (reading.kind === 'bad') throw new Fault(ERROR_CODE.invalidBoardSettings, `${file}: ${seedComplaint(reading)}`);
   for (const warning of reading.warnings ?? []) output.note(`warning: ${file}, ${warning}`);
   return reading.seed;
 }
@@ -130,11 +132,12 @@ function readSeedFile(file: string, output: VerbContext['output']): Seed {
 function judged(seed: Seed): Seed {
   const reading = readSeed(seedText(seed));
   if (reading.kind === 'seed') return reading.seed;
-  throw new Fault('RN-PROV-077', reading.text);
+  throw new Fault(ERROR_CODE.invalidBoardSettings, reading.text);
 }
 
 function textOf(file: string, what: string): string {
   const read = readTextFile(file, SEED_BYTES_MAX);
-  if (read.kind === 'problem') throw new Fault('RN-PROV-077', `${what} cannot be read from ${file}: ${read.why}`);
+  if (read.kind === 'problem')
+    throw new Fault(ERROR_CODE.invalidBoardSettings, `${what} cannot be read from ${file}: ${read.why}`);
   return read.text;
 }

@@ -1,4 +1,5 @@
 /** `--write DEVICE`: shows what would be erased, asks for typed confirmation, and reports progress. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { OptionSpec, VerbContext } from '#core/node/command-line/verb.ts';
@@ -36,11 +37,11 @@ export async function writeCard(
   }: Pick<RunContext, 'asker' | 'live'> & { readonly invocation: Invocation; readonly context: VerbContext },
 ): Promise<(disk: string) => Promise<void>> {
   const [device] = readDevices(await useTool([...lsblkWords, path]));
-  if (device === undefined) throw new Fault('RN-PROV-074', `there is no disk ${path}`);
+  if (device === undefined) throw new Fault(ERROR_CODE.diskWriteRefused, `there is no disk ${path}`);
   const why = whyNotDevice(device, bytes, invocation.flag('fixedDisk'));
   if (why !== null)
     throw new Fault(
-      'RN-PROV-074',
+      ERROR_CODE.diskWriteRefused,
       why,
       why === whyNotDevice(device, 0, invocation.flag('fixedDisk')) ? {} : { cause: TOO_SMALL },
     );
@@ -49,7 +50,7 @@ export async function writeCard(
   const typed = invocation.text('confirm') ?? (await asker.text(`Type ${device.path} to continue`, ''));
   if (typed !== device.path)
     throw new Fault(
-      'RN-PROV-074',
+      ERROR_CODE.diskWriteRefused,
       typed === null ? `erasing ${device.path} was not confirmed` : `"${printable(typed)}" is not ${device.path}`,
       {
         next: `Type the device at the prompt, or add --confirm ${device.path} in a script.`,

@@ -73,16 +73,20 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
   // A user's mistake is not reported to the mesh.
   await expectImage(image);
   if (process.platform !== 'linux')
-    throw new Fault('RN-PROV-071', 'an image file can be personalised only on Linux', {
+    throw new Fault(ERROR_CODE.imageToolMissing, 'an image file can be personalised only on Linux', {
       next: 'Write the card with Raspberry Pi Imager, insert it again, and give its boot folder to --personalise.',
     });
   const tools = makeRunContext(invocation, context);
   const device = invocation.text('write');
   const seeds = await seedsOf(invocation, tools.asker, output);
   if (device !== undefined && seeds.length > 1)
-    throw new Fault('RN-CLI-001', `${String(seeds.length)} boards were named, but there is one card in ${device}`, {
-      next: 'Write one card after the other, or leave out --write.',
-    });
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      `${String(seeds.length)} boards were named, but there is one card in ${device}`,
+      {
+        next: 'Write one card after the other, or leave out --write.',
+      },
+    );
   const folder = resolve(invocation.text('out') ?? '.');
   const placeOf = ({ name }: Seed): string =>
     device ?? join(folder, `${basename(image).replace(/\.img(\.\w+)?$/, '')}-${name ?? 'card'}.img`);

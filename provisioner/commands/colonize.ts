@@ -1,4 +1,5 @@
 /** Provisions the hosts of `provision HOST…`, `--inventory` or `--scan`, and reports the results. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -101,7 +102,7 @@ export async function colonize(
     }
     const settled = await inParallel(rest, parallelOf(invocation), async (host) => {
       const outcome = context.signal.aborted
-        ? notStarted(host, 'interrupted before it began', 'RN-PROV-031')
+        ? notStarted(host, 'interrupted before it began', ERROR_CODE.provisionInterrupted)
         : await colonizeHost(host, { ...common, sponsor, found: null });
       screen.ended(outcome);
       return outcome;
@@ -209,7 +210,11 @@ export function parallelOf(invocation: Invocation): number {
   return typeof value === 'number' ? value : parallelDefault;
 }
 
-function notStarted(host: FleetHost, why: string, code: 'RN-PROV-022' | 'RN-PROV-031' = 'RN-PROV-022'): HostOutcome {
+function notStarted(
+  host: FleetHost,
+  why: string,
+  code: typeof ERROR_CODE.noMeshToJoin | typeof ERROR_CODE.provisionInterrupted = typeof ERROR_CODE.noMeshToJoin,
+): HostOutcome {
   return {
     label: host.label,
     address: null,

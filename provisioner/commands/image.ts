@@ -7,6 +7,7 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -150,7 +151,11 @@ function chosenRecipe(invocation: Invocation): Recipe {
   const recipe = recipes.find(({ id }) => id === wanted);
   if (recipe !== undefined) return recipe;
   const list = recipes.map(({ id, summary }) => `${id} (${summary})`).join('; ');
-  throw new Fault('RN-CLI-001', wanted === undefined ? 'no image was named' : `there is no recipe "${wanted}"`, {
-    next: `Choose one: ${list}.`,
-  });
+  throw new Fault(
+    ERROR_CODE.invalidCommandLine,
+    wanted === undefined ? 'no image was named' : `there is no recipe "${wanted}"`,
+    {
+      next: `Choose one: ${list}.`,
+    },
+  );
 }

@@ -1,4 +1,5 @@
 /** The command table of `provision`. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
@@ -138,12 +139,12 @@ async function run(invocation: Invocation, context: VerbContext): Promise<ExitCo
   const scanning = invocation.flag('scan');
   const hosts = hostsOf(invocation);
   if (scanning && hosts.length > 0)
-    throw new Fault('RN-CLI-001', 'hosts were named together with --scan', {
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'hosts were named together with --scan', {
       next: 'Use one or the other: --scan finds machines, and named hosts are provisioned directly.',
     });
   if (invocation.flag('watch')) return await watchLan(invocation, context, makeRunContext(invocation, context));
   if (!scanning && hosts.length === 0)
-    throw new Fault('RN-CLI-001', 'no host was named', {
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'no host was named', {
       next: 'Name hosts, give --inventory FILE, or find some with `provision --scan`; `provision --help` shows examples.',
     });
   sayVerbsMeant(invocation.arguments, context);

@@ -2,6 +2,7 @@
  * Turns login options into connectable hosts, using ~/.ssh/config, secrets from files or prompts, and the host-key policy. Secrets are held only in this
  * object.
  */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
@@ -162,14 +163,14 @@ export class Reach {
 /** The first line of a file, or of standard input for `-`, without its newline. */
 function readSecret(file: string, standardInput: () => string): string {
   const parsed = parsePassword(file === '-' ? standardInput() : readSecretText(file));
-  if (parsed.kind === 'problem') throw new Fault('RN-PROV-007', `${nameOf(file)} ${parsed.why}`);
+  if (parsed.kind === 'problem') throw new Fault(ERROR_CODE.credentialFileUnusable, `${nameOf(file)} ${parsed.why}`);
   return parsed.password;
 }
 
 function readSecretText(file: string): string {
   const read = readTextFile(file, secretFileBytesMax);
   if (read.kind === 'problem')
-    throw new Fault('RN-PROV-007', `the password cannot be read from ${nameOf(file)}: ${read.why}`);
+    throw new Fault(ERROR_CODE.credentialFileUnusable, `the password cannot be read from ${nameOf(file)}: ${read.why}`);
   return read.text;
 }
 

@@ -1,4 +1,5 @@
 /** `provision --scan`: shows the LAN while it is scanned, lets the user choose hosts, and provisions them. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -55,7 +56,7 @@ export async function scanAndChoose(
   if (context.signal.aborted) return EXIT.interrupted;
   if (!result.interfaces.some((verdict) => verdict.used))
     throw new Fault(
-      'RN-PROV-032',
+      ERROR_CODE.noNetworkToScan,
       `no network interface can be scanned: ${result.interfaces.map((verdict) => `${verdict.name} ${verdict.text}`).join('; ')}`,
     );
   output.line(...(result.rows.length === 0 ? [] : scanLines(result.rows, output.palette)));

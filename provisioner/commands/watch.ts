@@ -64,7 +64,7 @@ function checkPasswords(
     invocation.text(name) !== undefined || invited.some((host) => host[name] !== null);
   if (hasFile('passwordFile') || invocation.flag('askPassword'))
     throw new Fault(
-      'RN-CLI-001',
+      ERROR_CODE.invalidCommandLine,
       'with --watch and --accept-new, the password would be sent to every machine that appears',
       { next: 'Log in with a key, and give the password only for sudo: --ask-sudo-password or --sudo-password-file.' },
     );
@@ -91,7 +91,7 @@ class Watch {
     this.#welcome = { policy, makers: makers.length === 0 ? DEFAULT_MAKERS : makers, invited: hostsOf(invocation) };
     checkPasswords(invocation, this.#welcome, context);
     if (policy === 'invited' && this.#welcome.invited.length === 0)
-      throw new Fault('RN-CLI-001', '--policy invited needs at least one host', {
+      throw new Fault(ERROR_CODE.invalidCommandLine, '--policy invited needs at least one host', {
         next: 'Name the expected machines, or give --inventory FILE.',
       });
     this.#path = join(dirname(escrowFolder(context.env)), 'watch.json');

@@ -3,6 +3,7 @@
  * leaves at least one copy.
  */
 import * as z from 'zod';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { agentCommand } from '#provisioner/target/paths.ts';
 import { readReply } from '#provisioner/sponsor/agent-replies.ts';
@@ -46,14 +47,14 @@ export async function collectNextKey(
   );
   if (reply.kind === 'refused')
     throw new Fault(
-      'RN-PROV-060',
+      ERROR_CODE.escrowFailed,
       `${host} did not return its next key: ${reply.message}`,
       reply.next === null ? {} : { next: reply.next },
     );
   const { document, digest } = store.judge(reply.value);
   if (options.fingerprint !== undefined && document.fingerprint !== options.fingerprint)
     throw new Fault(
-      'RN-PROV-060',
+      ERROR_CODE.escrowFailed,
       `${host} returned the next key of ${document.fingerprint}, but its fingerprint is ${options.fingerprint}`,
     );
   const path = store.keep(document, host, Date.now(), options.destination);
@@ -64,7 +65,7 @@ export async function collectNextKey(
   );
   if (told.kind === 'refused')
     throw new Fault(
-      'RN-PROV-060',
+      ERROR_CODE.escrowFailed,
       `the next key of ${host} is in ${path}, but the host has not deleted its copy: ${told.message}`,
       {
         effect: 'The key is in escrow, and still on the host as well.',

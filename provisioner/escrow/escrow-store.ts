@@ -7,6 +7,7 @@ import { readdirSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { ensureDirectory, readWholeFile, replaceFile } from '#core/node/disk.ts';
@@ -77,11 +78,14 @@ export class EscrowStore {
     const [entry, second] = found;
     if (entry !== undefined && second === undefined) return { ...this.#renamed(entry.file), path: entry.path };
     if (second !== undefined)
-      throw new Fault('RN-PROV-061', `${String(found.length)} identities have the name '${typed}'; use a fingerprint`);
+      throw new Fault(
+        ERROR_CODE.keyNotInEscrow,
+        `${String(found.length)} identities have the name '${typed}'; use a fingerprint`,
+      );
     const known = this.list().flatMap((each) => (each.kind === 'escrow' ? [each.file.name] : []));
     const suggestion = nearest(typed, known);
     throw new Fault(
-      'RN-PROV-061',
+      ERROR_CODE.keyNotInEscrow,
       `no next key of '${typed}' is in escrow here${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`,
       {
         ...(this.#present.size === 0 && {
@@ -117,14 +121,17 @@ export class EscrowStore {
     readonly digest: string;
   } {
     const read = readIdentityDocument(this.#crypto, document);
-    if (typeof read === 'string') throw new Fault('RN-PROV-062', `the host sent invalid data: ${read}`);
+    if (typeof read === 'string') throw new Fault(ERROR_CODE.invalidEscrowData, `the host sent invalid data: ${read}`);
     const given = document as IdentityDocument;
     if (read.nextKey === null || given.nextKey === undefined)
-      throw new Fault('RN-PROV-062', 'the host sent its identity without the next key');
+      throw new Fault(ERROR_CODE.invalidEscrowData, 'the host sent its identity without the next key');
     const publicKey = this.#crypto.signKey(read.nextKey.seed).publicKey;
     const digest = Buffer.from(this.#crypto.sha256(publicKey)).toString('hex');
     if (digest !== Buffer.from(read.established.nextDigest).toString('hex'))
-      throw new Fault('RN-PROV-062', 'the key that the host sent is not the one its identity has committed to');
+      throw new Fault(
+        ERROR_CODE.invalidEscrowData,
+        'the key that the host sent is not the one its identity has committed to',
+      );
     return { document: { ...given, nextKey: given.nextKey }, digest };
   }
 
@@ -139,7 +146,7 @@ export class EscrowStore {
     const before = this.#names().includes(`${document.aid}.json`) ? this.#read(path) : null;
     if (before?.kind === 'escrow' && before.file.rotation > document.rotation)
       throw new Fault(
-        'RN-PROV-063',
+        ERROR_CODE.newerKeyInEscrow,
         `the key in escrow is for rotation ${before.file.rotation + 1}, the host's for rotation ${document.rotation + 1}`,
       );
     const file: EscrowFile = { ...document, host, destination, escrowedAt: now };
@@ -149,7 +156,7 @@ export class EscrowStore {
     const kept = this.#read(path);
     if (kept.kind !== 'escrow' || kept.file.nextKey !== document.nextKey)
       throw new Fault(
-        'RN-PROV-062',
+        ERROR_CODE.invalidEscrowData,
         `${path} does not read back as it was written: ${kept.kind === 'damaged' ? kept.why : 'it contains another key'}`,
         {
           effect: 'Nothing was deleted on the host.',
@@ -183,7 +190,9 @@ export class EscrowStore {
       return readdirSync(this.folder).filter((name) => /^rn1[a-z2-7]{52}\.json$/.test(name));
     } catch (error) {
       if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return [];
-      throw new Fault('RN-PROV-062', `${this.folder} cannot be read: ${messageOf(error)}`, { cause: error });
+      throw new Fault(ERROR_CODE.invalidEscrowData, `${this.folder} cannot be read: ${messageOf(error)}`, {
+        cause: error,
+      });
     }
   }
 

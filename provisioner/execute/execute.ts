@@ -30,7 +30,8 @@ export async function execute(steps: readonly Step[], run: HostRun): Promise<voi
   const lease = renewLease(run, ended.signal);
   try {
     for (const [index, step] of steps.entries()) {
-      if (run.signal.aborted) throw new Fault('RN-PROV-031', `${run.label} was interrupted before: ${step.kind}`);
+      if (run.signal.aborted)
+        throw new Fault(ERROR_CODE.provisionInterrupted, `${run.label} was interrupted before: ${step.kind}`);
       run.report({ kind: 'step', step, index, count: steps.length });
       await perform(step, run);
     }
@@ -131,6 +132,6 @@ async function takeBack(fault: Fault, run: HostRun): Promise<Fault> {
 function asFault(error: unknown, run: HostRun): Fault {
   if (isFault(error)) return error;
   if (error instanceof Error && error.name === 'AbortError')
-    return new Fault('RN-PROV-031', `${run.label} was interrupted`, { cause: error });
+    return new Fault(ERROR_CODE.provisionInterrupted, `${run.label} was interrupted`, { cause: error });
   throw error;
 }

@@ -1,4 +1,5 @@
 /** After a failed join, distinguishes a blocked port from a refusal by the mesh. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { portProbeSeconds } from '#provisioner/execute/limits.ts';
 import { runScript, type HostRun } from '#provisioner/execute/run.ts';
@@ -18,11 +19,11 @@ export async function checkSponsorPort(run: HostRun): Promise<void> {
   const reason = /connect: (.+)/.exec(stderr)?.[1] ?? 'no answer';
   const { where } = run.sponsor;
   if (reason === 'Network is unreachable')
-    throw new Fault('RN-PROV-024', `${run.label} has no route to ${where} at ${peer}`, {
+    throw new Fault(ERROR_CODE.hostNotAdmitted, `${run.label} has no route to ${where} at ${peer}`, {
       next: "Name a member on the host's own network with --via HOST.",
     });
   throw new Fault(
-    'RN-PROV-024',
+    ERROR_CODE.hostNotAdmitted,
     `${run.label} cannot connect to the agent on ${where} at ${peer} (${reason}): a firewall or NAT blocks the port`,
     {
       next: `Allow port ${port} in the firewall on ${where} (\`sudo ufw allow ${port}\`, or \`sudo firewall-cmd --permanent --add-port=${port}/tcp --add-port=${port}/udp && sudo firewall-cmd --reload\`) and run again, or name another member with --via HOST.`,

@@ -2,6 +2,7 @@
 import { PODMAN_PACKAGES } from '#core/node/install-podman.ts';
 import { APT_FUNCTIONS } from '#core/node/shell/scripts.ts';
 import { MINUTE } from '#core/time/time.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { serviceTimeoutMs, verifyTimeoutMs } from '#provisioner/execute/limits.ts';
 import { mustRun, stagingOf, warn, type HostRun } from '#provisioner/execute/run.ts';
@@ -23,7 +24,7 @@ export async function verifyAgent(step: StepOf<'verify-agent'>, run: HostRun): P
   const digest = result.stdout.trim().split(/\s+/)[0] ?? '';
   if (digest !== step.image.sha256)
     throw new Fault(
-      'RN-PROV-020',
+      ERROR_CODE.uploadCorrupted,
       `the agent on ${run.label} has SHA-256 ${digest.slice(0, 64)}; expected ${step.image.sha256}`,
     );
 }

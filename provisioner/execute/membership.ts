@@ -3,6 +3,7 @@
  * sides.
  */
 import { setTimeout as wait } from 'node:timers/promises';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { ensureOperatorKey, formatPublicKey } from '#mesh/driver/operator-key.ts';
 import { confirmIntervalMs, confirmTimeoutMs, joinTimeoutMs, joinWaitSeconds } from '#provisioner/execute/limits.ts';
@@ -16,14 +17,14 @@ import { checkSponsorPort } from './firewall.ts';
 
 /** Creates a single-use invitation for this host. */
 export async function makeInvitation(step: StepOf<'make-invitation'>, run: HostRun): Promise<void> {
-  if (run.sponsor === null) throw new Fault('RN-PROV-022', `no member is available to invite ${run.label}`);
+  if (run.sponsor === null) throw new Fault(ERROR_CODE.noMeshToJoin, `no member is available to invite ${run.label}`);
   run.invitation = await run.sponsor.invite(step.label, run.signal);
 }
 
 /** Joins the host to the mesh. The invitation is passed on standard input, and dropped from `run` once it is used. */
 export async function joinMesh(step: StepOf<'join-mesh'>, run: HostRun): Promise<void> {
   const { invitation } = run;
-  if (invitation === null) throw new Fault('RN-PROV-022', `there is no invitation for ${run.label}`);
+  if (invitation === null) throw new Fault(ERROR_CODE.noMeshToJoin, `there is no invitation for ${run.label}`);
   const peers = run.peers.flatMap((peer) => ['--peer', peer]);
   const argv = ['join', '--token-file', '-', '--json', '--wait', String(joinWaitSeconds), ...peers];
   await enter(run, argv, step.manifest, `${invitation.token}\n`);
@@ -58,7 +59,7 @@ async function enter(run: HostRun, argv: readonly string[], manifest: Manifest |
     const said =
       reply.kind === 'refused' ? `${reply.code === null ? '' : `${reply.code}: `}${reply.message}` : lastWords(result);
     throw new Fault(
-      'RN-PROV-024',
+      ERROR_CODE.hostNotAdmitted,
       `${run.label} was not admitted: ${said}`,
       reply.kind === 'refused' && reply.next !== null ? { next: reply.next } : {},
     );
@@ -91,7 +92,7 @@ export async function confirmMembership(run: HostRun): Promise<void> {
       }
       if (mesh.id !== run.sponsor.meshId)
         throw new Fault(
-          'RN-PROV-025',
+          ERROR_CODE.hostIdentityUnconfirmed,
           `${run.label} is in the mesh ${mesh.name} (${mesh.id.slice(0, 16)}), but the inviting member is in ${run.sponsor.meshName} (${run.sponsor.meshId.slice(0, 16)})`,
         );
       const seen = await run.sponsor.sees(self.fingerprint);
@@ -116,7 +117,7 @@ export async function confirmMembership(run: HostRun): Promise<void> {
     await wait(confirmIntervalMs, undefined, { signal: run.signal });
   }
   throw new Fault(
-    'RN-PROV-025',
+    ERROR_CODE.hostIdentityUnconfirmed,
     `${run.label} and ${run.sponsor?.where ?? 'itself'} did not confirm each other within ${confirmTimeoutMs / 1000} s: ${last}`,
   );
 }

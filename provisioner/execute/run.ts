@@ -3,6 +3,7 @@
  * `execute.ts` owns it; a step may set only the fields whose comments name that step.
  */
 import type { Readable } from 'node:stream';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Collected } from '#provisioner/escrow/collect.ts';
 import type { EscrowStore } from '#provisioner/escrow/escrow-store.ts';
@@ -56,7 +57,8 @@ export interface HostRun {
 
 /** The staging folder, which the plan's order guarantees to exist. */
 export function stagingOf(run: HostRun): string {
-  if (run.staging === null) throw new Fault('RN-PROV-021', `the staging folder on ${run.label} is not open`);
+  if (run.staging === null)
+    throw new Fault(ERROR_CODE.hostStepFailed, `the staging folder on ${run.label} is not open`);
   return run.staging;
 }
 
@@ -85,7 +87,7 @@ export async function mustRun(
   const result = await runScript(run, script, parameters, more);
   if (result.exitCode !== 0)
     throw new Fault(
-      'RN-PROV-021',
+      ERROR_CODE.hostStepFailed,
       `${what} on ${run.label} failed (exit code ${result.exitCode ?? result.signal ?? 'unknown'}): ${lastWords(result)}`,
     );
   return result;

@@ -1,5 +1,6 @@
 /** Creates and removes a host's staging folder, and clears the folders of interrupted runs. */
 import { setTimeout as wait } from 'node:timers/promises';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { guardPatienceSeconds, leftoverWaitMs } from '#provisioner/execute/limits.ts';
 import { lastWords, mustRun, runScript, stagingOf, type HostRun } from '#provisioner/execute/run.ts';
@@ -24,18 +25,23 @@ export async function openStaging(run: HostRun): Promise<void> {
     rollbackScript,
   ]);
   if (result.exitCode === OCCUPIED_EXIT)
-    throw new Fault('RN-PROV-037', `another run is provisioning ${run.label}`, { retry: 'now' });
+    throw new Fault(ERROR_CODE.hostBeingProvisioned, `another run is provisioning ${run.label}`, { retry: 'now' });
   if (result.exitCode !== 0)
-    throw new Fault('RN-PROV-021', `creating the staging folder on ${run.label} failed: ${lastWords(result)}`);
+    throw new Fault(
+      ERROR_CODE.hostStepFailed,
+      `creating the staging folder on ${run.label} failed: ${lastWords(result)}`,
+    );
   const dir = result.stdout.trim().split('\n').at(-1) ?? '';
   if (!dir.startsWith(stagingPrefix) || !/^[A-Za-z0-9./_-]+$/.test(dir))
     throw new Fault(
-      'RN-PROV-019',
+      ERROR_CODE.hostInspectionFailed,
       `${run.label} answered "${dir.slice(0, 80)}" where the staging folder's name was expected`,
     );
   run.staging = dir;
   if (!(await run.isAsPlanned()))
-    throw new Fault('RN-PROV-037', `${run.label} has changed since it was inspected`, { retry: 'now' });
+    throw new Fault(ERROR_CODE.hostBeingProvisioned, `${run.label} has changed since it was inspected`, {
+      retry: 'now',
+    });
 }
 
 /**
@@ -53,7 +59,7 @@ export async function clearLeftovers(
       if (state.exitCode === 0) break;
       if (performance.now() > deadline)
         throw new Fault(
-          'RN-PROV-037',
+          ERROR_CODE.hostBeingProvisioned,
           `${path} on ${run.label} is still in use by another run after ${leftoverWaitMs / 1000} s`,
         );
       run.report({ kind: 'waiting', text: 'waiting for an interrupted run to be cleaned up' });

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { type HostRun, runScript, stagingOf } from '#provisioner/execute/run.ts';
@@ -15,7 +16,7 @@ export async function upgradeAgent(run: HostRun): Promise<void> {
   const reply = readReply(result, z.object({ changed: z.boolean() }));
   if (reply.kind === 'refused')
     throw new Fault(
-      'RN-PROV-081',
+      ERROR_CODE.agentNotUpgraded,
       `${run.label} was not upgraded: ${reply.message}`,
       reply.next === null ? {} : { next: reply.next },
     );

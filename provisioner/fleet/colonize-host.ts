@@ -178,7 +178,8 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
       };
     }
     if (image instanceof Fault) throw image;
-    if (image === null) throw new Fault('RN-PROV-012', `${host.label}: the processor is ${facts.machine}`);
+    if (image === null)
+      throw new Fault(ERROR_CODE.processorUnsupported, `${host.label}: the processor is ${facts.machine}`);
     for (const text of verdict.warnings) options.report(host, { kind: 'warning', text });
     const steps = plan(facts, {
       label: host.label,
@@ -194,7 +195,7 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
       return { ...base(), kind: 'planned', steps, warnings: run.warnings };
     }
     await execute(steps, run);
-    if (run.joined === null) throw new Fault('RN-PROV-025', `${host.label} was not confirmed`);
+    if (run.joined === null) throw new Fault(ERROR_CODE.hostIdentityUnconfirmed, `${host.label} was not confirmed`);
     if (
       (await offerUpgrade(
         { ...facts, leftovers: [] },

@@ -45,7 +45,10 @@ export function createReplacer(
   const inTurn = serialQueue();
   const replace: Replacer['replace'] = async (sponsor, { label, hostname, fingerprint, note, signal }) => {
     const refusal = (why: string, next: string): Fault =>
-      new Fault('RN-PROV-090', `${label} ${why}`, { next, ...(dryRun && { effect: 'Nothing was changed.' }) });
+      new Fault(ERROR_CODE.replacementFailed, `${label} ${why}`, {
+        next,
+        ...(dryRun && { effect: 'Nothing was changed.' }),
+      });
     const nodes = await sponsor.nodes();
     const own = nodes.find((node) => node.fingerprint === fingerprint);
     // A host that joins under a member's name gets a suffix.
@@ -67,7 +70,8 @@ export function createReplacer(
       }
       const failures = await restore(own.aid);
       const details = { effect: 'It is a member.', next: printable(failures.join(' ')) };
-      if (failures.length > 0) throw new Fault('RN-PROV-090', `${label} is only partly restored`, details);
+      if (failures.length > 0)
+        throw new Fault(ERROR_CODE.replacementFailed, `${label} is only partly restored`, details);
       return (await sponsor.sees(own.fingerprint))?.name;
     }
     if (old === undefined) {
@@ -147,7 +151,7 @@ export function createReplacer(
           throw new Fault(error.code, error.message, { effect: `${host.label} joined and stays a member.` });
         if (isRequested)
           throw new Fault(
-            'RN-PROV-090',
+            ERROR_CODE.replacementFailed,
             `${host.label} is a member, but its replacement was not confirmed: ${error.message}`,
           );
         host.note(`could not check whether it replaces a member: ${error.message}`);

@@ -1,4 +1,5 @@
 /** Upgrades the agents of hosts that are already members. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import type { AgentFacts } from '#provisioner/inspect/facts.ts';
@@ -38,7 +39,10 @@ export function rollingUpgrader(confirm: (question: string) => Promise<boolean>,
     if (dryRun) return 'planned';
     await inTurn(async () => {
       if (failed !== null)
-        throw new Fault('RN-PROV-081', `${label} was not upgraded, because the upgrade of ${failed} failed`);
+        throw new Fault(
+          ERROR_CODE.agentNotUpgraded,
+          `${label} was not upgraded, because the upgrade of ${failed} failed`,
+        );
       await upgrade().catch((error: unknown) => {
         failed = label;
         throw error;

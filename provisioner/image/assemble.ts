@@ -6,6 +6,7 @@ import { mkdtemp, open, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { ELF_HEAD_BYTES, processorOf } from '#core/bytes/elf.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { executablePath } from '#provisioner/target/paths.ts';
 import { unitText } from '#provisioner/plan/unit.ts';
@@ -39,7 +40,10 @@ export async function expectAgentFor({ id, architecture }: Recipe, agent: string
     const processor = processorOf((await file.read(Buffer.alloc(ELF_HEAD_BYTES))).buffer) ?? 'another system';
     const found = processor === 'x64' ? 'amd64' : processor;
     if (found !== architecture)
-      throw new Fault('RN-PROV-026', `the agent is for ${found}, and the image ${id} is for ${architecture}`);
+      throw new Fault(
+        ERROR_CODE.noAgentForArchitecture,
+        `the agent is for ${found}, and the image ${id} is for ${architecture}`,
+      );
   } finally {
     await file.close();
   }

@@ -136,7 +136,7 @@ async function bootstrap(recipe: Recipe, work: string, place: string, { mirror, 
     const complaint =
       lines.find((line) => /^(dpkg: error|E: )/.test(line)) ?? lines.findLast((line) => line !== '') ?? '';
     throw new Fault(
-      'RN-PROV-072',
+      ERROR_CODE.imageToolFailed,
       `building the Debian system failed: ${complaint.slice(0, 300)}; the full log is ${log}`,
       { cause: error },
     );

@@ -1,6 +1,7 @@
 /** Checks that a built system has the device tree and Wi-Fi firmware of every board that its recipe claims. */
 import { lstatSync, readlinkSync } from 'node:fs';
 import { join, posix } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Recipe } from './recipes.ts';
 
@@ -22,9 +23,13 @@ export function checkBoards(
     return missing.length === 0 ? [] : [`${name} lacks ${missing.join(', ')}`];
   });
   if (problems.length > 0)
-    throw new Fault('RN-PROV-070', `the image ${id} does not support all of its boards: ${problems.join('; ')}`, {
-      next: 'Add the package with these files to the recipe, or remove the board from it.',
-    });
+    throw new Fault(
+      ERROR_CODE.invalidImageRecipe,
+      `the image ${id} does not support all of its boards: ${problems.join('; ')}`,
+      {
+        next: 'Add the package with these files to the recipe, or remove the board from it.',
+      },
+    );
 }
 
 /**

@@ -14,7 +14,7 @@ export async function expectToRun(architecture: Recipe['architecture'], use: typ
     await use(['arch-test', architecture]);
   } catch (error) {
     if (!isFault(error, ERROR_CODE.imageToolFailed)) throw error;
-    throw new Fault('RN-PROV-071', `this machine cannot run ${architecture} programs`, {
+    throw new Fault(ERROR_CODE.imageToolMissing, `this machine cannot run ${architecture} programs`, {
       next: 'Install an emulator: `apt install qemu-user-static`. If it is installed, register it: `sudo systemctl restart systemd-binfmt`.',
       cause: error,
     });

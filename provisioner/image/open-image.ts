@@ -17,7 +17,7 @@ const UNPACKERS: readonly (readonly [ending: string, tool: string])[] = [
 /** Throws unless the image file exists. */
 export async function expectImage(image: string): Promise<void> {
   if (!existsSync(image) || !(await stat(image)).isFile())
-    throw new Fault('RN-PROV-073', `there is no image ${image}`, {
+    throw new Fault(ERROR_CODE.systemImageUnusable, `there is no image ${image}`, {
       next: 'Check the path. Imager ejects a card after writing: insert it again. `provision image raspberry-pi` builds an image.',
     });
 }
@@ -32,7 +32,7 @@ export async function openImage(image: string, disk: string, signal: AbortSignal
     : undefined;
   if (told !== undefined && told !== (await sha256Of(image)))
     throw new Fault(
-      'RN-PROV-073',
+      ERROR_CODE.systemImageUnusable,
       `${basename(image)} does not match ${basename(image)}.sha256: it is truncated, corrupted or modified`,
     );
   const unpacker = UNPACKERS.find(([ending]) => image.endsWith(ending));
@@ -48,7 +48,7 @@ export async function openImage(image: string, disk: string, signal: AbortSignal
   } catch (error) {
     if (!isFault(error, ERROR_CODE.imageToolFailed)) throw error;
     throw new Fault(
-      'RN-PROV-073',
+      ERROR_CODE.systemImageUnusable,
       `${basename(image)} cannot be unpacked: it is truncated or corrupted (${error.message})`,
       { cause: error },
     );

@@ -2,6 +2,7 @@
 import { mkdtemp, open, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { secondsOf } from './recipes.ts';
 import { useTool } from './tools.ts';
@@ -33,10 +34,13 @@ export async function partitionsOf(disk: string): Promise<Partitions> {
     const fat = entries.find((entry) => FAT_TYPES.has(entry[4] ?? 0));
     const root = entries.find((entry) => entry[4] === LINUX_TYPE);
     if (fat === undefined || root === undefined)
-      throw new Fault('RN-PROV-073', `${basename(disk)} is not a card image: it has no boot partition`);
+      throw new Fault(
+        ERROR_CODE.systemImageUnusable,
+        `${basename(disk)} is not a card image: it has no boot partition`,
+      );
     if (end > size)
       throw new Fault(
-        'RN-PROV-073',
+        ERROR_CODE.systemImageUnusable,
         `the image is truncated: it has ${String(size)} bytes, but its partitions end at ${String(end)}`,
       );
     return { fatAt: fat.readUInt32LE(8) * SECTOR, rootAt: root.readUInt32LE(8) * SECTOR };
@@ -69,7 +73,8 @@ export async function changeFiles(partition: string, orders: readonly string[], 
       env,
     });
     const complaint = said.split('\n').find((line) => !EXPECTED.test(line));
-    if (complaint !== undefined) throw new Fault('RN-PROV-072', `a file could not be put into the image: ${complaint}`);
+    if (complaint !== undefined)
+      throw new Fault(ERROR_CODE.imageToolFailed, `a file could not be put into the image: ${complaint}`);
   } finally {
     await rm(work, { recursive: true, force: true });
   }

@@ -6,6 +6,7 @@ import { lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
 import { embeddedAsset } from '#core/node/embedded-asset.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { check } from '#core/node/validation.ts';
 
@@ -74,7 +75,10 @@ export function findRecipes(folder: string | null): readonly Recipe[] {
   const shared = checkedIn(tree, 'common/packages.json', packagesSchema);
   const ids = [...tree.keys()].flatMap((path) => /^([^/]+)\/recipe\.json$/.exec(path)?.[1] ?? []);
   if (ids.length === 0)
-    throw new Fault('RN-PROV-070', `no recipes found${folder === null ? '' : ` (${folder}/NAME/recipe.json)`}`);
+    throw new Fault(
+      ERROR_CODE.invalidImageRecipe,
+      `no recipes found${folder === null ? '' : ` (${folder}/NAME/recipe.json)`}`,
+    );
   return ids.map((id) => {
     const { packages, drivers, ...recipe } = checkedIn(tree, `${id}/recipe.json`, recipeSchema);
     const below = (part: string): RecipeTree =>
@@ -96,7 +100,7 @@ export function findRecipes(folder: string | null): readonly Recipe[] {
 
 function checkedIn<Schema extends z.ZodType>(tree: RecipeTree, path: string, schema: Schema): z.output<Schema> {
   const checked = check(schema, jsonIn(tree, path), 'recipe');
-  if (checked.kind === 'invalid') throw new Fault('RN-PROV-070', `${path}: ${checked.problem}`);
+  if (checked.kind === 'invalid') throw new Fault(ERROR_CODE.invalidImageRecipe, `${path}: ${checked.problem}`);
   return checked.value;
 }
 
@@ -134,6 +138,7 @@ function subtree(tree: RecipeTree, prefix: string): RecipeTree {
 
 function jsonIn(tree: RecipeTree, path: string): unknown {
   const entry = tree.get(path);
-  if (entry === undefined || !('text' in entry)) throw new Fault('RN-PROV-070', `the recipes lack ${path}`);
+  if (entry === undefined || !('text' in entry))
+    throw new Fault(ERROR_CODE.invalidImageRecipe, `the recipes lack ${path}`);
   return JSON.parse(entry.text);
 }

@@ -5,6 +5,7 @@
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { writeTree } from './base.ts';
 import { aligned, cpioOf, type Packed } from './cpio.ts';
@@ -99,11 +100,13 @@ export async function copyOut(partition: string, folder: string): Promise<void> 
   const script =
     '{ debugfs -R "rdump / \\"$2\\"" "$1" 2>&1 || echo "debugfs failed"; } | sed -E "/^debugfs [0-9]|while changing ownership/d" | sed -n 1p';
   const complaint = (await useTool(['sh', '-c', script, 'sh', partition, folder])).trim();
-  if (complaint !== '') throw new Fault('RN-PROV-072', `the files of the image could not be read: ${complaint}`);
+  if (complaint !== '')
+    throw new Fault(ERROR_CODE.imageToolFailed, `the files of the image could not be read: ${complaint}`);
 }
 
 async function startFilesName(partition: string): Promise<string> {
   const name = /^initramfs (\S+)/m.exec(await useTool(['mtype', '-i', partition, '::/config.txt']))?.[1];
-  if (name === undefined) throw new Fault('RN-PROV-073', 'config.txt of the image names no start-up files (initramfs)');
+  if (name === undefined)
+    throw new Fault(ERROR_CODE.systemImageUnusable, 'config.txt of the image names no start-up files (initramfs)');
   return name;
 }

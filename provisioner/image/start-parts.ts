@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Packed } from './cpio.ts';
 import type { Recipe } from './recipes.ts';
@@ -40,7 +41,7 @@ export async function driversOf(system: string, { id, drivers }: Recipe): Promis
   const paths = drivers.flatMap((driver) => {
     const line = lines.find(([path]) => path?.includes(`/${driver}.ko`) === true);
     if (line === undefined && !builtIn.includes(`/${driver}.ko`))
-      throw new Fault('RN-PROV-070', `the kernel of ${id} has no driver ${driver}`);
+      throw new Fault(ERROR_CODE.invalidImageRecipe, `the kernel of ${id} has no driver ${driver}`);
     return line?.toReversed() ?? [];
   });
   const files = new Map<string, Packed>();

@@ -3,6 +3,7 @@
  * Debian package.
  */
 import { delimiter } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { localSystem } from '#provisioner/os/local-system.ts';
 import { sessionHere } from '#provisioner/ssh/here.ts';
@@ -47,11 +48,14 @@ export async function useTool(
   if (result.exitCode === 0) return result.stdout;
   const [tool = ''] = argv;
   if (result.exitCode === 127 && result.stderr.endsWith('not found'))
-    throw new Fault('RN-PROV-071', `${tool} is not installed here`, {
+    throw new Fault(ERROR_CODE.imageToolMissing, `${tool} is not installed here`, {
       next: localSystem.diskTools
         ? `Install it: apt install ${PACKAGES.get(tool) ?? tool}`
         : 'Editing a disk image needs Linux. Write the card with Raspberry Pi Imager, then give its mounted boot folder to --personalise.',
     });
   const said = result.stderr.trim().split('\n').slice(-3).join(' / ').slice(0, 500);
-  throw new Fault('RN-PROV-072', `${tool} exited with ${String(result.exitCode ?? result.signal)}: ${said}`);
+  throw new Fault(
+    ERROR_CODE.imageToolFailed,
+    `${tool} exited with ${String(result.exitCode ?? result.signal)}: ${said}`,
+  );
 }

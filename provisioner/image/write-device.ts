@@ -3,6 +3,7 @@
  * does not boot.
  */
 import { type FileHandle, open } from 'node:fs/promises';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { useTool } from './tools.ts';
@@ -33,7 +34,8 @@ export async function writeDevice({ disk, device, progress, signal }: WriteOptio
       for (const at of [...rest, first]) {
         // Sync now, or the page cache could reorder the writes.
         if (at === first) await target.sync();
-        if (signal.aborted) throw new Fault('RN-PROV-031', `writing ${device} was interrupted; the card will not boot`);
+        if (signal.aborted)
+          throw new Fault(ERROR_CODE.provisionInterrupted, `writing ${device} was interrupted; the card will not boot`);
         const piece = await pieceOf(source, at, size);
         await target.write(piece, 0, piece.length, at);
         written += piece.length;
@@ -53,9 +55,13 @@ export async function writeDevice({ disk, device, progress, signal }: WriteOptio
       !['EIO', 'ENXIO', 'ENODEV', 'ENOSPC', 'ENOMEDIUM', 'EREMOTEIO'].includes(String(error.code))
     )
       throw error;
-    throw new Fault('RN-PROV-075', `${device} disappeared after ${formatBytes(written)}: ${error.message}`, {
-      cause: error,
-    });
+    throw new Fault(
+      ERROR_CODE.cardDisappeared,
+      `${device} disappeared after ${formatBytes(written)}: ${error.message}`,
+      {
+        cause: error,
+      },
+    );
   } finally {
     await source.close();
   }
@@ -68,12 +74,12 @@ async function opened(device: string): Promise<FileHandle> {
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? error.code : undefined;
     if (code === 'EACCES' || code === 'EPERM')
-      throw new Fault('RN-PROV-074', `this user may not write to ${device}`, {
+      throw new Fault(ERROR_CODE.diskWriteRefused, `this user may not write to ${device}`, {
         cause: error,
         next: 'Run the same command with sudo.',
       });
     if (code === 'EBUSY')
-      throw new Fault('RN-PROV-074', `${device} is in use`, {
+      throw new Fault(ERROR_CODE.diskWriteRefused, `${device} is in use`, {
         cause: error,
         next: 'Close the programs that use it, and unmount its partitions with umount.',
       });
@@ -94,7 +100,7 @@ async function compare(
       const found = await pieceOf(target, at, size);
       if (!wanted.equals(found))
         throw new Fault(
-          'RN-PROV-076',
+          ERROR_CODE.cardVerificationFailed,
           `${device} returned different data than was written, between ${formatBytes(at)} and ${formatBytes(at + wanted.length)}`,
         );
       progress('checking', at + wanted.length, size);

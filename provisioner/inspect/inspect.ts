@@ -1,4 +1,5 @@
 /** Inspects a host with two read-only commands: how its user becomes root, then its facts. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { checkRoot, checkSudoPolicy, type RootAccess } from '#provisioner/ssh/as-root.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
@@ -18,17 +19,17 @@ export async function findRootAccess(
   if (uid === '0') return { kind: 'is-root' };
   if (uid === undefined || !/^\d+$/.test(uid))
     throw new Fault(
-      'RN-PROV-019',
+      ERROR_CODE.hostInspectionFailed,
       `${session.where} answered "${result.stdout.trim().slice(0, 80)}" where a user number was expected`,
     );
   const answer = rest.join('\n');
   if (answer.includes('sudo-free')) return { kind: 'sudo-free' };
   if (answer.includes('no-sudo'))
-    throw new Fault('RN-PROV-010', `${session.where} is not root, and there is no sudo on the host`);
+    throw new Fault(ERROR_CODE.cannotBecomeRoot, `${session.where} is not root, and there is no sudo on the host`);
   checkSudoPolicy(answer, session.where);
   const password = await sudoPassword();
   if (password === null)
-    throw new Fault('RN-PROV-011', `sudo on ${session.where} asks for a password, and none was given`);
+    throw new Fault(ERROR_CODE.sudoPasswordRefused, `sudo on ${session.where} asks for a password, and none was given`);
   const access: RootAccess = { kind: 'sudo-password', password };
   await checkRoot(session, access);
   return access;
@@ -41,7 +42,7 @@ export async function inspect(session: Session, signal?: AbortSignal): Promise<F
   const parsed = parseFacts(result.stdout, Math.round((before + Date.now()) / 2000));
   if (parsed.kind === 'problem')
     throw new Fault(
-      'RN-PROV-019',
+      ERROR_CODE.hostInspectionFailed,
       `${session.where}: ${parsed.why}${result.stderr.trim() === '' ? '' : ` (${result.stderr.trim().slice(0, 200)})`}`,
     );
   return parsed.facts;

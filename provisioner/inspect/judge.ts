@@ -1,5 +1,6 @@
 /** Decides from its facts whether a host can be provisioned. A refusal states what was found, with values; the fault catalogue gives the next step. */
 import { isSmallMachine } from '#core/node/memory-budget.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { FaultCode } from '#core/errors/fault.ts';
 import { executablePath, stateDir, unitPath } from '#provisioner/target/paths.ts';
 import type { Facts } from './facts.ts';
@@ -39,24 +40,31 @@ export function archOf(machine: string): AgentArch | null {
 export function judge(facts: Facts, wish: Requirements): Verdict {
   const refuse = (code: FaultCode, message: string): Verdict => ({ kind: 'refused', code, message });
   const arch = archOf(facts.machine);
-  if (arch === null) return refuse('RN-PROV-012', `the processor is ${facts.machine}, and there is no agent for it`);
+  if (arch === null)
+    return refuse(ERROR_CODE.processorUnsupported, `the processor is ${facts.machine}, and there is no agent for it`);
   if (facts.bits === 32)
-    return refuse('RN-PROV-013', `the processor is ${facts.machine} but the system installed is 32-bit`);
+    return refuse(ERROR_CODE.hostSystemIs32Bit, `the processor is ${facts.machine} but the system installed is 32-bit`);
   const agent = judgeAgent(facts, wish);
   if (agent !== null) return agent;
   if (facts.glibc === null)
-    return refuse('RN-PROV-016', facts.musl ? 'the system uses the musl C library' : 'no GNU C library was found');
+    return refuse(
+      ERROR_CODE.hostLibcTooOld,
+      facts.musl ? 'the system uses the musl C library' : 'no GNU C library was found',
+    );
   const [major, minor] = facts.glibc;
   if (major < glibcMinimum[0] || (major === glibcMinimum[0] && minor < glibcMinimum[1]))
-    return refuse('RN-PROV-016', `the GNU C library is ${major}.${minor}, and ${glibcMinimum.join('.')} is needed`);
+    return refuse(
+      ERROR_CODE.hostLibcTooOld,
+      `the GNU C library is ${major}.${minor}, and ${glibcMinimum.join('.')} is needed`,
+    );
   if (facts.missingLibraries.length > 0)
     return refuse(
-      'RN-PROV-016',
+      ERROR_CODE.hostLibcTooOld,
       `${facts.missingLibraries.join(' and ')} ${facts.missingLibraries.length === 1 ? 'is' : 'are'} missing`,
     );
   if (facts.missingTools.length > 0)
     return refuse(
-      'RN-PROV-016',
+      ERROR_CODE.hostLibcTooOld,
       `the program${facts.missingTools.length === 1 ? '' : 's'} ${facts.missingTools.join(', ')} needed for the transfer ${facts.missingTools.length === 1 ? 'is' : 'are'} missing`,
     );
   for (const [place, folder] of [
@@ -64,17 +72,20 @@ export function judge(facts: Facts, wish: Requirements): Verdict {
     ['state', '/var/lib'],
   ] as const)
     if (!facts.disks[place].writable)
-      return refuse('RN-PROV-015', `${folder} cannot be written: its file system is read-only`);
+      return refuse(ERROR_CODE.hostReadOnly, `${folder} cannot be written: its file system is read-only`);
   const needed = (wish.agentBytes ?? 0) + stateBytesFree;
   const free = facts.disks.programs.freeKib * 1024;
   if (free < needed)
     return refuse(
-      'RN-PROV-014',
+      ERROR_CODE.hostDiskTooSmall,
       `/usr/local/bin has ${mib(free)} free, and ${mib(needed)} are needed (${mib(needed - free)} short)`,
     );
   const stateFree = facts.disks.state.freeKib * 1024;
   if (stateFree < stateBytesFree)
-    return refuse('RN-PROV-014', `/var/lib has ${mib(stateFree)} free, and ${mib(stateBytesFree)} are needed`);
+    return refuse(
+      ERROR_CODE.hostDiskTooSmall,
+      `/var/lib has ${mib(stateFree)} free, and ${mib(stateBytesFree)} are needed`,
+    );
   return { kind: 'fit', arch, warnings: warningsOf(facts) };
 }
 
@@ -92,7 +103,7 @@ function judgeAgent(facts: Facts, wish: Requirements): Verdict | null {
     const ours = manifest?.state === 'begun' && !agent.ledger;
     return ours || (manifest === null && !agent.ledger && facts.leftovers.length > 0)
       ? null
-      : { kind: 'refused', code: 'RN-PROV-018', message: 'an agent is installed but does not answer' };
+      : { kind: 'refused', code: ERROR_CODE.hostAgentNotRunning, message: 'an agent is installed but does not answer' };
   }
   const name = agent.meshName ?? agent.meshId?.slice(0, 16) ?? 'unknown';
   switch (agent.state) {
@@ -101,10 +112,14 @@ function judgeAgent(facts: Facts, wish: Requirements): Verdict | null {
     case 'lobby':
     case 'joining':
       return agent.meshId !== null && agent.meshId !== wish.meshId
-        ? { kind: 'refused', code: 'RN-PROV-017', message: `its agent waits for admission to the mesh "${name}"` }
+        ? {
+            kind: 'refused',
+            code: ERROR_CODE.hostInAnotherMesh,
+            message: `its agent waits for admission to the mesh "${name}"`,
+          }
         : {
             kind: 'refused',
-            code: 'RN-PROV-036',
+            code: ERROR_CODE.hostAwaitsApproval,
             message: `its agent (${agent.fingerprint ?? 'unknown'}) is already waiting for approval`,
           };
     default:
@@ -112,7 +127,7 @@ function judgeAgent(facts: Facts, wish: Requirements): Verdict | null {
         ? { kind: 'member', fingerprint: agent.fingerprint, meshName: agent.meshName }
         : {
             kind: 'refused',
-            code: 'RN-PROV-017',
+            code: ERROR_CODE.hostInAnotherMesh,
             message: `its agent belongs to the mesh "${name}" (${agent.state ?? 'state unknown'})`,
           };
   }

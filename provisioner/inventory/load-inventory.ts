@@ -1,6 +1,7 @@
 /** Loads an inventory with the `group_vars` and `host_vars` beside it, and resolves the paths that it names. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, extname, join } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
 import { resolveFrom } from '#core/node/user-files/paths.ts';
@@ -17,10 +18,10 @@ export function loadInventory(file: string, limit?: string): readonly InventoryH
   });
   if (result.kind === 'problems') {
     if (result.problems.every(({ text }) => text.startsWith('--limit')))
-      throw new Fault('RN-PROV-027', result.problems.map(({ text }) => text).join('\n'), {
+      throw new Fault(ERROR_CODE.inventoryUnusable, result.problems.map(({ text }) => text).join('\n'), {
         next: `Give --limit the names of hosts or groups in ${file}.`,
       });
-    throw new Fault('RN-PROV-027', formatProblems(file, result.problems));
+    throw new Fault(ERROR_CODE.inventoryUnusable, formatProblems(file, result.problems));
   }
   const secret = (path: string | null): string | null =>
     path === null || path === '-' ? path : resolveFrom(file, path);
@@ -49,7 +50,7 @@ function filesIn(path: string): readonly string[] {
 function read(path: string): string {
   const file = readTextFile(path, inventoryBytesMax);
   if (file.kind === 'problem')
-    throw new Fault('RN-PROV-027', `the inventory ${path} cannot be used: ${file.why}`, {
+    throw new Fault(ERROR_CODE.inventoryUnusable, `the inventory ${path} cannot be used: ${file.why}`, {
       next: 'Check the path, and that you may read the file.',
     });
   return file.text;

@@ -3,6 +3,7 @@
  * beyond the run.
  */
 import { confirm, isCancel, multiselect, password, text } from '@clack/prompts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 
 export interface Choice {
@@ -30,7 +31,8 @@ export function terminalAsker(present: boolean, around: <Value>(ask: () => Promi
   const inTurn = <Value>(ask: () => Promise<Value | symbol>): Promise<Value> => {
     const mine = last.then(async () => {
       const answer = await around(ask);
-      if (isCancel(answer) || typeof answer === 'symbol') throw new Fault('RN-PROV-031', 'the prompt was cancelled');
+      if (isCancel(answer) || typeof answer === 'symbol')
+        throw new Fault(ERROR_CODE.provisionInterrupted, 'the prompt was cancelled');
       return answer;
     });
     last = mine.catch(() => undefined);

@@ -61,16 +61,16 @@ export class Sponsor {
     const program = options.program ?? 'robonet';
     const result = await session.run({ argv: [program, 'status', '--json'], timeoutMs: 30_000 });
     if (result.exitCode === 127)
-      throw new Fault('RN-PROV-022', `${session.where} cannot invite hosts: roboNet is not installed on it`);
+      throw new Fault(ERROR_CODE.noMeshToJoin, `${session.where} cannot invite hosts: roboNet is not installed on it`);
     const reply = readReply(result, statusSchema);
     if (reply.kind === 'refused') {
       // Keep the default advice, to create a mesh, only if no agent is running or it gave no advice.
       const advice = reply.next === null || reply.code === ERROR_CODE.agentNotRunning ? {} : { next: reply.next };
-      throw new Fault('RN-PROV-022', `${session.where} cannot invite hosts: ${reply.message}`, advice);
+      throw new Fault(ERROR_CODE.noMeshToJoin, `${session.where} cannot invite hosts: ${reply.message}`, advice);
     }
     const { state, mesh, self } = reply.value;
     if (mesh === null || (state !== 'member' && state !== 'contested'))
-      throw new Fault('RN-PROV-022', `${session.where} cannot invite hosts: it is not a member of a mesh`);
+      throw new Fault(ERROR_CODE.noMeshToJoin, `${session.where} cannot invite hosts: it is not a member of a mesh`);
     const port = /:(\d{1,5})$/.exec(self.address ?? '')?.[1] ?? '7411';
     // With a saved context, the local command line answers for a remote member.
     const remote =
@@ -110,11 +110,15 @@ export class Sponsor {
     if (isRemote) argv.push('--remote');
     const reply = await this.#ask(argv, invitationSchema, signal);
     if (reply.kind === 'refused')
-      throw new Fault('RN-PROV-023', `${this.where} could not create an invitation for ${label}: ${reply.message}`, {
-        ...(reply.next === null ? {} : { next: reply.next }),
-        // Only the sponsor knows whether a retry can help.
-        ...(reply.retry === null ? {} : { retry: reply.retry }),
-      });
+      throw new Fault(
+        ERROR_CODE.invitationNotCreated,
+        `${this.where} could not create an invitation for ${label}: ${reply.message}`,
+        {
+          ...(reply.next === null ? {} : { next: reply.next }),
+          // Only the sponsor knows whether a retry can help.
+          ...(reply.retry === null ? {} : { retry: reply.retry }),
+        },
+      );
     return reply.value;
   }
 
@@ -134,7 +138,7 @@ export class Sponsor {
   async nodes(): Promise<z.infer<typeof nodesSchema>['nodes']> {
     const reply = await this.#listNodes();
     if (reply.kind === 'refused')
-      throw new Fault('RN-PROV-022', `${this.where} could not list its members: ${reply.message}`);
+      throw new Fault(ERROR_CODE.noMeshToJoin, `${this.where} could not list its members: ${reply.message}`);
     return reply.value.nodes;
   }
 

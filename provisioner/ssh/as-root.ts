@@ -3,6 +3,7 @@
  * (NOPASSWD, a cached timestamp), so a wrapper discards lines up to a marker before it starts the program.
  */
 import { PassThrough, Readable } from 'node:stream';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { sudoPasswordSecondsMax } from './limits.ts';
 import type { Command, CommandResult, Session } from './session.ts';
@@ -49,7 +50,7 @@ export async function checkRoot(session: Session, access: RootAccess): Promise<v
   const result = await asRoot(session, access).run({ argv: ['id', '-u'], timeoutMs: 20_000 });
   if (result.stdout.trim() !== '0')
     throw new Fault(
-      'RN-PROV-010',
+      ERROR_CODE.cannotBecomeRoot,
       `sudo on ${session.where} did not give root: ${(result.stderr.trim() || 'no reason given').slice(0, 300)}`,
     );
 }
@@ -92,22 +93,22 @@ function refuseSudo(result: CommandResult, where: string): void {
     /^sudo: (a password is required|no password was provided|\d+ incorrect password attempt)/m.test(text) ||
     /^Sorry, try again\./m.test(text)
   )
-    throw new Fault('RN-PROV-011', `sudo on ${where} did not accept the password`);
+    throw new Fault(ERROR_CODE.sudoPasswordRefused, `sudo on ${where} did not accept the password`);
   if (result.exitCode === 127 && /sudo: (command )?not found|sudo: not found/.test(text))
-    throw new Fault('RN-PROV-010', `${where} has no sudo, and the login is not root`);
+    throw new Fault(ERROR_CODE.cannotBecomeRoot, `${where} has no sudo, and the login is not root`);
 }
 
 /** Throws for a refusal by sudo that no password can fix. */
 export function checkSudoPolicy(text: string, where: string): void {
   const user = where.replace(/@[^@]*$/, '');
   if (/is not in the sudoers file|may not run sudo|is not allowed to (run sudo|execute)/.test(text))
-    throw new Fault('RN-PROV-010', `the user of ${where} may not use sudo there`);
+    throw new Fault(ERROR_CODE.cannotBecomeRoot, `the user of ${where} may not use sudo there`);
   if (/^sudo: sorry, you must have a tty/m.test(text))
-    throw new Fault('RN-PROV-010', `sudo on ${where} requires a terminal (requiretty)`, {
+    throw new Fault(ERROR_CODE.cannotBecomeRoot, `sudo on ${where} requires a terminal (requiretty)`, {
       next: `On the host, run \`sudo visudo\` and add \`Defaults:${user} !requiretty\` as the last line, or log in as root; then run again.`,
     });
   if (/^sudo: .*password (is )?expired/im.test(text))
-    throw new Fault('RN-PROV-010', `sudo on ${where} refuses because the password has expired`, {
+    throw new Fault(ERROR_CODE.cannotBecomeRoot, `sudo on ${where} refuses because the password has expired`, {
       next: 'Set a new password with `passwd` on the host, then run again.',
     });
   const broken =
@@ -115,7 +116,7 @@ export function checkSudoPolicy(text: string, where: string): void {
       text,
     )?.[0];
   if (broken !== undefined)
-    throw new Fault('RN-PROV-010', `sudo on ${where} does not work: ${broken}`, {
+    throw new Fault(ERROR_CODE.cannotBecomeRoot, `sudo on ${where} does not work: ${broken}`, {
       next: 'Log in as root (--user root), or repair sudo on the host.',
     });
 }

@@ -6,6 +6,7 @@ import type { Socket } from 'node:net';
 import { NodeSSH } from 'node-ssh';
 import type { Client, ClientChannel } from 'ssh2';
 import type { Duplex } from 'node:stream';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { dial } from './dial.ts';
@@ -52,7 +53,7 @@ export async function openBuiltin(route: Route, options: SshOptions, keys: Offer
     throw error;
   }
   const target = opened.pop();
-  if (target === undefined) throw new Fault('RN-PROV-001', `${route.name} has no route`);
+  if (target === undefined) throw new Fault(ERROR_CODE.hostUnreachable, `${route.name} has no route`);
   return {
     where: `${route.user}@${route.name}`,
     address: target.address,
@@ -101,7 +102,7 @@ class SshConnection {
         else
           reject(
             new Fault(
-              'RN-PROV-001',
+              ERROR_CODE.hostUnreachable,
               `${host}:${port} cannot be reached through ${this.#route.name}: ${error.message}`,
               { cause: error },
             ),
@@ -112,7 +113,7 @@ class SshConnection {
 
   #lostFault(what: string): Fault {
     return new Fault(
-      'RN-PROV-008',
+      ERROR_CODE.hostConnectionLost,
       `the connection to ${this.#route.name} was lost during ${what}: ${this.#lost ?? 'unknown reason'}`,
     );
   }
@@ -144,10 +145,17 @@ class SshConnection {
         });
       };
       const timer = setTimeout(
-        () => stop(new Fault('RN-PROV-009', `${what} on ${this.#route.name} timed out after ${timeoutMs / 1000} s`)),
+        () =>
+          stop(
+            new Fault(
+              ERROR_CODE.hostCommandTimeout,
+              `${what} on ${this.#route.name} timed out after ${timeoutMs / 1000} s`,
+            ),
+          ),
         timeoutMs,
       );
-      const onAbort = (): void => stop(new Fault('RN-PROV-031', `${what} on ${this.#route.name} was interrupted`));
+      const onAbort = (): void =>
+        stop(new Fault(ERROR_CODE.provisionInterrupted, `${what} on ${this.#route.name} was interrupted`));
       const onLost = (): void => stop(this.#lostFault(what));
       this.#onLost.add(onLost);
       command.signal?.addEventListener('abort', onAbort, { once: true });
@@ -156,9 +164,13 @@ class SshConnection {
         if (error !== undefined)
           return stop(
             this.#lost === null
-              ? new Fault('RN-PROV-021', `${what} could not be started on ${this.#route.name}: ${error.message}`, {
-                  cause: error,
-                })
+              ? new Fault(
+                  ERROR_CODE.hostStepFailed,
+                  `${what} could not be started on ${this.#route.name}: ${error.message}`,
+                  {
+                    cause: error,
+                  },
+                )
               : this.#lostFault(what),
           );
         channel = stream;
@@ -174,7 +186,10 @@ class SshConnection {
           if (end === null)
             stop(
               this.#lost === null
-                ? new Fault('RN-PROV-008', `${what} on ${this.#route.name} ended without an exit status`)
+                ? new Fault(
+                    ERROR_CODE.hostConnectionLost,
+                    `${what} on ${this.#route.name} ended without an exit status`,
+                  )
                 : this.#lostFault(what),
             );
           else if (!answer.begun)
@@ -218,13 +233,13 @@ async function openHop(
   const watch = new Stopwatch(handshakeTimeoutMs, () => {
     fail(
       new Fault(
-        keySeen ? 'RN-PROV-006' : 'RN-PROV-033',
+        keySeen ? ERROR_CODE.loginRefused : ERROR_CODE.keyExchangeFailed,
         `${route.name} did not finish the ${keySeen ? 'login' : 'key exchange'} within ${handshakeTimeoutMs / 1000} s`,
       ),
     );
   });
   const onAbort = (): void => {
-    fail(new Fault('RN-PROV-031', `the connection to ${route.name} was interrupted`));
+    fail(new Fault(ERROR_CODE.provisionInterrupted, `the connection to ${route.name} was interrupted`));
   };
   options.signal?.addEventListener('abort', onAbort, { once: true });
   const secrets: SecretSource = {
@@ -255,9 +270,13 @@ async function openHop(
             fail(
               error instanceof Fault
                 ? error
-                : new Fault('RN-PROV-003', `the host key of ${route.name} could not be checked: ${String(error)}`, {
-                    cause: error,
-                  }),
+                : new Fault(
+                    ERROR_CODE.hostKeyUnknown,
+                    `the host key of ${route.name} could not be checked: ${String(error)}`,
+                    {
+                      cause: error,
+                    },
+                  ),
             );
             verify(false);
           },
@@ -274,7 +293,8 @@ async function openHop(
     options.signal?.removeEventListener('abort', onAbort);
   }
   const client = ssh.connection;
-  if (client === null) throw new Fault('RN-PROV-008', `${route.name} closed the connection right after the login`);
+  if (client === null)
+    throw new Fault(ERROR_CODE.hostConnectionLost, `${route.name} closed the connection right after the login`);
   return new SshConnection(
     route,
     address,
@@ -297,7 +317,7 @@ function loginFault(route: Route, error: unknown, keySeen: boolean, record: Logi
   }
   if (!keySeen)
     return new Fault(
-      'RN-PROV-033',
+      ERROR_CODE.keyExchangeFailed,
       `${route.name} (port ${route.port}) did not complete the SSH key exchange: ${text}`,
       { cause: error },
     );

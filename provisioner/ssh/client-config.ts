@@ -2,6 +2,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import SSHConfig from 'ssh-config';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { localSystem } from '#provisioner/os/local-system.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -53,7 +54,7 @@ export function resolveWithoutOpenSsh(target: HostTarget, environment: ClientEnv
   const port = target.port ?? override.port ?? parsePortOf(one('port'), target.host);
   const address = expand(one('hostname') ?? target.host, { home, host: target.host, user, port });
   const problem = nameProblem(address);
-  if (problem !== null) throw new Fault('RN-PROV-034', `HostName of ${target.host} ${problem}`);
+  if (problem !== null) throw new Fault(ERROR_CODE.sshConfigUnusable, `HostName of ${target.host} ${problem}`);
   const path = (value: string): string => expand(value, { home, host: address, user, port });
   const named = [...(target.identityFiles ?? []), ...override.identityFiles, ...many('identityfile')].map(path);
   const defaults = ['id_ed25519', 'id_ecdsa', 'id_rsa'].map((name) => join(home, '.ssh', name));
@@ -78,13 +79,17 @@ function jumpsOf(value: string | null, environment: ClientEnvironment, depth: nu
   if (value === null || value.toLowerCase() === 'none') return [];
   const hops = value.split(',').map((hop) => hop.trim());
   if (hops.length > jumpCountMax || depth >= jumpCountMax)
-    throw new Fault('RN-PROV-034', `ProxyJump ${value} has more than ${jumpCountMax} jumps or leads back to itself`);
+    throw new Fault(
+      ERROR_CODE.sshConfigUnusable,
+      `ProxyJump ${value} has more than ${jumpCountMax} jumps or leads back to itself`,
+    );
   // The command line's user, port and key are for the target, not for the machines on the way.
   const plain: ClientEnvironment = { ...environment, override: { ...environment.override, user: null, port: null } };
   return hops.flatMap((hop) => {
     const match = /^(?:ssh:\/\/)?(?:([^@\s]+)@)?(\[[^\]]+\]|[^:\s]+)(?::(\d+))?$/.exec(hop);
     const host = match?.[2]?.replace(/^\[|\]$/g, '');
-    if (host === undefined) throw new Fault('RN-PROV-034', `ProxyJump "${hop}" is not [user@]host[:port]`);
+    if (host === undefined)
+      throw new Fault(ERROR_CODE.sshConfigUnusable, `ProxyJump "${hop}" is not [user@]host[:port]`);
     const route = resolveWithoutOpenSsh(
       { host, user: match?.[1] ?? null, port: match?.[3] === undefined ? null : Number(match[3]) },
       plain,
@@ -107,7 +112,7 @@ function parsePortOf(value: string | null, host: string): number {
   if (value === null) return 22;
   const port = Number(value);
   if (!Number.isInteger(port) || port < 1 || port > 65_535)
-    throw new Fault('RN-PROV-034', `Port ${value} of ${host} is not a port number`);
+    throw new Fault(ERROR_CODE.sshConfigUnusable, `Port ${value} of ${host} is not a port number`);
   return port;
 }
 
@@ -133,12 +138,17 @@ function readConfig(file: string): string {
     text = readFileSync(file, 'utf8');
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return '';
-    throw new Fault('RN-PROV-034', `${file} cannot be read: ${messageOf(error)}`, { cause: error });
+    throw new Fault(ERROR_CODE.sshConfigUnusable, `${file} cannot be read: ${messageOf(error)}`, { cause: error });
   }
   if (text.length > secretFileBytesMax * 16)
-    throw new Fault('RN-PROV-034', `${file} is larger than the limit of ${secretFileBytesMax * 16} bytes`);
+    throw new Fault(
+      ERROR_CODE.sshConfigUnusable,
+      `${file} is larger than the limit of ${secretFileBytesMax * 16} bytes`,
+    );
   if (text.includes('\0'))
-    throw new Fault('RN-PROV-034', `${file} is not UTF-8 text`, { next: 'Save it as UTF-8, then run again.' });
+    throw new Fault(ERROR_CODE.sshConfigUnusable, `${file} is not UTF-8 text`, {
+      next: 'Save it as UTF-8, then run again.',
+    });
   return text;
 }
 
@@ -160,7 +170,10 @@ function addLine({ lines, identity }: Lookup, line: string): void {
 /** Append the lines of `file` that apply to the host. A Host or Match block ends with its file. */
 function collectLines(file: string, into: Lookup, depth: number): void {
   if (depth > includeDepthMax)
-    throw new Fault('RN-PROV-034', `${file} is nested in more than ${includeDepthMax} Include directives`);
+    throw new Fault(
+      ERROR_CODE.sshConfigUnusable,
+      `${file} is nested in more than ${includeDepthMax} Include directives`,
+    );
   const { host, home } = into;
   let applies: boolean | 'unknown' = true;
   for (const [index, line] of readConfig(file)
@@ -214,14 +227,18 @@ function compute(lines: readonly string[], host: string): Readonly<Record<string
   try {
     return SSHConfig.parse(text).compute(host, { ignoreCase: true, matchExec: false });
   } catch (error) {
-    throw new Fault('RN-PROV-034', `the SSH configuration of ${host} is invalid: ${messageOf(error)}`, {
+    throw new Fault(ERROR_CODE.sshConfigUnusable, `the SSH configuration of ${host} is invalid: ${messageOf(error)}`, {
       cause: error,
     });
   }
 }
 
 function needsOpenSsh(host: string, option: string): Fault {
-  return new Fault('RN-PROV-034', `the SSH configuration of ${host} depends on ${option}, which needs OpenSSH`, {
-    next: localSystem.installOpenSsh,
-  });
+  return new Fault(
+    ERROR_CODE.sshConfigUnusable,
+    `the SSH configuration of ${host} depends on ${option}, which needs OpenSSH`,
+    {
+      next: localSystem.installOpenSsh,
+    },
+  );
 }

@@ -44,7 +44,7 @@ async function openRetrying(route: Route, options: SshOptions, keys: OfferedKeys
       if (!isFault(error, ERROR_CODE.hostConnectionLost)) throw error;
     }
     await sleep(delayMs, undefined, { signal: options.signal }).catch(() => {
-      throw new Fault('RN-PROV-031', `the connection to ${route.name} was interrupted`);
+      throw new Fault(ERROR_CODE.provisionInterrupted, `the connection to ${route.name} was interrupted`);
     });
   }
   return openTransport(route, options, keys);

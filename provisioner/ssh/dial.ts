@@ -1,5 +1,6 @@
 /** The TCP connection of the built-in client. */
 import type { Socket } from 'node:net';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { connectOutgoing } from '#core/node/outgoing.ts';
 import { connectTimeoutMs } from './limits.ts';
@@ -15,11 +16,12 @@ export async function dial(route: Route, options: SshOptions): Promise<Socket> {
       : `${route.name} (${route.address} port ${route.port})`;
   const ended = new AbortController();
   // This listener is removed once connected, because the rollback after an interrupt needs the connection.
-  const onAbort = (): void => ended.abort(new Fault('RN-PROV-031', `the connection to ${route.name} was interrupted`));
+  const onAbort = (): void =>
+    ended.abort(new Fault(ERROR_CODE.provisionInterrupted, `the connection to ${route.name} was interrupted`));
   const onTimeout = (): void =>
     ended.abort(
       new Fault(
-        'RN-PROV-001',
+        ERROR_CODE.hostUnreachable,
         `${where} did not answer within ${timeoutMs / 1000} s: it is off, or a firewall drops the port`,
       ),
     );
@@ -29,7 +31,7 @@ export async function dial(route: Route, options: SshOptions): Promise<Socket> {
     return (await connectOutgoing(route.address, route.port, ended.signal)).setNoDelay();
   } catch (cause) {
     ended.signal.throwIfAborted();
-    throw new Fault('RN-PROV-001', `${where} ${dialProblem(cause as Error)}`, { cause });
+    throw new Fault(ERROR_CODE.hostUnreachable, `${where} ${dialProblem(cause as Error)}`, { cause });
   } finally {
     clearTimeout(timer);
     options.signal?.removeEventListener('abort', onAbort);

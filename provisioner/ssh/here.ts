@@ -3,6 +3,7 @@
  * argv, without a shell.
  */
 import { spawn } from 'node:child_process';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { commandFor } from '#core/node/npm-package.ts';
 import { pipeInput, OutputCollector } from './streams.ts';
@@ -34,10 +35,17 @@ function runHere(command: Command, environment: NodeJS.ProcessEnv): Promise<Comm
       child.kill('SIGKILL');
     };
     const timer = setTimeout(
-      () => stop(new Fault('RN-PROV-009', `"${program}" on this machine timed out after ${timeoutMs / 1000} s`)),
+      () =>
+        stop(
+          new Fault(
+            ERROR_CODE.hostCommandTimeout,
+            `"${program}" on this machine timed out after ${timeoutMs / 1000} s`,
+          ),
+        ),
       timeoutMs,
     );
-    const onAbort = (): void => stop(new Fault('RN-PROV-031', `"${program}" on this machine was interrupted`));
+    const onAbort = (): void =>
+      stop(new Fault(ERROR_CODE.provisionInterrupted, `"${program}" on this machine was interrupted`));
     command.signal?.addEventListener('abort', onAbort, { once: true });
     if (command.signal?.aborted === true) onAbort();
     const finish = (): void => {

@@ -6,6 +6,7 @@
 import { existsSync } from 'node:fs';
 import { appendFile, mkdir, readFile, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import {
@@ -54,12 +55,15 @@ export async function readKnownHosts(files: readonly string[]): Promise<readonly
     try {
       const { size } = await stat(file);
       if (size > knownHostsBytesMax)
-        throw new Fault('RN-PROV-004', `${file} has ${size} bytes; the limit is ${knownHostsBytesMax}`);
+        throw new Fault(
+          ERROR_CODE.knownHostsUnreadable,
+          `${file} has ${size} bytes; the limit is ${knownHostsBytesMax}`,
+        );
       all.push(...parseKnownHosts(await readFile(file, 'utf8'), file));
     } catch (error) {
       if (error instanceof Error && 'code' in error && error.code === 'ENOENT') continue;
       if (error instanceof Fault) throw error;
-      throw new Fault('RN-PROV-004', `${file} cannot be read: ${messageOf(error)}`, { cause: error });
+      throw new Fault(ERROR_CODE.knownHostsUnreadable, `${file} cannot be read: ${messageOf(error)}`, { cause: error });
     }
   }
   return all;
@@ -120,7 +124,7 @@ export async function checkHostKey(policy: HostKeyPolicy, target: KeyOwner, blob
   const anywhere = judgeHostKey(entries, [...names, hostKeyNames({ ...target, port: 22 })[0]], blob);
   if (anywhere.kind === 'revoked')
     throw new Fault(
-      'RN-PROV-005',
+      ERROR_CODE.hostKeyRevoked,
       `the host key of ${host} (${shown.keyType} ${shown.fingerprint}) is revoked by ${anywhere.entry.file} line ${anywhere.entry.line}`,
     );
   const verdict = judgeHostKey(entries, [recordedName(entries, names)], blob);
@@ -130,7 +134,7 @@ export async function checkHostKey(policy: HostKeyPolicy, target: KeyOwner, blob
   if (other !== undefined) {
     const stale = names.filter((name) => judgeHostKey(entries, [name], blob).kind !== 'known');
     throw new Fault(
-      'RN-PROV-002',
+      ERROR_CODE.hostKeyChanged,
       `the host key of ${host} has changed: it shows ${shown.keyType} ${shown.fingerprint}, but ${other.file} line ${other.line} records ${recorded(other)}`,
       { next: removeKeysAdvice(stale.flatMap((name) => keysOf(entries, name).map(({ file }) => ({ file, name })))) },
     );
@@ -154,9 +158,12 @@ export function removeKeysAdvice(stale: readonly { readonly file: string; readon
 export async function approveNewKey(policy: Omit<HostKeyPolicy, 'files'>, shown: NewHostKey): Promise<void> {
   const about = `the host key of ${shown.host} (${shown.keyType} ${shown.fingerprint})`;
   if (policy.mode === 'strict')
-    throw new Fault('RN-PROV-003', `${about} is in none of the known_hosts files, and host keys are strict`);
+    throw new Fault(
+      ERROR_CODE.hostKeyUnknown,
+      `${about} is in none of the known_hosts files, and host keys are strict`,
+    );
   if (policy.mode === 'ask' && !(await policy.confirm(shown)))
-    throw new Fault('RN-PROV-003', `${about} was not confirmed`);
+    throw new Fault(ERROR_CODE.hostKeyUnknown, `${about} was not confirmed`);
 }
 
 async function record(file: string, line: string): Promise<void> {
@@ -166,7 +173,9 @@ async function record(file: string, line: string): Promise<void> {
     const endsOpen = existsSync(file) && /[^\n]$/.test(await readFile(file, 'utf8'));
     await appendFile(file, endsOpen ? `\n${line}` : line, { mode: 0o600 });
   } catch (error) {
-    throw new Fault('RN-PROV-004', `${file} cannot be written: ${messageOf(error)}`, { cause: error });
+    throw new Fault(ERROR_CODE.knownHostsUnreadable, `${file} cannot be written: ${messageOf(error)}`, {
+      cause: error,
+    });
   }
 }
 

@@ -1,4 +1,5 @@
 /** Login failures that both transports report in the same words. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Route } from './route.ts';
 
@@ -6,7 +7,7 @@ import type { Route } from './route.ts';
 export class TooManyAttempts extends Fault {
   constructor(route: Route) {
     super(
-      'RN-PROV-006',
+      ERROR_CODE.loginRefused,
       `${route.name} refused the login of "${route.user}" after too many keys were offered (MaxAuthTries)`,
       {
         next: 'Name the right key with --identity FILE, or give the password with --ask-password.',
@@ -24,7 +25,7 @@ export function demandsNewPassword(text: string): boolean {
 
 /** Returns the error for an expired password, which the user must change at a terminal. */
 export function expiredPassword(route: Route): Fault {
-  return new Fault('RN-PROV-038', `the password of "${route.user}" on ${route.name} has expired`, {
+  return new Fault(ERROR_CODE.loginRunsNoCommands, `the password of "${route.user}" on ${route.name} has expired`, {
     next: `Set a new password by logging in once with \`ssh ${route.port === 22 ? '' : `-p ${route.port} `}${route.user}@${route.name}\`, then run again.`,
   });
 }
@@ -38,7 +39,7 @@ export function loginRefused(
   const keysOnly =
     methods.includes('publickey') && !methods.includes('password') && !methods.includes('keyboard-interactive');
   return new Fault(
-    'RN-PROV-006',
+    ERROR_CODE.loginRefused,
     `${route.name} refused the login of "${route.user}": ${[...details, ...(keysOnly ? ['the server accepts no passwords'] : [])].join('; ')}`,
     keysOnly
       ? {
@@ -54,13 +55,13 @@ export function commandNotStarted(route: Route, what: string, output: string, en
   const said =
     output.trim() === '' ? 'no output' : `it printed "${output.trim().replaceAll(/\s+/g, ' ').slice(0, 200)}"`;
   return new Fault(
-    'RN-PROV-038',
+    ERROR_CODE.loginRunsNoCommands,
     `the login at ${route.name} does not run commands: ${what} was not started; ${said} (exit ${end ?? 'unknown'})`,
   );
 }
 
 export function loginLost({ name }: Pick<Route, 'name'>, why: string, cause?: unknown): Fault {
-  return new Fault('RN-PROV-008', `the connection to ${name} was lost during the login: ${why}`, {
+  return new Fault(ERROR_CODE.hostConnectionLost, `the connection to ${name} was lost during the login: ${why}`, {
     cause,
     effect: 'Nothing was changed on the host.',
     changedNothing: true,

@@ -11,6 +11,7 @@ import ssh2, {
   type KeyboardInteractiveAuthMethod,
   type NextAuthHandler,
 } from 'ssh2';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { keyAgent, readIdentity } from './identities.ts';
 import { passwordAttemptCountMax } from './limits.ts';
@@ -59,7 +60,9 @@ function abort({ route, fail }: Login, error: unknown): void {
   fail(
     error instanceof Fault
       ? error
-      : new Fault('RN-PROV-006', `the login at ${route.name} could not be tried: ${String(error)}`, { cause: error }),
+      : new Fault(ERROR_CODE.loginRefused, `the login at ${route.name} could not be tried: ${String(error)}`, {
+          cause: error,
+        }),
   );
 }
 

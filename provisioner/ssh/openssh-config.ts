@@ -1,6 +1,7 @@
 /** Resolves a host with `ssh -G`, and decides whether the built-in client can honour the result. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { accountHome } from '#provisioner/os/account.ts';
 import { localSystem } from '#provisioner/os/local-system.ts';
@@ -45,7 +46,7 @@ export class OpenSshConfig {
     const user = one('user');
     if (result.exitCode !== 0 || address === undefined || user === undefined)
       throw new Fault(
-        'RN-PROV-034',
+        ERROR_CODE.sshConfigUnusable,
         `\`ssh -G ${target.host}\` failed: ${result.stderr.trim().replaceAll(/\s+/g, ' ').slice(0, 400)}`,
       );
     this.#defaults ??= here

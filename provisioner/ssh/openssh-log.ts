@@ -57,15 +57,15 @@ export function loginFaultIn(
   if (hostKeyIn(log, route) !== null) return loginLost(route, said);
   if (/Connection established|Unable to negotiate/.test(log))
     return new Fault(
-      'RN-PROV-033',
+      ERROR_CODE.keyExchangeFailed,
       `${route.name} (port ${route.port}) did not complete the SSH key exchange: ${said}`,
     );
   if (/Executing proxy/.test(log))
-    return new Fault('RN-PROV-001', `${route.name} cannot be reached through its proxy: ${said}`, {
+    return new Fault(ERROR_CODE.hostUnreachable, `${route.name} cannot be reached through its proxy: ${said}`, {
       next: `Check its ProxyJump or ProxyCommand with \`ssh -v ${route.name}\`, then run again.`,
     });
   return new Fault(
-    'RN-PROV-001',
+    ERROR_CODE.hostUnreachable,
     `${route.name} cannot be reached: ${said}${said.includes('Connection refused') ? ' (no SSH server listens there, or a firewall rejects the port)' : ''}`,
   );
 }
@@ -86,12 +86,12 @@ function hostKeyFault(log: string, route: Route): Fault | null {
   const key = hostKeyIn(log, route);
   const shown = key === null ? 'another key' : `${key.keyType} ${key.fingerprint}`;
   if (/REVOKED HOST KEY|revoked by file/.test(log))
-    return new Fault('RN-PROV-005', `the host key of ${route.name} (${shown}) is revoked`);
+    return new Fault(ERROR_CODE.hostKeyRevoked, `the host key of ${route.name} (${shown}) is revoked`);
   const name = /host key for (\S+) has changed/i.exec(log)?.[1];
   const [, file, line = ''] = /Offending \S+ key in (.+):(\d+)/.exec(log) ?? [];
   if (name !== undefined && file !== undefined)
     return new Fault(
-      'RN-PROV-002',
+      ERROR_CODE.hostKeyChanged,
       `the host key of ${name} has changed: it shows ${shown}, which differs from ${file} line ${line}`,
       {
         next: removeKeysAdvice([{ file, name }]),
@@ -99,7 +99,7 @@ function hostKeyFault(log: string, route: Route): Fault | null {
     );
   if (!log.includes('Host key verification failed')) return null;
   return new Fault(
-    'RN-PROV-003',
+    ERROR_CODE.hostKeyUnknown,
     `the host key of ${key === null ? `a jump host of ${route.name}` : `${route.name} (${shown})`} is not trusted: ${messagesIn(log)}`,
   );
 }

@@ -7,6 +7,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { devNull } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { localSystem } from '#provisioner/os/local-system.ts';
 import { serveAskpass, type Askpass } from './askpass.ts';
@@ -126,12 +127,13 @@ class Connection {
     const watch = new Stopwatch(openSshLoginTimeoutMs, () => {
       reject(
         new Fault(
-          'RN-PROV-033',
+          ERROR_CODE.keyExchangeFailed,
           `${route.name} did not finish the login within ${openSshLoginTimeoutMs / 1000} s. ${messagesIn(this.#log.text())}`.trim(),
         ),
       );
     });
-    const onAbort = (): void => reject(new Fault('RN-PROV-031', `the connection to ${route.name} was interrupted`));
+    const onAbort = (): void =>
+      reject(new Fault(ERROR_CODE.provisionInterrupted, `the connection to ${route.name} was interrupted`));
     try {
       this.#askpass = await serveAskpass(this.#folder, (prompt) =>
         watch
@@ -179,7 +181,7 @@ class Connection {
     child.stdout.on('data', (chunk: Buffer) => answer.add(chunk));
     child.stderr.on('data', (chunk: Buffer) => this.#log.add(chunk));
     child.on('error', (error) =>
-      failed(new Fault('RN-PROV-021', `ssh could not be started: ${error.message}`, { cause: error })),
+      failed(new Fault(ERROR_CODE.hostStepFailed, `ssh could not be started: ${error.message}`, { cause: error })),
     );
     child.on('exit', () => {
       this.#lost = true;
@@ -197,10 +199,10 @@ class Connection {
     const what = `"${command.argv[0] ?? ''}"`;
     const lost = (): Fault =>
       new Fault(
-        'RN-PROV-008',
+        ERROR_CODE.hostConnectionLost,
         `the connection to ${name} was lost during ${what}: ${messagesIn(this.#log.text()) || 'ssh ended'}`,
       );
-    const interrupted = (): Fault => new Fault('RN-PROV-031', `${what} on ${name} was interrupted`);
+    const interrupted = (): Fault => new Fault(ERROR_CODE.provisionInterrupted, `${what} on ${name} was interrupted`);
     if (this.#lost) throw lost();
     if (command.signal?.aborted === true) throw interrupted();
     // Without the failing ProxyCommand, a client whose master is gone would connect to whatever the bare name resolves to.
@@ -214,7 +216,8 @@ class Connection {
     const { promise, resolve, reject } = Promise.withResolvers<number | null>();
     const timeoutMs = command.timeoutMs ?? commandTimeoutMsDefault;
     const timer = setTimeout(
-      () => reject(new Fault('RN-PROV-009', `${what} on ${name} timed out after ${timeoutMs / 1000} s`)),
+      () =>
+        reject(new Fault(ERROR_CODE.hostCommandTimeout, `${what} on ${name} timed out after ${timeoutMs / 1000} s`)),
       timeoutMs,
     );
     const onAbort = (): void => reject(interrupted());
@@ -222,7 +225,7 @@ class Connection {
     child.stdout.on('data', (chunk: Buffer) => answer.add(chunk));
     child.stderr.on('data', (chunk: Buffer) => stderr.add(chunk));
     child.on('error', (error) =>
-      reject(new Fault('RN-PROV-021', `ssh could not be started: ${error.message}`, { cause: error })),
+      reject(new Fault(ERROR_CODE.hostStepFailed, `ssh could not be started: ${error.message}`, { cause: error })),
     );
     child.on('close', resolve);
     pipeInput(command.stdin, child.stdin, reject);

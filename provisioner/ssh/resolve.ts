@@ -1,4 +1,5 @@
 /** Resolves hosts with OpenSSH where it is installed, and with the fallback configuration reader elsewhere. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { homeFolder, userName } from '#provisioner/os/account.ts';
 import { localSystem } from '#provisioner/os/local-system.ts';
@@ -37,7 +38,7 @@ export class RouteResolver {
     const resolved = await this.#openSsh.resolve(target);
     if (resolved === null) {
       if (this.#transport === 'openssh')
-        throw new Fault('RN-PROV-034', '--transport openssh needs `ssh`, which is not on the PATH', {
+        throw new Fault(ERROR_CODE.sshConfigUnusable, '--transport openssh needs `ssh`, which is not on the PATH', {
           next: localSystem.installOpenSsh,
         });
       return resolveWithoutOpenSsh(target, this.#client);
@@ -46,7 +47,7 @@ export class RouteResolver {
     if (this.#transport === 'auto') return resolved;
     if (this.#transport === 'openssh') return { ...route, openSsh: { ...openSsh, requiredBy: '--transport openssh' } };
     if (openSsh.requiredBy !== null)
-      throw new Fault('RN-PROV-034', `${target.host} needs OpenSSH because of ${openSsh.requiredBy}`, {
+      throw new Fault(ERROR_CODE.sshConfigUnusable, `${target.host} needs OpenSSH because of ${openSsh.requiredBy}`, {
         next: 'Leave out --transport builtin.',
       });
     return route;
@@ -61,8 +62,8 @@ export class RouteResolver {
       if (file.includes('%')) continue;
       const identity = await readIdentity(expandHome(file, this.#client.home));
       if (identity.kind === 'missing')
-        throw new Fault('RN-PROV-007', `the key ${file} cannot be read: there is no such file`);
-      if (identity.kind === 'invalid') throw new Fault('RN-PROV-007', identity.why);
+        throw new Fault(ERROR_CODE.credentialFileUnusable, `the key ${file} cannot be read: there is no such file`);
+      if (identity.kind === 'invalid') throw new Fault(ERROR_CODE.credentialFileUnusable, identity.why);
     }
   }
 }

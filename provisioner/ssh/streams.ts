@@ -1,5 +1,6 @@
 /** Feeding input to a program and collecting its output within a bound; shared by every session. */
 import { Readable, type Writable } from 'node:stream';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 
 /**
@@ -42,7 +43,9 @@ export function pipeInput(
   if (input === undefined) into.end();
   else if (input instanceof Readable) {
     input.on('error', (error) =>
-      onFault(new Fault('RN-PROV-021', `the data to send could not be read: ${error.message}`, { cause: error })),
+      onFault(
+        new Fault(ERROR_CODE.hostStepFailed, `the data to send could not be read: ${error.message}`, { cause: error }),
+      ),
     );
     input.pipe(into);
   } else into.end(input);

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { HostEvent } from '#provisioner/fleet/colonize-host.ts';
@@ -61,7 +62,10 @@ export async function leaveMesh(
   if (status.kind === 'refused') {
     // A missing executable means that an earlier undo was interrupted.
     if (force || agent.sha256 === null) return cannotLeave(status.message);
-    throw new Fault('RN-PROV-080', `${hostname} may be a voter, and its agent does not answer: ${status.message}`);
+    throw new Fault(
+      ERROR_CODE.voterCannotLeave,
+      `${hostname} may be a voter, and its agent does not answer: ${status.message}`,
+    );
   }
   const { mesh, self: node } = status.value;
   if (mesh === null) return checkData();
@@ -82,6 +86,9 @@ export async function leaveMesh(
   const latest = await ask(['status'], membersSchema);
   const { nodes } = latest.kind === 'reply' ? latest.value : status.value;
   if (!force && nodes.length > 1 && nodes.some(({ self, voter }) => self && voter))
-    throw new Fault('RN-PROV-080', `${hostname} is a voter of ${mesh.name} and cannot leave: ${reply.message}`);
+    throw new Fault(
+      ERROR_CODE.voterCannotLeave,
+      `${hostname} is a voter of ${mesh.name} and cannot leave: ${reply.message}`,
+    );
   return cannotLeave(reply.message);
 }

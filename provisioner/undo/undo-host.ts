@@ -3,6 +3,7 @@
  * added since are kept and listed. The host key stays in known_hosts.
  */
 import * as z from 'zod';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { FleetHost, HostEvent } from '#provisioner/fleet/colonize-host.ts';
 import type { SerialQueue } from '#provisioner/fleet/fleet.ts';
@@ -80,10 +81,10 @@ export async function undoHost(host: FleetHost, options: UndoOptions): Promise<H
     const { manifest } = facts;
     if (manifest === null)
       throw facts.agent === null
-        ? new Fault('RN-PROV-029', `roboNet is not installed on ${host.label}`, {
+        ? new Fault(ERROR_CODE.nothingToUndo, `roboNet is not installed on ${host.label}`, {
             next: 'If you meant another host, name that one.',
           })
-        : new Fault('RN-PROV-029', `the agent on ${host.label} was not installed by \`provision\``);
+        : new Fault(ERROR_CODE.nothingToUndo, `the agent on ${host.label} was not installed by \`provision\``);
     const paths = undoPaths(manifest);
     const departed = await options.inTurn(() =>
       leaveMesh(root, facts, { ...options, report: (news) => options.report(host, news) }),
@@ -107,7 +108,7 @@ export async function undoHost(host: FleetHost, options: UndoOptions): Promise<H
     const left = remaining.filter((path) => !kept.includes(path) && !sharedFolders.includes(path));
     if (left.length > 0)
       throw new Fault(
-        'RN-PROV-030',
+        ERROR_CODE.undoIncomplete,
         `${host.label}: ${left.join(', ')} could not be removed: ${result.stderr.trim().slice(0, 200)}`,
       );
     const removed = paths.filter((path) => !remaining.includes(path) && (kept.length === 0 || path !== '/etc/robonet'));
@@ -139,11 +140,14 @@ async function uninstall(host: FleetHost, root: Session, manifest: Manifest): Pr
   if (result.exitCode !== 0 && result.exitCode !== 127) {
     const reply = readReply(result, z.never());
     throw new Fault(
-      'RN-PROV-030',
+      ERROR_CODE.undoIncomplete,
       `${host.label}: the agent could not remove its service: ${reply.kind === 'refused' ? reply.message : 'unknown reason'}`,
     );
   }
   const unmounted = await root.run({ argv: ['sh', '-c', unmountScript], timeoutMs: uninstallTimeoutMs });
   if (unmounted.exitCode !== 0)
-    throw new Fault('RN-PROV-030', `${host.label}: ${volumePool} stays mounted: ${unmounted.stderr.trim()}`);
+    throw new Fault(
+      ERROR_CODE.undoIncomplete,
+      `${host.label}: ${volumePool} stays mounted: ${unmounted.stderr.trim()}`,
+    );
 }

@@ -23,7 +23,7 @@ export const PURGE_CHECK = ['agent', 'uninstall', '--dry-run', '--purge', '--if-
  */
 export function onlyCopiesFault(reply: Reply<unknown>): Fault | null {
   const hasOnlyCopies = reply.kind === 'refused' && reply.code === ERROR_CODE.nodeHasOnlyCopies;
-  return hasOnlyCopies ? new Fault('RN-PROV-082', printable(reply.message)) : null;
+  return hasOnlyCopies ? new Fault(ERROR_CODE.hostHoldsData, printable(reply.message)) : null;
 }
 
 /**
@@ -34,12 +34,16 @@ export function volumesFault(node: string, reply: Reply<z.infer<typeof volumeLis
   if (reply.kind === 'refused') {
     // Version 0.1 has no volumes, and no such command.
     if (reply.code === ERROR_CODE.invalidCommandLine) return null;
-    return new Fault('RN-PROV-082', printable(`${node} may hold volumes, and cannot list them: ${reply.message}`), {
-      next: 'Run `robonet doctor` there. To remove it with any data that it has, add --force.',
-    });
+    return new Fault(
+      ERROR_CODE.hostHoldsData,
+      printable(`${node} may hold volumes, and cannot list them: ${reply.message}`),
+      {
+        next: 'Run `robonet doctor` there. To remove it with any data that it has, add --force.',
+      },
+    );
   }
   const held = reply.value.volumes.filter(({ holder }) => holder === node);
   if (held.length === 0) return null;
   const names = held.map(({ service, name }) => `${service}/${name}`).join(', ');
-  return new Fault('RN-PROV-082', printable(`${node} holds the data of ${names}`));
+  return new Fault(ERROR_CODE.hostHoldsData, printable(`${node} holds the data of ${names}`));
 }

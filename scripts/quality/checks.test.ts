@@ -50,14 +50,15 @@ const statements = {
     reported: [
       "f(error.code === 'RN-MESH-074');",
       "f(isFault(error, 'RN-MESH-074'));",
-      "f(isFault(error, errors['RN-KV-001'].code));",
+      "throw new Fault('RN-MESH-074', text);",
+      "f({ code: 'RN-MESH-074' });",
       "f(['RN-MESH-074'].includes(code));",
       "switch (code) { case 'RN-MESH-074': f(); }",
     ],
     accepted: [
       'f(isFault(error, ERROR_CODE.noQuorum));',
-      "throw new Fault('RN-MESH-074', text);",
-      "throw new Fault(errors['RN-KV-001'], text);",
+      "f(defineErrors({ keyNotFound: { code: 'RN-KV-001' } }));",
+      'throw new Fault(errors.keyNotFound, text);',
     ],
   },
 };

@@ -12,9 +12,8 @@ interface SyntaxNode {
   readonly expression?: SyntaxNode;
   readonly value?: unknown;
   readonly name?: string;
-  readonly operator?: string;
   readonly callee?: SyntaxNode;
-  readonly property?: SyntaxNode;
+  readonly key?: SyntaxNode;
   readonly elements?: readonly (SyntaxNode | null)[];
 }
 
@@ -59,25 +58,20 @@ function noArrayLiteralDestructuring(context: Context): Visitor {
 }
 
 const NUMBERED_ERROR_CODE = /^RN-[A-Z\d]+-\d+$/;
-const EQUALITY_OPERATORS: ReadonlySet<string | undefined> = new Set(['===', '!==']);
 
-/** Whether the value of `node` is compared, is a `case`, is listed, or is given to `isFault`. */
-function isBranchedOn(node: SyntaxNode): boolean {
-  const { parent } = node;
-  if (parent.type === 'BinaryExpression') return EQUALITY_OPERATORS.has(parent.operator);
-  if (parent.type === 'CallExpression') return parent.callee?.name === 'isFault';
-  return parent.type === 'SwitchCase' || parent.type === 'ArrayExpression';
+/** Whether `node` is the `code` of an entry in a call of `defineErrors`. */
+function isDeclaredCode(node: SyntaxNode): boolean {
+  const isCode = node.parent.type === 'Property' && node.parent.key?.name === 'code';
+  const entries = isCode ? node.parent.parent.parent.parent : undefined;
+  return entries?.type === 'ObjectExpression' && entries.parent.callee?.name === 'defineErrors';
 }
 
 function noLiteralErrorCode(context: Context): Visitor {
   return {
     Literal(node) {
-      if (typeof node.value !== 'string' || !NUMBERED_ERROR_CODE.test(node.value)) return;
-      const lookup = node.parent;
-      // `errors['RN-KV-001'].code` is the same number, written another way.
-      const isCodeOfDeclaration = lookup.type === 'MemberExpression' && lookup.parent.property?.name === 'code';
-      if (!isBranchedOn(isCodeOfDeclaration ? lookup.parent : node)) return;
-      context.report({ node, message: 'Use a name from ERROR_CODE in core/errors/error-code.ts, or add one there.' });
+      const isNumberedCode = typeof node.value === 'string' && NUMBERED_ERROR_CODE.test(node.value);
+      if (!isNumberedCode || isDeclaredCode(node)) return;
+      context.report({ node, message: "Use the fault's name, from the feature's `errors` or from ERROR_CODE." });
     },
   };
 }

@@ -1,5 +1,6 @@
 /** Reads a secret's value from a file, a pipe or a prompt without echo. */
 import { createInterface } from 'node:readline/promises';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { readTextFile, textFileOf } from '#core/node/read-text-file.ts';
 import { ENCODING_ADVICE, UNDECODABLE } from '#core/node/text-encoding.ts';
@@ -41,7 +42,7 @@ async function prompt(label: string, signal: AbortSignal): Promise<string> {
   try {
     return await terminal.question('', { signal });
   } catch (error) {
-    throw new Fault('RN-CLI-003', 'interrupted', { cause: error });
+    throw new Fault(ERROR_CODE.interrupted, 'interrupted', { cause: error });
   } finally {
     terminal.close();
     process.stderr.write('\n');
@@ -49,7 +50,7 @@ async function prompt(label: string, signal: AbortSignal): Promise<string> {
 }
 
 function refusal(text: string): Fault {
-  return new Fault('RN-CLI-001', text, {
+  return new Fault(ERROR_CODE.invalidCommandLine, text, {
     next: `Give up to ${SECRET_BYTES_MAX / 1024} KiB of text on standard input or with --file. Encode binary data with base64.`,
   });
 }

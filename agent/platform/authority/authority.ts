@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { systemClock } from '../time/clock.ts';
 import { hex, utf8 } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Operator } from '#mesh/approvals/operators.ts';
 import type { Clock } from '../time/clock.ts';
@@ -286,7 +287,7 @@ export class Authority {
   ofAuthor(author: Author | undefined, subject: string, via: string): Principal {
     const { role, ended, isVerified } = this.rightsOf(author, subject);
     if (role === null)
-      throw new Fault('RN-MESH-131', `${via} may no longer act: ${ended ?? ''}`, {
+      throw new Fault(ERROR_CODE.operatorNotPermitted, `${via} may no longer act: ${ended ?? ''}`, {
         next: 'Apply it again to become its author, or remove it.',
       });
     const { aid: node, name } = this.#members.self();

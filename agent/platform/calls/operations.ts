@@ -1,6 +1,7 @@
 /** High-risk operations that features declare: requests them from the voters, and runs their handlers after approval. */
 import { systemClock } from '../time/clock.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type Risk, RISKS } from '#mesh/approvals/catalogue.ts';
 import { decodeFeatureArgs, encodeFeatureArgs } from '#mesh/approvals/feature-args.ts';
@@ -78,12 +79,13 @@ export class Operations {
 
   async #perform(approvedAs: Risk, bytes: Uint8Array, from: string): Promise<Uint8Array> {
     const args = decodeFeatureArgs(bytes);
-    if (args === undefined) throw new Fault('RN-MESH-070', "the operation's arguments cannot be decoded");
+    if (args === undefined)
+      throw new Fault(ERROR_CODE.approvalRulesRefuse, "the operation's arguments cannot be decoded");
     const route = await this.#declared(args.name);
     // The requester chose the class, and with it how much approval was needed.
     if (route.spec.risk !== approvedAs)
       throw new Fault(
-        'RN-MESH-070',
+        ERROR_CODE.approvalRulesRefuse,
         `${args.name} has the risk class ${route.spec.risk}, but was approved as ${approvedAs}`,
       );
     const result = await route.invoke(validate(route.spec.input, JSON.parse(args.input)), {
@@ -96,7 +98,7 @@ export class Operations {
   async #declared(name: string): Promise<Route<OperationSpec, OperationContext>> {
     const route = await this.#route(name);
     if (route === undefined)
-      throw new Fault('RN-MESH-070', `this agent has no operation ${name}`, {
+      throw new Fault(ERROR_CODE.approvalRulesRefuse, `this agent has no operation ${name}`, {
         next: 'Check the name, or upgrade with `robonet update --everywhere`.',
       });
     return route;

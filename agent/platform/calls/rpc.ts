@@ -4,6 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { systemClock } from '../time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, faultFromReport } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
@@ -144,7 +145,8 @@ export class PeerRpc {
       await (signal === undefined ? sent : this.#unlessAborted(sent, signal, id, { aid, self })),
       outcomeCodec,
     );
-    if (!Array.isArray(outcome)) throw new Fault('RN-AGENT-009', `${name} sent a malformed response`);
+    if (!Array.isArray(outcome))
+      throw new Fault(ERROR_CODE.agentResponseUnreadable, `${name} sent a malformed response`);
     if (outcome[0] !== null) throw faultFromReport(outcome[0]);
     return validate(spec.output, outcome[1]) as OutputOf<Rpc[Method]>;
   }
@@ -221,7 +223,7 @@ export class PeerRpc {
           answer([
             errorReport(
               new Fault(
-                'RN-AGENT-002',
+                ERROR_CODE.agentTimeout,
                 `${this.#members.self().name} did not finish the request within ${String(timeoutMs)} ms`,
               ),
             ),
@@ -240,7 +242,7 @@ export class PeerRpc {
     try {
       const envelope = unpack(body, this.#envelope);
       if (isEnvelope(envelope)) return envelope;
-      throw new Fault('RN-AGENT-008', 'the request is malformed');
+      throw new Fault(ERROR_CODE.invalidRequest, 'the request is malformed');
     } catch (error) {
       this.#node.monitor?.countInvalid(from, null);
       throw error;
@@ -263,14 +265,19 @@ export class PeerRpc {
       return known;
     }
     if (from !== undefined) this.#node.monitor?.countInvalid(from, method);
-    throw new Fault('RN-AGENT-008', `the agent on ${this.#members.self().name} does not support this request`, {
-      next: 'Upgrade it with `robonet update --everywhere`.',
-    });
+    throw new Fault(
+      ERROR_CODE.invalidRequest,
+      `the agent on ${this.#members.self().name} does not support this request`,
+      {
+        next: 'Upgrade it with `robonet update --everywhere`.',
+      },
+    );
   }
 }
 
 function invoke(route: RpcRoute, access: Access, input: unknown, call: RpcContext): unknown {
-  if (route.spec.access !== access) throw new Fault('RN-AGENT-008', `this request needs ${route.spec.access} access`);
+  if (route.spec.access !== access)
+    throw new Fault(ERROR_CODE.invalidRequest, `this request needs ${route.spec.access} access`);
   return route.invoke(validate(route.spec.input, input), call);
 }
 
@@ -285,5 +292,5 @@ function isEnvelope(value: unknown): value is Envelope {
 }
 
 function interrupted(): Fault {
-  return new Fault('RN-CLI-003', 'interrupted');
+  return new Fault(ERROR_CODE.interrupted, 'interrupted');
 }

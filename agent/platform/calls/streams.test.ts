@@ -7,7 +7,8 @@ import { defineErrors, Fault } from '#core/errors/fault.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 
 const errors = defineErrors({
-  'RN-DEMO-001': {
+  negative: {
+    code: 'RN-DEMO-001',
     title: 'negative',
     why: '',
     effect: 'None.',
@@ -51,7 +52,7 @@ const aborted = vi.fn();
 const streams = {
   async *'demo.scale'({ by }, { upload }) {
     for await (const number of upload) {
-      if (number < 0) throw new Fault(errors['RN-DEMO-001'], `${number} is negative`);
+      if (number < 0) throw new Fault(errors.negative, `${number} is negative`);
       yield number * by;
     }
   },

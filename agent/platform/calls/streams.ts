@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type * as z from 'zod';
 import { systemClock } from '../time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
@@ -111,10 +112,12 @@ export class PeerStreams {
     const expire = (ms: number): void => {
       const leftMs = ms - stream.idleMs;
       if (leftMs > 0) timer = systemClock.after(Math.ceil(leftMs), () => expire(ms));
-      else stream.abort(new Fault('RN-MESH-021', `${member.name} has sent nothing for ${formatDuration(ms)}`));
+      else stream.abort(new Fault(ERROR_CODE.peerTimeout, `${member.name} has sent nothing for ${formatDuration(ms)}`));
     };
     const server = this.#authority.ofPeer(member.aid, undefined);
-    const stopWatching = this.#authority.watch(server, (reason) => stream.abort(new Fault('RN-MESH-020', reason)));
+    const stopWatching = this.#authority.watch(server, (reason) =>
+      stream.abort(new Fault(ERROR_CODE.unknownMember, reason)),
+    );
     try {
       for (;;) {
         if (idleTimeoutMs !== undefined) timer = systemClock.after(idleTimeoutMs, () => expire(idleTimeoutMs));
@@ -152,7 +155,9 @@ export class PeerStreams {
         send(stream, spec.output, (await route.invoke(validate(spec.input, input), context)) as AsyncIterable<unknown>);
       // Closing the connections of a revoked operator or a removed node is not enough: a stream waits for its peer to return.
       const { promise: revoked, reject } = Promise.withResolvers<never>();
-      const stopWatching = this.#authority.watch(principal, (reason) => reject(new Fault('RN-MESH-131', reason)));
+      const stopWatching = this.#authority.watch(principal, (reason) =>
+        reject(new Fault(ERROR_CODE.operatorNotPermitted, reason)),
+      );
       await Promise.race([serve(), revoked]).finally(stopWatching);
     });
   }

@@ -1,5 +1,6 @@
 /** Feature payloads are plain MessagePack: maps, arrays, strings, numbers, booleans, null and bytes. */
 import { Packr } from 'msgpackr/index-no-eval';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { type Codec, packPlain, unpackPlain } from './plain-payload.ts';
@@ -22,7 +23,7 @@ export function unpack(bytes: Uint8Array, codec?: Codec): unknown {
     return unpackPlain(bytes, codec) ?? packr.unpack(bytes);
   } catch (error) {
     throw new Fault(
-      'RN-AGENT-008',
+      ERROR_CODE.invalidRequest,
       `a message from another node is not valid MessagePack: ${messageOf(error).slice(0, 100)}`,
       { cause: error },
     );

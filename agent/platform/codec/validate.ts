@@ -1,5 +1,6 @@
 /** Checks a value against a schema and throws the first violation. The command line replaces its field by the flag. */
 import * as z from 'zod';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { check } from '#core/node/validation.ts';
 import { ANY_VALUE, type Codec } from './plain-payload.ts';
@@ -18,7 +19,7 @@ const usage = new WeakMap<z.ZodType, Usage>();
 export function validate<Schema extends z.ZodType>(schema: Schema, value: unknown): z.output<Schema> {
   const checked = check(fastest(schema), value, 'request');
   if (checked.kind === 'valid') return checked.value;
-  throw new Fault('RN-AGENT-008', checked.problem);
+  throw new Fault(ERROR_CODE.invalidRequest, checked.problem);
 }
 
 /** The fastest codec for values of this schema. */

@@ -4,6 +4,7 @@
  */
 import { existsSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
 import type { Settings } from '#agent/platform/config/settings.ts';
@@ -39,7 +40,7 @@ export async function loadConfig(path: string | undefined, overrides: Overrides)
   const facts = overrides.facts ?? settings.facts;
   // A missing folder of simulated facts would describe a machine with no board, memory or disk.
   if (facts !== undefined && !(existsSync(facts) && statSync(facts).isDirectory()))
-    throw new Fault('RN-AGENT-006', `${facts} is not a folder of simulated hardware facts`, {
+    throw new Fault(ERROR_CODE.configurationUnreadable, `${facts} is not a folder of simulated hardware facts`, {
       next: 'Name an existing folder with --facts (or `facts:`), or leave it out to read this machine.',
     });
   return {
@@ -82,7 +83,7 @@ function readText(path: string, required: boolean): string | undefined {
   const read = readTextFile(path, CONFIG_BYTES_MAX);
   if (read.kind === 'text') return read.text;
   if (!required && read.missing) return undefined;
-  throw new Fault('RN-AGENT-006', `${path}: ${read.why}`);
+  throw new Fault(ERROR_CODE.configurationUnreadable, `${path}: ${read.why}`);
 }
 
 /** A valid node name made from a host name: the first label, other characters replaced. */

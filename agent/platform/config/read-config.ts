@@ -1,5 +1,6 @@
 /** Reads config.yaml; every error names the file, line and column, and all of a file's are in one fault. */
 import { type Settings, settingsSchema } from '#agent/platform/config/settings.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatProblems } from '#core/node/user-files/problem.ts';
 import { readSettings } from '#core/node/user-files/read-settings.ts';
@@ -15,5 +16,5 @@ export function parseConfig(text: string, path: string, explicit: string[] = [])
   };
   const reading = readSettings(text, settingsSchema, { prepare });
   if (reading.kind === 'settings') return reading.settings;
-  throw new Fault('RN-AGENT-005', formatProblems(path, reading.problems));
+  throw new Fault(ERROR_CODE.invalidConfiguration, formatProblems(path, reading.problems));
 }

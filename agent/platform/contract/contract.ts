@@ -1,6 +1,6 @@
 /** A feature's contract declares each method once. Types, validation, routing and the reference pages derive from it. */
 import type * as z from 'zod';
-import type { FaultEntry } from '#core/errors/fault-entry.ts';
+import type { DeclaredError } from '#core/errors/fault.ts';
 import type { Risk as RiskClass } from '#mesh/approvals/catalogue.ts';
 import type { Access } from '#mesh/trust/rights.ts';
 import type { ActivityKind } from './activity.ts';
@@ -136,7 +136,7 @@ export interface Contract {
    * `platform.config`. Each field is JSON, and is optional or has a default.
    */
   readonly settings?: z.ZodObject;
-  readonly errors?: Readonly<Record<string, FaultEntry>>;
+  readonly errors?: Readonly<Record<string, DeclaredError>>;
   /** Event and problem codes, for `robonet explain`. */
   readonly events?: Readonly<Record<string, string>>;
 }

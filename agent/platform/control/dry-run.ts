@@ -3,6 +3,7 @@
  * forgets the flag fails instead of changing something.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 
 /**
@@ -50,7 +51,7 @@ export function outsideDryRun<Result>(work: () => Result): Result {
 /** Throws if called during a dry run. `change` completes "a dry run tried to". */
 export function refuseInDryRun(change: string): void {
   if (isInDryRun())
-    throw new Fault('RN-CLI-002', `a dry run tried to ${change}`, {
+    throw new Fault(ERROR_CODE.unexpectedError, `a dry run tried to ${change}`, {
       effect: 'Nothing was changed.',
       changedNothing: true,
     });

@@ -1,4 +1,5 @@
 /** `platform.health`: the problems of this node. The status feature merges them into the mesh-wide list (docs/internals/health.md). */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -137,7 +138,7 @@ const ROUND_MS_MAX = 5 * MINUTE;
  */
 const RELAPSES_MAX = 5;
 const QUIET_MS = 90_000;
-const NO_MESH = 'RN-MESH-005';
+const NO_MESH = ERROR_CODE.notInMesh;
 const FAILED_SKILL = 'failed-feature=';
 
 /** Returns the skill that a node announces while a feature is not running because its start failed. */

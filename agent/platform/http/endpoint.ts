@@ -9,6 +9,7 @@ import { endOfHolders, withHolder } from '../authority/key-holders.ts';
 import type { Principal } from '../contract/principal.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { systemClock } from '../time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { endpointFile } from './endpoint-file.ts';
@@ -178,7 +179,7 @@ export class HttpEndpoint {
           ? []
           : [
               {
-                code: 'RN-HTTP-001',
+                code: ERROR_CODE.cannotListen,
                 severity: each.user === '' ? 'warning' : 'notice',
                 subject,
                 text: `the ${subject} is refused: ${ended}`,
@@ -189,7 +190,7 @@ export class HttpEndpoint {
     const next = isFault(this.#failure) ? this.#failure.next : 'Enable the endpoint again.';
     return [
       {
-        code: 'RN-HTTP-001',
+        code: ERROR_CODE.cannotListen,
         severity: 'warning',
         text: `the ${this.#name} endpoint is down: ${messageOf(this.#failure)}`,
         next,

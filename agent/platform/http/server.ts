@@ -6,6 +6,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
 import { getRequestListener, type HttpBindings } from '@hono/node-server';
 import type { Hono } from 'hono';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatHostPort, isHostName } from '#core/terminal/address.ts';
@@ -102,7 +103,9 @@ async function createServerFor({
       server: https.createServer({ ...timeouts, ...pair, handshakeTimeout: HTTP_LIMITS.headersMsMax }),
     };
   } catch (error) {
-    throw new Fault('RN-HTTP-002', `the certificate and key cannot be used: ${messageOf(error)}`, { cause: error });
+    throw new Fault(ERROR_CODE.certificateUnusable, `the certificate and key cannot be used: ${messageOf(error)}`, {
+      cause: error,
+    });
   }
 }
 
@@ -209,7 +212,10 @@ function externalAddresses(): readonly string[] {
 
 function listenFault(error: unknown, { host, port }: ListenSettings): Fault {
   const fault = (why: string, next: string): Fault =>
-    new Fault('RN-HTTP-001', `cannot listen on ${formatHostPort(host, port)}: ${why}`, { next, cause: error });
+    new Fault(ERROR_CODE.cannotListen, `cannot listen on ${formatHostPort(host, port)}: ${why}`, {
+      next,
+      cause: error,
+    });
   switch ((error as NodeJS.ErrnoException).code ?? '') {
     case 'EADDRINUSE':
       return fault(

@@ -133,7 +133,7 @@ export class Attempt {
     const stopWatching = platform.authority.watch(principal, (reason) => {
       // A node that has just left its mesh knows no operators.
       if (platform.node.ownStatus().mesh === null) return;
-      this.#revocation = new Fault(errors['RN-OPERATION-003'], reason);
+      this.#revocation = new Fault(errors.operationNotAuthorized, reason);
       this.abort();
     });
     try {
@@ -292,7 +292,7 @@ export class Attempt {
       return operation;
     this.#revocation = undefined;
     this.abort();
-    throw new Fault(errors['RN-OPERATION-005'], 'the operation no longer runs on this node');
+    throw new Fault(errors.operationCancelled, 'the operation no longer runs on this node');
   }
 }
 

@@ -1,5 +1,6 @@
 /** Starts, resumes and cancels operations on this node. */
 import { randomBytes } from 'node:crypto';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { Semaphore } from '../control/concurrency.ts';
 import { validate } from '../codec/validate.ts';
@@ -49,12 +50,16 @@ export class Control {
     const input = validate(kind.input, start.input);
     const intent: Intent = { ...intentOf(start), ...(signature !== undefined && { signature }) };
     if (intent.input.length > LIMITS.inputCharactersMax)
-      throw new Fault('RN-AGENT-008', `an operation's input has at most ${LIMITS.inputCharactersMax} characters`);
+      throw new Fault(
+        ERROR_CODE.invalidRequest,
+        `an operation's input has at most ${LIMITS.inputCharactersMax} characters`,
+      );
     const self = platform.members.self().aid;
     const pinned = kind.runsOn?.(input);
-    if ((pinned ?? self) !== self) throw new Fault('RN-AGENT-008', `${kind.title(input)} must start on its own node`);
+    if ((pinned ?? self) !== self)
+      throw new Fault(ERROR_CODE.invalidRequest, `${kind.title(input)} must start on its own node`);
     if (kind.isLocal === true && signature !== undefined)
-      throw new Fault('RN-AGENT-008', `${kind.name} takes no signature`);
+      throw new Fault(ERROR_CODE.invalidRequest, `${kind.name} takes no signature`);
     if (kind.isLocal !== true) await records.sync();
     const id = signature?.id ?? newId();
     const signer = signature === undefined ? undefined : mandates.signerOf(intent, records.ticket(id));
@@ -63,9 +68,13 @@ export class Control {
     const by = isBySigner ? caller : { ...signer, proof: undefined, operation: undefined };
     const isEntitled = signer !== undefined || by.kind === 'agent' || platform.authority.actsAsAdmin(by);
     if (kind.needsAdmin && !isEntitled)
-      throw new Fault('RN-MESH-131', `${kind.title(input)} needs an admin; ${describePrincipal(by)} is none`, {
-        next: USE_ADMIN_KEY,
-      });
+      throw new Fault(
+        ERROR_CODE.operatorNotPermitted,
+        `${kind.title(input)} needs an admin; ${describePrincipal(by)} is none`,
+        {
+          next: USE_ADMIN_KEY,
+        },
+      );
     const twin = records.list().find((each) => each.id === id || isRunningTwin(each, intent));
     if (twin !== undefined) return twin.id;
     const acting = platform.platformOf(feature).as(by);
@@ -131,7 +140,7 @@ export class Control {
       const operation = this.find(id);
       const { progress } = operation;
       if (progress.state === 'running') break;
-      if (progress.state !== 'stopped') throw new Fault(errors['RN-OPERATION-002'], `${progress.title} has ended`);
+      if (progress.state !== 'stopped') throw new Fault(errors.operationNotFound, `${progress.title} has ended`);
       const canJudge = operation.intent?.signature !== undefined || progress.node === platform.members.self().aid;
       if (canJudge) await mandates.of(operation);
       this.#refuseRivals(id, progress);
@@ -159,7 +168,7 @@ export class Control {
   find(id: string): Operation {
     const operation = this.#parts.records.get(id);
     if (operation !== undefined) return operation;
-    throw new Fault(errors['RN-OPERATION-002'], `no operation has the id ${id}`);
+    throw new Fault(errors.operationNotFound, `no operation has the id ${id}`);
   }
 
   #refuseRivals(id: string, { locks, parent }: Progress): void {
@@ -168,11 +177,11 @@ export class Control {
       .filter((each) => ![id, parent].includes(each.id) && isOpen(each.progress));
     const rival = others.find(({ progress }) => progress.state === 'running' && overlap(locks, progress.locks));
     if (rival !== undefined)
-      throw new Fault(errors['RN-OPERATION-001'], `${rival.progress.title} is under way`, {
+      throw new Fault(errors.anotherOperationRunning, `${rival.progress.title} is under way`, {
         next: `Wait for it with \`robonet operations follow ${rival.id}\`, or end it with \`robonet operations cancel ${rival.id}\`.`,
       });
     if (others.length >= LIMITS.openMax)
-      throw new Fault(errors['RN-OPERATION-001'], `${LIMITS.openMax} operations are open, which is the limit`);
+      throw new Fault(errors.anotherOperationRunning, `${LIMITS.openMax} operations are open, which is the limit`);
   }
 }
 

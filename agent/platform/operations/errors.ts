@@ -1,9 +1,11 @@
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-OPERATION-001': {
+  anotherOperationRunning: {
+    code: ERROR_CODE.anotherOperationRunning,
     title: 'another operation is under way',
     why: 'Two operations never work on the same app or node at once.',
     ...NOTHING_CHANGED,
@@ -11,7 +13,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.tryAgain,
   },
-  'RN-OPERATION-002': {
+  operationNotFound: {
+    code: 'RN-OPERATION-002',
     title: 'no such operation',
     why: 'The id is wrong, or the operation ended long ago.',
     ...NOTHING_CHANGED,
@@ -19,7 +22,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
-  'RN-OPERATION-003': {
+  operationNotAuthorized: {
+    code: ERROR_CODE.operationNotAuthorized,
     title: 'the operation has no valid authority',
     why: "Its author's rights have ended, its record is not what was signed, or its node has lost that record.",
     effect: 'Its finished steps stay in effect.',
@@ -27,7 +31,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.notPermitted,
   },
-  'RN-OPERATION-004': {
+  operationUnfinished: {
+    code: 'RN-OPERATION-004',
     title: 'the operation has not finished',
     why: 'It has made no progress for a while, usually because a node is off.',
     effect: 'It goes on once it can.',
@@ -35,7 +40,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.tryAgain,
   },
-  'RN-OPERATION-005': {
+  operationCancelled: {
+    code: ERROR_CODE.operationCancelled,
     title: 'the operation was cancelled',
     why: 'Somebody ran `robonet operations cancel`, or started the same work anew.',
     effect: 'Its finished steps stay in effect.',

@@ -2,6 +2,7 @@
  * Determines whose rights an operation acts with. Each node decides this for itself, from the signature or from its own
  * private record.
  */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { validate } from '../codec/validate.ts';
 import type { Call } from '../contract/operation.ts';
@@ -27,7 +28,7 @@ export interface Mandate extends Declared {
   readonly principal: Principal;
 }
 
-const refusal = (text: string): Fault => new Fault(errors['RN-OPERATION-003'], text);
+const refusal = (text: string): Fault => new Fault(errors.operationNotAuthorized, text);
 
 export class Mandates {
   readonly #platform: Platform;
@@ -45,7 +46,7 @@ export class Mandates {
     const feature = features.find(({ name }) => kind.startsWith(`${name}.`));
     const steps = (await feature?.operationKinds?.())?.operations.find((each) => each.kind.name === kind);
     if (feature !== undefined && steps !== undefined) return { feature, steps };
-    throw new Fault('RN-AGENT-008', `the agent on ${members.self().name} has no operation ${kind}`, {
+    throw new Fault(ERROR_CODE.invalidRequest, `the agent on ${members.self().name} has no operation ${kind}`, {
       next: 'Check the name, or upgrade with `robonet update --everywhere`.',
     });
   }

@@ -243,5 +243,8 @@ export class Records {
 export function boundedJson(value: unknown, what: string): string {
   const json = JSON.stringify(value ?? null);
   if (json.length <= LIMITS.progressCharactersMax) return json;
-  throw new Fault(errors['RN-OPERATION-003'], `its ${what} has more than ${LIMITS.progressCharactersMax} characters`);
+  throw new Fault(
+    errors.operationNotAuthorized,
+    `its ${what} has more than ${LIMITS.progressCharactersMax} characters`,
+  );
 }

@@ -1,5 +1,6 @@
 /** Copies an operation's private data to voters before it starts, so that one of them can continue it. */
 import * as z from 'zod';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { validate } from '../codec/validate.ts';
@@ -46,7 +47,7 @@ export async function copyToStandbys({ streams }: Platform, nodes: readonly stri
 
 export function requireSignedData(privateData: unknown, digest: string | undefined): void {
   if (digestOf(privateData) !== digest)
-    throw new Fault(errors['RN-OPERATION-003'], 'its private data is not what was signed');
+    throw new Fault(errors.operationNotAuthorized, 'its private data is not what was signed');
 }
 
 /** Receives, verifies and stores the private data that `copyToStandbys` sends. */
@@ -75,12 +76,12 @@ async function readCopy(upload: AsyncIterable<Uint8Array>): Promise<Copy> {
   for await (const piece of upload) {
     length += piece.length;
     if (length > LIMITS.standbyBytesMax)
-      throw new Fault('RN-AGENT-008', `a standby takes at most ${LIMITS.standbyBytesMax} bytes`);
+      throw new Fault(ERROR_CODE.invalidRequest, `a standby takes at most ${LIMITS.standbyBytesMax} bytes`);
     pieces.push(piece);
   }
   try {
     return validate(copySchema, JSON.parse(Buffer.concat(pieces).toString()));
   } catch (error) {
-    throw error instanceof SyntaxError ? new Fault('RN-AGENT-008', 'the upload is not JSON') : error;
+    throw error instanceof SyntaxError ? new Fault(ERROR_CODE.invalidRequest, 'the upload is not JSON') : error;
   }
 }

@@ -1,4 +1,5 @@
 /** Selects nodes by name or by capability. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nearest, didYouMean } from '#core/terminal/suggest.ts';
 import { type Choice, choose, missesOf } from '#mesh/routing/choose.ts';
@@ -28,7 +29,7 @@ export function findMember(members: readonly NodeView[], typed: string): NodeVie
     typed,
     members.map(({ name }) => name),
   );
-  throw new Fault('RN-AGENT-019', `no node is called '${typed}'${hint}`);
+  throw new Fault(ERROR_CODE.unknownNode, `no node is called '${typed}'${hint}`);
 }
 
 const asIfWell = (node: NodeView): NodeFacts => ({ ...factsOf(node), online: true, trusted: true, troubles: [] });
@@ -83,13 +84,13 @@ export function factsOf({ aid, name, self, liveness, trust, access, capabilities
 /** Parses `--needs`, and refuses a skill or label that no node has. */
 export function termsOf(text: string, nodes: readonly NodeFacts[]): readonly Term[] {
   const terms = parseTerms(text);
-  if (terms.kind === 'problem') throw new Fault('RN-TASK-003', terms.problem);
+  if (terms.kind === 'problem') throw new Fault(ERROR_CODE.invalidTask, terms.problem);
   const known = new Set(nodes.flatMap(({ skills }) => skills));
   for (const term of terms.value) {
     if (RESOURCES.some((resource) => resource === term.what) || known.has(term.text)) continue;
     const near = nearest(term.text, [...known, ...RESOURCES]) ?? nearest(term.what, RESOURCES);
     throw new Fault(
-      'RN-TASK-001',
+      ERROR_CODE.noNodeMeetsRequirements,
       `no node has the skill or label '${term.text}'${near === undefined ? '' : ` (did you mean ${near}?)`}`,
       {
         next:
@@ -110,7 +111,7 @@ export function nobodyFits({ misses }: Choice, count: number): Fault {
   const more = count > told.length ? `; ${String(count - told.length)} more nodes also do not match` : '';
   const folder = /\bfolder=([a-z0-9-]+)/.exec(told.join(' '))?.[1];
   return new Fault(
-    'RN-TASK-001',
+    ERROR_CODE.noNodeMeetsRequirements,
     `no node meets all requirements. ${told.join('; ')}${more}`,
     folder === undefined
       ? {}

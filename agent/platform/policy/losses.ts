@@ -1,5 +1,6 @@
 /** Checks whether a call's data losses were accepted. Pure. */
 import type { LossRule } from '../contract/effects.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { DataLoss } from '#core/errors/loss.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -20,7 +21,7 @@ export function lossRefusal(rule: LossRule, input: Input, losses: readonly DataL
   if (unaccepted.length === 0) return undefined;
   const texts = unaccepted.map(({ text }) => text).join('; ');
   return new Fault(
-    rule.error ?? 'RN-AGENT-043',
+    rule.error ?? ERROR_CODE.wouldLoseData,
     printable(`this would lose data that may exist nowhere else: ${texts}`),
     {
       losses,

@@ -1,6 +1,7 @@
 /** Checks a caller's role against a method's declaration. Pure. */
 import type { ApiMethodSpec, Role } from '#agent/platform/contract/contract.ts';
 import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 
 const RANK: Readonly<Record<Role, number>> = { viewer: 0, user: 1, admin: 2, local: 3 };
@@ -31,14 +32,14 @@ export function authorize(
 ): void {
   if (principal.role === 'local') return;
   if (role === 'local')
-    throw new Fault('RN-MESH-131', 'this command works only on the node itself', {
+    throw new Fault(ERROR_CODE.operatorNotPermitted, 'this command works only on the node itself', {
       next: 'Log in to the node and run the command there.',
     });
   // A voter counts a request made through it as its own approval, so only an admin may make one.
   const needed = risk === 'high' ? 'admin' : role;
   if (RANK[principal.role] < RANK[needed])
     throw new Fault(
-      'RN-MESH-131',
+      ERROR_CODE.operatorNotPermitted,
       `this command needs the role ${needed}; ${describePrincipal(principal)} is a ${principal.role}`,
       {
         next: 'Ask an admin to run it, or to change your role.',

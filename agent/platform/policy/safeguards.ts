@@ -1,4 +1,5 @@
 /** Judges a handler's writes to the replicated store by its method's safeguard (docs/internals/authority.md#safeguards). Pure. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Safeguard } from '../contract/contract.ts';
 
@@ -64,7 +65,7 @@ export function refusalOfWrite(call: GuardedCall, key: string): Fault | undefine
   const isWork = WORK_KEYS.some(({ keys, methods }) => keys.test(key) && (methods?.test(method) ?? true));
   if (isOwnNodes || isUndoable || isWork) return undefined;
   return new Fault(
-    'RN-MESH-131',
+    ERROR_CODE.operatorNotPermitted,
     `${method} has the safeguard ${safeguard}, so only an admin may change ${key} with it`,
     {
       next: "Run it with an admin's key. This is also a bug in roboNet; please report it.",

@@ -1,6 +1,7 @@
 /** Checks a caller's rights to the protected resources that a call uses. Pure. */
 import type { Touch, TouchRule } from '../contract/effects.ts';
 import { describePrincipal, type Principal } from '../contract/principal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 
 export const USE_ADMIN_KEY =
@@ -42,18 +43,20 @@ export function touchOf(
 export function refusalOf(by: Principal, touch: Touch, facts: Facts): Fault | undefined {
   if (touch.kind === 'operator') {
     const isOwner = by.key !== undefined && by.name === touch.name;
-    return isOwner ? undefined : new Fault('RN-MESH-131', touch.refusal, { next: touch.next });
+    return isOwner ? undefined : new Fault(ERROR_CODE.operatorNotPermitted, touch.refusal, { next: touch.next });
   }
   const hasAdminRole = by.role === 'admin' || by.role === 'local';
   if (touch.kind === 'role') {
     const { reason, next = 'Ask an admin to run it, or to change your role.' } = touch;
-    return hasAdminRole ? undefined : new Fault('RN-MESH-131', `${reason}; ${by.name} is a ${by.role}`, { next });
+    return hasAdminRole
+      ? undefined
+      : new Fault(ERROR_CODE.operatorNotPermitted, `${reason}; ${by.name} is a ${by.role}`, { next });
   }
   if (touch.kind === 'admin' && touch.needs === 'key') return facts.hasAdminKey(by) ? undefined : onlyAdmins(touch, by);
   if (touch.kind === 'admin' && touch.needs === 'role' && !hasAdminRole) return onlyAdmins(touch, by);
   const excludesAgents = touch.kind === 'admin' && touch.excludesAgents === true;
   if (by.kind === 'agent' && !excludesAgents) return undefined;
-  if (by.role === 'viewer') return new Fault('RN-MESH-131', `${by.name} may only view the mesh`);
+  if (by.role === 'viewer') return new Fault(ERROR_CODE.operatorNotPermitted, `${by.name} may only view the mesh`);
   if (by.isManager === true) return managerRefusal(touch, facts);
   if (facts.actsAsAdmin(by)) return undefined;
   switch (touch.kind) {
@@ -67,18 +70,24 @@ export function refusalOf(by: Principal, touch: Touch, facts: Facts): Fault | un
     case 'node': {
       const { aid, name } = facts.findNode(touch.node);
       if (aid === by.node) return undefined;
-      return new Fault('RN-MESH-131', `only an admin may ${touch.action} of ${name} from another node`, {
-        next: `${USE_ADMIN_KEY} On ${name} itself, it needs no key.`,
-      });
+      return new Fault(
+        ERROR_CODE.operatorNotPermitted,
+        `only an admin may ${touch.action} of ${name} from another node`,
+        {
+          next: `${USE_ADMIN_KEY} On ${name} itself, it needs no key.`,
+        },
+      );
     }
   }
 }
 
 function managerRefusal(touch: Touch, facts: Facts): Fault | undefined {
   if (touch.kind === 'app' && facts.isReserved(touch.name))
-    return new Fault('RN-MESH-131', `an admin has reserved ${touch.name}`, { next: 'Ask an admin to do this.' });
+    return new Fault(ERROR_CODE.operatorNotPermitted, `an admin has reserved ${touch.name}`, {
+      next: 'Ask an admin to do this.',
+    });
   if (touch.kind === 'admin' && touch.excludesManagers === true)
-    return new Fault('RN-MESH-131', `only an admin may ${touch.action}`, {
+    return new Fault(ERROR_CODE.operatorNotPermitted, `only an admin may ${touch.action}`, {
       next: 'Use a browser that is paired as an admin.',
     });
   return undefined;
@@ -89,5 +98,8 @@ function onlyAdmins(
   by: Principal,
 ): Fault {
   const rule = `only an admin may ${action}; ${describePrincipal(by)} is none`;
-  return new Fault('RN-MESH-131', reason === undefined ? rule : `${reason}, so ${rule}`, { next, losses });
+  return new Fault(ERROR_CODE.operatorNotPermitted, reason === undefined ? rule : `${reason}, so ${rule}`, {
+    next,
+    losses,
+  });
 }

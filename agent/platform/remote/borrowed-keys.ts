@@ -1,4 +1,5 @@
 /** Lets a remote device read encrypted values of the store, with keys that it keeps in memory only. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -51,7 +52,10 @@ export function borrowInAdvance(platform: Platform): void {
 export async function borrowKey(host: Host, key: string): Promise<void> {
   const source = keySourceOf(host);
   if (source === undefined)
-    throw new Fault('RN-STORE-005', 'this remote device needs a voter to decrypt the value, and reaches none');
+    throw new Fault(
+      ERROR_CODE.storeHasNoQuorum,
+      'this remote device needs a voter to decrypt the value, and reaches none',
+    );
   const { revision } = host.node.store.local.list(key, { limit: 0 });
   const { keys } = await host.rpc.call(source.aid, 'members.lend-keys', { key, revision });
   await host.node.keys.change({ added: keys, lifetime: 'lent' });

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Grant } from './grant.ts';
 import { PATH } from './sandbox.ts';
@@ -21,7 +22,7 @@ export interface Account {
 export function findAccount(name: string): Account {
   const { status, stdout } = spawnSync('getent', ['passwd', name], { encoding: 'utf8', env: { PATH }, timeout: 2_000 });
   if (status !== 0)
-    throw new Fault('RN-TASK-003', `this node has no user '${name}'`, {
+    throw new Fault(ERROR_CODE.invalidTask, `this node has no user '${name}'`, {
       next: 'Create the account there, or give another --user.',
     });
   const [, , uid, gid, , home = '/'] = stdout.split(':');

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type GroupPlace, refusalOf } from './group-places.ts';
 
@@ -58,9 +59,13 @@ export class ControlGroup {
     });
     if (refusal === undefined) return ['/bin/sh', '-c', ENTER, 'sh', ...this.#folders, '--'];
     onFailure();
-    throw new Fault('RN-TASK-004', `this node cannot make a control group for the command (${refusal})`, {
-      next: 'Run `robonet doctor` there, and restart its agent.',
-    });
+    throw new Fault(
+      ERROR_CODE.sandboxUnavailable,
+      `this node cannot make a control group for the command (${refusal})`,
+      {
+        next: 'Run `robonet doctor` there, and restart its agent.',
+      },
+    );
   }
 
   limit(limits: Limits): void {

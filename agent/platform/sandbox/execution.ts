@@ -1,6 +1,7 @@
 /** Starts a confined command as a child process. */
 import { type ChildProcessByStdio, execFile, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE } from '#core/time/time.ts';
@@ -47,7 +48,7 @@ export function spawnConfined(confined: Confined, hasInput: boolean): Spawned {
     }) as typeof child;
   } catch (error) {
     confined.cleanUp();
-    throw new Fault('RN-TASK-003', `the command cannot be started: ${messageOf(error)}`);
+    throw new Fault(ERROR_CODE.invalidTask, `the command cannot be started: ${messageOf(error)}`);
   }
   if (child.pid !== undefined) confined.started?.(child.pid);
   let hasExited = false;

@@ -4,6 +4,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type GroupPlace, groupPlaces } from './group-places.ts';
 import { PATH, type Sandbox } from './sandbox.ts';
@@ -53,7 +54,7 @@ export async function openSandbox(runDirectory: string): Promise<Sandbox> {
   // The remedy is part of the message, because a refusal reaches the submitting node without its next step.
   if (here.kind === 'none')
     throw new Fault(
-      'RN-TASK-004',
+      ERROR_CODE.sandboxUnavailable,
       `this node cannot sandbox commands: ${here.why}${here.next === undefined ? '' : `. ${here.next}`}`,
     );
   if (here.kind === 'systemd')

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { DatabaseSync, type StatementSync } from 'node:sqlite';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { STATE_FOLDER_MODE } from '#core/node/disk.ts';
@@ -82,11 +83,15 @@ export class StateDatabase extends DatabaseSync {
       if (isFresh && condition === 'damaged') this.#salvage();
       this.#needsConnection = false;
     } catch (error) {
-      throw new Fault('RN-AGENT-007', `the database ${this.file.path} cannot be opened: ${messageOf(error)}`, {
-        cause: error,
-        effect: 'The database was not changed. Other features keep running.',
-        next: 'Check the disk with `robonet doctor`, then try again.',
-      });
+      throw new Fault(
+        ERROR_CODE.stateDirectoryUnusable,
+        `the database ${this.file.path} cannot be opened: ${messageOf(error)}`,
+        {
+          cause: error,
+          effect: 'The database was not changed. Other features keep running.',
+          next: 'Check the disk with `robonet doctor`, then try again.',
+        },
+      );
     }
   }
 
@@ -176,7 +181,7 @@ export class StateDatabase extends DatabaseSync {
       if (codeOf(error) === SQLITE.readOnly && isWritable(this.file.path)) this.#reset(undefined);
       if (!isDamage(error)) throw error;
       this.#reset(messageOf(error));
-      throw new Fault('RN-AGENT-007', `the database ${this.file.path} is damaged`, {
+      throw new Fault(ERROR_CODE.stateDirectoryUnusable, `the database ${this.file.path} is damaged`, {
         cause: error,
         effect: 'The file is set aside and replaced.',
         next: 'Try again. `robonet status` says what was lost.',

@@ -1,4 +1,5 @@
 /** The list of this node's workloads. Everything that it starts is listed until it has ended. Sandboxes load on first use. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Spawned } from '../sandbox/execution.ts';
@@ -129,7 +130,9 @@ export class WorkloadRegistry implements Workloads {
     ]);
     const mechanism = strictMechanism();
     if (mechanism.kind === 'none')
-      throw new Fault('RN-TASK-004', `this node has no strict sandbox: ${mechanism.why}`, { next: mechanism.next });
+      throw new Fault(ERROR_CODE.sandboxUnavailable, `this node has no strict sandbox: ${mechanism.why}`, {
+        next: mechanism.next,
+      });
     const sandbox = await openStrictSandbox(mechanism, directory);
     return (spec) => {
       const confined = sandbox(spec);

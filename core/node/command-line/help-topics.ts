@@ -1,4 +1,5 @@
 /** The help of a program with many commands: a one-screen overview, and one page for each topic. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { HelpTopic, ProgramSpec, VerbSpec } from '#core/node/command-line/verb.ts';
 import { nearest } from '#core/terminal/suggest.ts';
@@ -48,7 +49,7 @@ export function topicPage(spec: ProgramSpec, topics: readonly HelpTopic[], name:
     const names = [...topics.map((each) => each.name), ALL_TOPICS];
     const meant = nearest(name, [...names, ...visible(spec.verbs).map((verb) => verb.name)]);
     throw new Fault(
-      'RN-CLI-001',
+      ERROR_CODE.invalidCommandLine,
       `'${name}' is not a command or a help topic${meant === undefined ? '' : ` (did you mean ${meant}?)`}`,
       {
         next: `Run \`${spec.name} help TOPIC\` with one of: ${names.join(', ')}.`,

@@ -10,14 +10,17 @@ export function nameFlag(error: unknown, verb: VerbSpec | undefined, argv: reado
   if (path === undefined || problem === undefined) return error;
   const flag = flagFor(path, typedFlags(verb, argv));
   if (flag === undefined)
-    return new Fault('RN-AGENT-008', `invalid ${path.replace(/(?<=[a-z])(Ms|Bytes)$/, '')}: ${problem}`, {
+    return new Fault(ERROR_CODE.invalidRequest, `invalid ${path.replace(/(?<=[a-z])(Ms|Bytes)$/, '')}: ${problem}`, {
       next: error.next,
       cause: error,
     });
   const message = problem.startsWith('expected ')
     ? `${flag} must be ${problem.slice('expected '.length)}`
     : `invalid ${flag}: ${problem}`;
-  return new Fault('RN-AGENT-008', message, { next: `Correct ${flag} and run the command again.`, cause: error });
+  return new Fault(ERROR_CODE.invalidRequest, message, {
+    next: `Correct ${flag} and run the command again.`,
+    cause: error,
+  });
 }
 
 /** Returns the long flag of each of the command's options that the user typed. */

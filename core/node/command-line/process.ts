@@ -1,6 +1,7 @@
 /** Connects {@link ProgramIo} to the real process: signals, a stdout that may close, and the exit. Only `main` files import this. */
 import { isUtf8 } from 'node:buffer';
 import { existsSync, readFileSync } from 'node:fs';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { preventExitDeadlock } from '#core/node/command-line/exit-deadlock.ts';
 import { Output } from '#core/node/command-line/output.ts';
@@ -42,7 +43,9 @@ export async function runProcess(spec: ProgramSpec): Promise<void> {
       if (error.code === 'EPIPE') ending.abort('output-closed');
       // An error on stderr loses no data and cannot be reported.
       else if (stream === process.stdout) {
-        const fault = new Fault('RN-CLI-004', `the output could not be written: ${error.message}`, { cause: error });
+        const fault = new Fault(ERROR_CODE.outputUnwritable, `the output could not be written: ${error.message}`, {
+          cause: error,
+        });
         process.exit(reportError(fault, new Output(io.stderr, io.stderr, flagsOf(io.argv), io.env), spec.name));
       }
     });
@@ -78,7 +81,7 @@ export async function runProcess(spec: ProgramSpec): Promise<void> {
 function garbledArgument(argv: readonly string[]): Fault | undefined {
   const word = argv.find((each) => each.includes('\ufffd'));
   if (word === undefined || !existsSync(OWN_ARGUMENTS) || isUtf8(readFileSync(OWN_ARGUMENTS))) return undefined;
-  return new Fault('RN-CLI-001', `the argument '${word}' is not UTF-8`, {
+  return new Fault(ERROR_CODE.invalidCommandLine, `the argument '${word}' is not UTF-8`, {
     next: 'Pass such a value on standard input. For such a file, name its folder.',
   });
 }

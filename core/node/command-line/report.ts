@@ -1,4 +1,5 @@
 /** Reports an error as text or as one JSON document: its cause, effect, next step and code. An error that is not a fault is reported as a bug. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Output } from '#core/node/command-line/output.ts';
@@ -22,7 +23,9 @@ export interface ErrorReport {
 
 /** The reportable fields of any error. */
 export function errorReport(error: unknown): ErrorReport {
-  const fault = isFault(error) ? error : new Fault('RN-CLI-002', `unexpected: ${messageOf(error)}`, { cause: error });
+  const fault = isFault(error)
+    ? error
+    : new Fault(ERROR_CODE.unexpectedError, `unexpected: ${messageOf(error)}`, { cause: error });
   const { code, message, effect, changedNothing, next, retry, exit, losses } = fault;
   return { code, message, effect, changedNothing, next, retry, exit, ...(losses !== undefined && { losses }) };
 }

@@ -2,6 +2,7 @@
  * Runs a program from its command table: parses the arguments, runs the command, and turns every outcome into an exit
  * code. Never exits the process itself; `main` does, after flushing.
  */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildCommand, type Chosen, ParseStop } from '#core/node/command-line/build.ts';
@@ -81,7 +82,9 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
   } catch (error) {
     if (io.signal.aborted) {
       if (!interrupted(io.signal)) return EXIT.ok;
-      return output.json ? reportError(new Fault('RN-CLI-003', 'interrupted'), output, spec.name) : EXIT.interrupted;
+      return output.json
+        ? reportError(new Fault(ERROR_CODE.interrupted, 'interrupted'), output, spec.name)
+        : EXIT.interrupted;
     }
     return reportError(nameFlag(error, chosen[0]?.verb, io.argv), output, spec.name);
   }
@@ -102,7 +105,8 @@ async function claimantOf(spec: ProgramSpec, io: ProgramIo, output: Output): Pro
  * Handles a program or command group that was called without a subcommand. Prints the help, or an error with `--json`.
  */
 function withoutVerb(spec: ProgramSpec, help: string, output: Output, io: ProgramIo): ExitCode {
-  if (output.json) return reportError(new Fault('RN-CLI-001', 'a command is missing'), output, spec.name);
+  if (output.json)
+    return reportError(new Fault(ERROR_CODE.invalidCommandLine, 'a command is missing'), output, spec.name);
   io.stderr.write(help);
   return EXIT.usage;
 }

@@ -1,6 +1,7 @@
 /** Corrects the cases in which Node's standard streams lose data without an error. */
 import { createReadStream, fstatSync, writeSync } from 'node:fs';
 import { Writable } from 'node:stream';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 
 /** Returns a stream that writes synchronously to a file descriptor, as Node's stdout does for a file. */
@@ -43,7 +44,7 @@ export function failInputOnInterrupt(signal: AbortSignal): void {
     const push = stdin.push.bind(stdin);
     const end = (): unknown =>
       signal.reason === 'interrupted'
-        ? stdin.on('error', () => undefined).destroy(new Fault('RN-CLI-003', 'interrupted'))
+        ? stdin.on('error', () => undefined).destroy(new Fault(ERROR_CODE.interrupted, 'interrupted'))
         : push(null);
     stdin.push = (chunk: unknown, encoding): boolean => {
       if (chunk !== null) return push(chunk, encoding);

@@ -1,5 +1,6 @@
 /** Converts commander's errors to faults, with a suggestion and a pointer to the help. */
 import { type Command, CommanderError } from 'commander';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { knownWords, ParseStop } from '#core/node/command-line/build.ts';
 import { everydayWords } from '#core/node/command-line/help-topics.ts';
@@ -33,13 +34,17 @@ export function usageFault(error: unknown, spec: ProgramSpec, argv: readonly str
           .verbs.filter((verb) => verb !== 'help')
           .join(', ')}`
       : '';
-  return new Fault('RN-CLI-001', `${sentence}${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`, {
-    next:
-      suggestion === undefined
-        ? `${reading.replace(/^./, (letter) => letter.toUpperCase())} for usage${known}.`
-        : `Try ${suggestion}, or ${reading}.`,
-    cause: spec.name,
-  });
+  return new Fault(
+    ERROR_CODE.invalidCommandLine,
+    `${sentence}${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`,
+    {
+      next:
+        suggestion === undefined
+          ? `${reading.replace(/^./, (letter) => letter.toUpperCase())} for usage${known}.`
+          : `Try ${suggestion}, or ${reading}.`,
+      cause: spec.name,
+    },
+  );
 }
 
 /**
@@ -105,7 +110,7 @@ export function foreignFault(verb: VerbSpec, words: readonly string[], argv: rea
   const from = places.at(-foreign.filter((each) => each === first).length) ?? end;
   const word = argv.slice(from, end).find((each) => /^-\w$/.test(each));
   if (word === undefined) return undefined;
-  return new Fault('RN-CLI-001', `'${word}' could also be an option of ${String(first)}`, {
+  return new Fault(ERROR_CODE.invalidCommandLine, `'${word}' could also be an option of ${String(first)}`, {
     next: 'Put -- in front of the command. Everything after it is passed to the command.',
   });
 }

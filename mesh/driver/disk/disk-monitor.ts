@@ -1,6 +1,7 @@
 /** Measures the disk under the state folder, so that the node can stop writing before a write fails (C-26). */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { attempt, removeFile, replaceFile } from '#core/node/disk.ts';
 import { type Fullness, fullnessOf } from '#mesh/consensus/lease/storage-watch.ts';
@@ -35,7 +36,9 @@ export class DiskMonitor {
     if (space.freeBytes > 2 * wanted) this.reserve.fill(this.#hasLooked ? wanted : wanted >> 4);
     this.#hasLooked = true;
     const isExhausted = this.reserve.isSpent && this.reserve.bytes < wanted / 2;
-    const fault = isExhausted ? new Fault('RN-MESH-106', `the disk of ${this.#folder} is full`) : this.#readOnlyFault();
+    const fault = isExhausted
+      ? new Fault(ERROR_CODE.diskFull, `the disk of ${this.#folder} is full`)
+      : this.#readOnlyFault();
     return { fullness: fullnessOf(space), fault };
   }
 

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { KnownMember } from './protocol.ts';
@@ -65,7 +66,7 @@ export function findContext({ contexts }: Contexts, name: string): MeshContext {
   const found = contexts.find((each) => each.name === name);
   if (found !== undefined) return found;
   const names = [LOCAL_CONTEXT, ...contexts.map((each) => each.name)].join(', ');
-  throw new Fault('RN-CLI-001', `there is no context '${name}'`, {
+  throw new Fault(ERROR_CODE.invalidCommandLine, `there is no context '${name}'`, {
     next: `Use one of ${names}, or run \`robonet context add HOST\`.`,
   });
 }
@@ -77,7 +78,7 @@ function withFile<Result>(env: Environment, action: (path: string) => Result): R
       return action(path);
     } catch (error) {
       throw new Fault(
-        'RN-MESH-133',
+        ERROR_CODE.contextsUnusable,
         `cannot use ${path}: ${error instanceof z.ZodError ? 'it is damaged' : messageOf(error)}`,
         { cause: error },
       );

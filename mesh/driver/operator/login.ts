@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import { bytesEqual, concat, textOf } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { createHandshake } from '#mesh/channel/handshake.ts';
@@ -65,7 +66,7 @@ export async function login(address: Address, options: LoginOptions): Promise<Lo
     const answer = parse(reply, await next(channel));
     if ('refused' in answer) {
       if (answer.refused === 'unknown-key')
-        throw new Fault('RN-MESH-131', 'your key is not an operator of this mesh, or was revoked');
+        throw new Fault(ERROR_CODE.operatorNotPermitted, 'your key is not an operator of this mesh, or was revoked');
       throw new Error(
         answer.refused === 'busy' ? 'you have too many connections to it' : 'it is not an active member of a mesh',
       );
@@ -142,7 +143,10 @@ async function verifyMember(
 async function authenticate(channel: OperatorChannel, { signer, accepts }: LoginOptions): Promise<string> {
   const { established, handshake } = await verifyMember(channel);
   if (!accepts(established))
-    throw new Fault('RN-MESH-132', `the node has the unexpected fingerprint ${fingerprintOf(established.aid)}`);
+    throw new Fault(
+      ERROR_CODE.nodeNotKnownMember,
+      `the node has the unexpected fingerprint ${fingerprintOf(established.aid)}`,
+    );
   channel.send(handshake.write());
   channel.useKeys(handshake.split());
   channel.send(concat(signer.publicKey, await signer.sign(loginMessage(handshake.hash))));

@@ -1,4 +1,5 @@
 /** Signs with an operator key: directly, through the SSH agent, or after asking for its passphrase. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { type OpenSshKey, sshPublicKey } from './openssh-key.ts';
@@ -41,7 +42,7 @@ export async function unlock(file: KeyFile, env: Environment): Promise<Signer> {
   if (signer !== undefined) return signer;
   if (isEncrypted && process.stdin.isTTY && process.stderr.isTTY) return askPassphrase(file);
   throw new Fault(
-    'RN-MESH-130',
+    ERROR_CODE.operatorKeyUnavailable,
     `the operator key ${file.path} is not in the SSH agent${isEncrypted ? ', and there is no terminal to ask for its passphrase' : ''}`,
     {
       next: `Run \`ssh-add ${file.path.replace(/\.pub$/, '')}\`.`,
@@ -64,7 +65,9 @@ async function fromAgent({ publicKey }: OpenSshKey, env: Environment): Promise<S
       agent.sign(sshPublicKey(publicKey), Buffer.from(message), {}, (_error, signature) => {
         if (signature === undefined)
           reject(
-            new Fault('RN-MESH-130', 'the SSH agent refused to sign', { next: 'Unlock it, and check `ssh-add -l`.' }),
+            new Fault(ERROR_CODE.operatorKeyUnavailable, 'the SSH agent refused to sign', {
+              next: 'Unlock it, and check `ssh-add -l`.',
+            }),
           );
         else resolve(signature);
       });
@@ -79,14 +82,14 @@ async function askPassphrase({ path, text, key: { publicKey } }: KeyFile): Promi
       message: `${attempt > 0 ? 'Wrong. ' : ''}Passphrase for ${path}`,
       output: process.stderr,
     });
-    if (typeof typed === 'symbol') throw new Fault('RN-CLI-003', 'interrupted');
+    if (typeof typed === 'symbol') throw new Fault(ERROR_CODE.interrupted, 'interrupted');
     const key = ssh2.utils.parseKey(text, typed);
     if (key instanceof Error) continue;
     const signer: Signer = { publicKey, sign: (message) => Promise.resolve(key.sign(Buffer.from(message))) };
     decrypted.set(text, signer);
     return signer;
   }
-  throw new Fault('RN-MESH-130', `wrong passphrase for ${path}`, {
+  throw new Fault(ERROR_CODE.operatorKeyUnavailable, `wrong passphrase for ${path}`, {
     next: 'Try again. To replace a lost key, run `robonet operator add` on a voter.',
   });
 }

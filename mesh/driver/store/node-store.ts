@@ -2,6 +2,7 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
@@ -218,7 +219,8 @@ export class NodeStore implements Store {
     while (['open', 'certified'].includes(this.#backend.phaseOf(request)))
       await sleep(APPROVAL_POLL_MS, undefined, { signal });
     const phase = this.#backend.phaseOf(request);
-    if (phase !== 'done') throw new Fault('RN-MESH-072', `request ${request.slice(0, 8)} was not approved: ${phase}`);
+    if (phase !== 'done')
+      throw new Fault(ERROR_CODE.approvalNotGranted, `request ${request.slice(0, 8)} was not approved: ${phase}`);
     const outcome = approvedOutcome(this.#feed.state, id);
     if (outcome === undefined)
       throw new Fault(STORE_ERRORS.unknownOutcome, 'the request was approved, but the store has no result for it');

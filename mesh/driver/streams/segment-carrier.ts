@@ -2,6 +2,7 @@
  * Carries segments between members. Each is a call on the link, which checks the caller's rights and adds the call to
  * the hash chain. With a bulk channel, the call has a digest in place of the data.
  */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import { BULK_REQUEST_CODEC, BULK_RESPONSE_CODEC, type BulkRequest, type BulkResponse } from '#mesh/streams/bulk.ts';
@@ -101,7 +102,7 @@ export class SegmentCarrier {
 
   #onOpenBulk(from: string, request: BulkRequest): BulkResponse {
     if (this.#port.bulkHostOf(from) === null)
-      throw new Fault('RN-MESH-030', 'a restricted member gets no bulk channel');
+      throw new Fault(ERROR_CODE.nodeNotPermitted, 'a restricted member gets no bulk channel');
     return { ...this.#sender.expect(from, request), port: this.#port.listeningPort() };
   }
 

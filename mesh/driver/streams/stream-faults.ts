@@ -14,7 +14,7 @@ const TEXT_CHARACTERS_MAX = 400;
 export function encodeError(error: unknown): Uint8Array {
   const { code, message, effect, changedNothing, next, retry, exit } = isFault(error)
     ? error
-    : new Fault('RN-MESH-022', error instanceof Error ? error.message : 'the handler failed');
+    : new Fault(ERROR_CODE.peerRefused, error instanceof Error ? error.message : 'the handler failed');
   const writer = new RmpWriter();
   for (const text of [code, message, effect, next, retry, String(exit)])
     writer.str(Buffer.from(text.slice(0, TEXT_CHARACTERS_MAX)).toString());
@@ -39,20 +39,23 @@ export function decodeError(trailer: Uint8Array, peerName: string): Fault {
 export function closeFault(stream: StreamState, peerName: string): Fault {
   switch (stream.closed ?? 'finished') {
     case 'finished':
-      return new Fault('RN-MESH-171', `the stream with ${peerName} has ended`);
+      return new Fault(ERROR_CODE.streamClosed, `the stream with ${peerName} has ended`);
     case 'cancelled':
-      return new Fault('RN-MESH-171', `the stream with ${peerName} was cancelled`);
+      return new Fault(ERROR_CODE.streamClosed, `the stream with ${peerName} was cancelled`);
     case 'dropped':
-      return new Fault('RN-MESH-170', `${peerName} cancelled the stream, or was restarted`);
+      return new Fault(ERROR_CODE.streamCutOff, `${peerName} cancelled the stream, or was restarted`);
     case 'timeout':
-      return new Fault('RN-MESH-170', `${peerName} has not responded for ${silenceMsMaxOf(stream) / SECOND} s`);
+      return new Fault(
+        ERROR_CODE.streamCutOff,
+        `${peerName} has not responded for ${silenceMsMaxOf(stream) / SECOND} s`,
+      );
     case 'violation':
-      return new Fault('RN-MESH-170', `${peerName} exceeded the limits of the stream`);
+      return new Fault(ERROR_CODE.streamCutOff, `${peerName} exceeded the limits of the stream`);
     case 'unreachable':
-      return new Fault('RN-MESH-023', `there is no link to ${peerName}`);
+      return new Fault(ERROR_CODE.noLinkToPeer, `there is no link to ${peerName}`);
     case 'busy':
       return new Fault(
-        'RN-MESH-172',
+        ERROR_CODE.tooManyStreams,
         `${peerName} serves at most ${LIMITS.streamsPerPeerMax} streams per member and ${LIMITS.streamsMax} in total`,
       );
   }
@@ -62,6 +65,6 @@ export function closeFault(stream: StreamState, peerName: string): Fault {
 export function refusalFault(error: unknown, peerName: string): unknown {
   const isUnknown = isFault(error, ERROR_CODE.peerRefused) && error.message.includes('has no verb');
   return isUnknown
-    ? new Fault('RN-MESH-173', `the agent on ${peerName} does not support streams`, { cause: error })
+    ? new Fault(ERROR_CODE.streamNotOffered, `the agent on ${peerName} does not support streams`, { cause: error })
     : error;
 }

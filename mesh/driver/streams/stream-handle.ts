@@ -1,4 +1,5 @@
 /** One end of a stream, with promises over the multiplexer's state. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { STREAM_LIMITS as LIMITS } from '#mesh/streams/limits.ts';
 import type { Multiplexer, StreamState } from '#mesh/streams/multiplexer.ts';
@@ -118,7 +119,7 @@ export class StreamHandle implements ClientStream<Uint8Array, Uint8Array> {
 
 export function checkMessageSize({ length }: Uint8Array, bytesMax: number = LIMITS.messageBytesMax): void {
   if (length > bytesMax)
-    throw new Fault('RN-MESH-025', `a message of ${length} bytes exceeds the limit of ${bytesMax}`, {
+    throw new Fault(ERROR_CODE.messageTooLarge, `a message of ${length} bytes exceeds the limit of ${bytesMax}`, {
       next: 'Split it into several messages.',
     });
 }

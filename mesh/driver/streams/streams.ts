@@ -133,7 +133,7 @@ export class Streams {
     opening.raw(request);
     checkMessageSize(opening.written());
     const member = this.#port.findMember(aidOrName);
-    if (member === undefined) throw new Fault('RN-MESH-020', `no member is called "${aidOrName}"`);
+    if (member === undefined) throw new Fault(ERROR_CODE.unknownMember, `no member is called "${aidOrName}"`);
     if (member.self) this.#self = member.aid;
     const state = this.#multiplexer.open(member.aid, access, performance.now());
     const handle = new StreamHandle(this.#host, state, signal);
@@ -145,7 +145,8 @@ export class Streams {
 
   /** Cancels every stream, and tells the peers if their links are still open. */
   close(): void {
-    for (const handle of this.#handles.values()) handle.abort(new Fault('RN-MESH-032', 'the node was stopped'));
+    for (const handle of this.#handles.values())
+      handle.abort(new Fault(ERROR_CODE.nodeStopped, 'the node was stopped'));
     this.#poll();
     this.carrier.close();
   }
@@ -221,9 +222,10 @@ export class Streams {
       const served = this.#handlers.get(name);
       if (served === undefined) {
         this.#port.onMissing(state.peer, name);
-        throw new Fault('RN-MESH-173', `its agent does not offer ${name}`);
+        throw new Fault(ERROR_CODE.streamNotOffered, `its agent does not offer ${name}`);
       }
-      if (served.access !== state.method) throw new Fault('RN-MESH-030', `${name} needs ${served.access} access`);
+      if (served.access !== state.method)
+        throw new Fault(ERROR_CODE.nodeNotPermitted, `${name} needs ${served.access} access`);
       await served.handler(opening.rest(), handle);
       handle.end();
     } catch (error) {

@@ -279,11 +279,11 @@ export class Admissions {
 
   verify(id: number, who: string, by: Aid, mesh: MeshState): void {
     const member = mesh.find(who);
-    if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
+    if (member === undefined) return this.#node.refuse(id, ERROR_CODE.unknownMember, `no member is called "${who}"`);
     const value = { aid: member.text, name: member.name, fingerprint: member.fingerprint };
     if (admissionOf(member) === 'verified') return this.#node.fx.reply({ id, kind: 'done', value });
     const outcome = verifiedMember(mesh.registry, member, by);
-    if (typeof outcome === 'string') return this.#node.refuse(id, 'RN-MESH-030', outcome);
+    if (typeof outcome === 'string') return this.#node.refuse(id, ERROR_CODE.nodeNotPermitted, outcome);
     this.#deps.proposals.decide(id, { kind: 'verify', aid: member.aid, by }, value);
   }
 
@@ -314,7 +314,7 @@ export class Admissions {
       this.#node.now.wall,
       this.#node.entropy(INVITATION_RANDOM_BYTES),
     );
-    if (outcome.kind === 'refuse') return this.#node.refuse(id, 'RN-MESH-028', outcome.why);
+    if (outcome.kind === 'refuse') return this.#node.refuse(id, ERROR_CODE.optionOutOfRange, outcome.why);
     const { psk, text, change } = outcome;
     const tokenId = hex(change.tokenId);
     // Share the secret first, so that the next leader has it.
@@ -341,7 +341,7 @@ export class Admissions {
     if (id < 0 && mesh.electorate.voters.length > 1)
       return this.#node.refuse(
         id,
-        'RN-MESH-030',
+        ERROR_CODE.nodeNotPermitted,
         `only a voter can invite a voter: run the command on ${this.#node.nameOf(this.#node.self.text)}`,
       );
     // A forwarded command does not count as a manual approval on this node (ADR 0020).
@@ -350,26 +350,26 @@ export class Admissions {
 
   approve(id: number, typed: string, replaces: string | null, by: Aid, mesh: MeshState): void {
     const old = replaces === null ? null : mesh.find(replaces);
-    if (old === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${replaces}"`);
+    if (old === undefined) return this.#node.refuse(id, ERROR_CODE.unknownMember, `no member is called "${replaces}"`);
     if (old !== null && mesh.electorate.voters.length > 1)
       return this.#node.refuse(
         id,
-        'RN-MESH-027',
+        ERROR_CODE.membershipChangeImpossible,
         `closing ${old.name} needs the approval of other voters: first run \`robonet node close ${old.name} --replaced-by\` with the identity of the waiting machine`,
       );
     if (old !== null && id < 0)
       return this.#node.refuse(
         id,
-        'RN-MESH-027',
+        ERROR_CODE.membershipChangeImpossible,
         `closing ${old.name} must be done on ${this.#node.nameOf(this.#node.self.text)}: approve the machine there`,
       );
     const closable = old === null ? null : decideClosing(mesh.registry, old.aid, null, this.#node.self.aid);
-    if (closable?.kind === 'refuse') return this.#node.refuse(id, 'RN-MESH-027', closable.why);
+    if (closable?.kind === 'refuse') return this.#node.refuse(id, ERROR_CODE.membershipChangeImpossible, closable.why);
     const suspended = findSuspended(mesh.registry, typed);
     if (suspended !== undefined && old !== null)
       return this.#node.refuse(
         id,
-        'RN-MESH-027',
+        ERROR_CODE.membershipChangeImpossible,
         `${suspended.name} is already a member; close the other one with \`robonet node close\``,
       );
     if (suspended !== undefined) {
@@ -386,7 +386,7 @@ export class Admissions {
     }
     // The approver caps the new member's rights, which a version 1 ledger cannot record.
     const decision = this.lobby.approve(typed, mesh.version >= 2 ? by : this.#node.self.aid, this.#node.now);
-    if (decision.kind === 'incomplete') return this.#node.refuse(id, 'RN-MESH-026', decision.why);
+    if (decision.kind === 'incomplete') return this.#node.refuse(id, ERROR_CODE.fingerprintIncomplete, decision.why);
     if (decision.kind === 'mismatch') {
       this.#node.event(
         'APPROVAL_MISMATCH',
@@ -399,7 +399,7 @@ export class Admissions {
           waiting: decision.waiting,
         },
       );
-      return this.#node.refuse(id, 'RN-MESH-018', decision.why);
+      return this.#node.refuse(id, ERROR_CODE.noMachineWithFingerprint, decision.why);
     }
     const { entry } = decision;
     const established = this.lobbySessions.get(aidText(entry.aid))?.peer?.established;
@@ -452,8 +452,8 @@ export class Admissions {
 
   deny(id: number, typed: string, reason: string): void {
     const decision = this.lobby.deny(typed, reason, this.#node.now);
-    if (decision.kind === 'incomplete') return this.#node.refuse(id, 'RN-MESH-026', decision.why);
-    if (decision.kind === 'mismatch') return this.#node.refuse(id, 'RN-MESH-018', decision.why);
+    if (decision.kind === 'incomplete') return this.#node.refuse(id, ERROR_CODE.fingerprintIncomplete, decision.why);
+    if (decision.kind === 'mismatch') return this.#node.refuse(id, ERROR_CODE.noMachineWithFingerprint, decision.why);
     const { entry } = decision;
     const text = aidText(entry.aid);
     this.#node.event(

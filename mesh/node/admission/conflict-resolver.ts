@@ -1,4 +1,5 @@
 /** Checks and submits the owner's resolution of an identity conflict. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { ResolvedMachines } from '#mesh/admission/entries.ts';
 import type { Member } from '#mesh/admission/registry.ts';
 import { bootName } from '#mesh/hcth/conflict-notice.ts';
@@ -30,25 +31,25 @@ export class ConflictResolver {
 
   settle(id: number, who: string, copy: string | null, mesh: MeshState): void {
     const member = mesh.find(who);
-    if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
+    if (member === undefined) return this.#node.refuse(id, ERROR_CODE.unknownMember, `no member is called "${who}"`);
     const contest = this.#deps.conflicts.conflictOf(member.text);
     if (copy === null) {
       if (contest !== undefined)
         return this.#node.refuse(
           id,
-          'RN-MESH-046',
+          ERROR_CODE.cloneNotNamed,
           `${member.name} is on two machines, ${contest.holders.map((one) => bootName(one.meaning)).join(' and ')}: say which is the copy`,
         );
       // The member's history may be frozen only on other nodes, so submit the resolution whatever this voter sees.
       return this.#decide(id, member, null, null);
     }
     if (contest === undefined)
-      return this.#node.refuse(id, 'RN-MESH-047', `no node has seen ${member.name} on two machines`);
+      return this.#node.refuse(id, ERROR_CODE.noIdentityConflict, `no node has seen ${member.name} on two machines`);
     const holder = findHolder(contest, copy);
     if (holder === undefined)
       return this.#node.refuse(
         id,
-        'RN-MESH-046',
+        ERROR_CODE.cloneNotNamed,
         `"${copy}" is neither of the two machines: ${contest.holders.map((one) => bootName(one.meaning)).join(' and ')}`,
       );
     const original = contest.holders.find((other) => other !== holder) ?? holder;
@@ -56,7 +57,7 @@ export class ConflictResolver {
     if (member.text === this.#node.self.text && this.#deps.copies.roleOfThisMachine(machines) === 'copy')
       return this.#node.refuse(
         id,
-        'RN-MESH-046',
+        ERROR_CODE.cloneNotNamed,
         'this machine would be the copy; run the command on the machine that you want to keep',
       );
     this.#decide(id, member, machines, { name: member.name, copy: bootName(holder.meaning) });

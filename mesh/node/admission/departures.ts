@@ -82,12 +82,12 @@ export class Departures {
 
   forget(id: number, who: string, mesh: MeshState): void {
     const member = mesh.find(who);
-    if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
+    if (member === undefined) return this.#node.refuse(id, ERROR_CODE.unknownMember, `no member is called "${who}"`);
     const decision = decideRemoval(mesh.registry, member.aid, this.#node.self.aid);
     if (decision.kind === 'refuse' || member.text === this.#node.self.text)
       return this.#node.refuse(
         id,
-        'RN-MESH-027',
+        ERROR_CODE.membershipChangeImpossible,
         decision.kind === 'refuse' ? decision.why : 'use `robonet leave` for this node itself',
       );
     const peer = this.#node.peers.get(member.text);
@@ -99,10 +99,11 @@ export class Departures {
   close(id: number, who: string, replacedBy: string | null, mesh: MeshState): void {
     const member = mesh.find(who);
     const successor = replacedBy === null ? null : (mesh.find(replacedBy) ?? waiting(replacedBy));
-    if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
-    if (successor === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${replacedBy}"`);
+    if (member === undefined) return this.#node.refuse(id, ERROR_CODE.unknownMember, `no member is called "${who}"`);
+    if (successor === undefined)
+      return this.#node.refuse(id, ERROR_CODE.unknownMember, `no member is called "${replacedBy}"`);
     const decision = decideClosing(mesh.registry, member.aid, successor?.aid ?? null, this.#node.self.aid);
-    if (decision.kind === 'refuse') return this.#node.refuse(id, 'RN-MESH-027', decision.why);
+    if (decision.kind === 'refuse') return this.#node.refuse(id, ERROR_CODE.membershipChangeImpossible, decision.why);
     const { text, fingerprint, name } = member;
     const by =
       successor === null ? null : { aid: successor.text, fingerprint: successor.fingerprint, name: successor.name };
@@ -122,7 +123,7 @@ export class Departures {
     if (aid === undefined)
       return this.#node.refuse(
         id,
-        'RN-MESH-020',
+        ERROR_CODE.unknownMember,
         `no member is called "${who}"; for a non-member, give the full identity (rn1…)`,
       );
     const text = aidText(aid);
@@ -155,7 +156,7 @@ export class Departures {
     if (barred === undefined || found.length > 1)
       return this.#node.refuse(
         id,
-        'RN-MESH-020',
+        ERROR_CODE.unknownMember,
         barred === undefined
           ? `no banned node is called "${who}"`
           : `${found.length} banned identities are called "${who}"; give a fingerprint`,
@@ -195,14 +196,14 @@ export class Departures {
     if (mesh.log.isVoter(this.#node.self.text) && mesh.log.config.voters.length > 1)
       return this.#node.refuse(
         id,
-        'RN-MESH-027',
+        ERROR_CODE.membershipChangeImpossible,
         'this node is a voter; first run `robonet node drain` or `robonet voters remove` for it',
       );
     if (mesh.log.decides) {
       if (others > 0)
         return this.#node.refuse(
           id,
-          'RN-MESH-027',
+          ERROR_CODE.membershipChangeImpossible,
           `this node is the only voter, and ${others} other members remain`,
           'First run `robonet voters add NODE`, or remove the other members.',
         );
@@ -237,7 +238,11 @@ export class Departures {
   /** Leaves a mesh that has permanently lost its quorum, and so cannot record the departure. */
   #abandon(id: number, mesh: MeshState): void {
     if (this.#deps.proposals.hasQuorum(mesh))
-      return this.#node.refuse(id, 'RN-MESH-027', 'enough voters are reachable; leave without `--voters-lost`');
+      return this.#node.refuse(
+        id,
+        ERROR_CODE.membershipChangeImpossible,
+        'enough voters are reachable; leave without `--voters-lost`',
+      );
     this.#leftUnrecorded(id, `the owner declared its voters lost (${this.#deps.proposals.noLeaderReason(mesh)})`);
   }
 

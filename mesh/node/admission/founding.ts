@@ -1,4 +1,5 @@
 /** Founds a mesh with this node as its only voter. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { hex } from '#core/bytes/bytes.ts';
 import { GENESIS_RANDOM_BYTES, makeGenesis } from '#mesh/admission/genesis.ts';
 import { defaultTiming } from '#mesh/admission/roles.ts';
@@ -30,11 +31,11 @@ export class Founding {
     if (this.#node.mesh !== null)
       return this.#node.refuse(
         id,
-        'RN-MESH-004',
+        ERROR_CODE.alreadyInMesh,
         `this node belongs to the mesh "${this.#node.mesh.mesh.genesis.name}"`,
       );
     if (this.#deps.joining.joiner !== null)
-      this.#deps.joining.endJoin({ code: 'RN-MESH-032', text: 'a mesh was created instead' });
+      this.#deps.joining.endJoin({ code: ERROR_CODE.nodeStopped, text: 'a mesh was created instead' });
     const { self } = this.#node;
     const choices = {
       name: options.name,
@@ -50,7 +51,7 @@ export class Founding {
       this.#node.entropy(GENESIS_RANDOM_BYTES),
       this.#node.now.wall,
     );
-    if (verdict.kind === 'bad') return this.#node.refuse(id, 'RN-MESH-028', verdict.why);
+    if (verdict.kind === 'bad') return this.#node.refuse(id, ERROR_CODE.optionOutOfRange, verdict.why);
     const { mesh } = verdict;
     const key = this.#deps.proposals.nextKey();
     const first = sealEntry(this.#node.crypto, self.signKey, {

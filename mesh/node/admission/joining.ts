@@ -149,7 +149,7 @@ export class Joining {
     }
     const { intent } = understood;
     const { mono } = this.#node.now;
-    if (this.#joiner !== null) this.endJoin({ code: 'RN-MESH-032', text: 'replaced by a newer join request' });
+    if (this.#joiner !== null) this.endJoin({ code: ERROR_CODE.nodeStopped, text: 'replaced by a newer join request' });
     this.#node.health.clearRefusal();
     this.#joiner = new Joiner(intent, command, mono);
     this.#node.fx.persist({ kind: 'document', name: 'intent', record: encodeIntent(options) });
@@ -208,7 +208,10 @@ export class Joining {
   #joinAmbiguous(): void {
     const tags = [...(this.#joiner?.tags ?? [])].sort().join(', ');
     this.#node.dials.clearHints();
-    this.endJoin({ code: 'RN-MESH-012', text: `found ${this.#joiner?.tags.size ?? 0} meshes (${tags})` });
+    this.endJoin({
+      code: ERROR_CODE.severalMeshesFound,
+      text: `found ${this.#joiner?.tags.size ?? 0} meshes (${tags})`,
+    });
   }
 
   #joinerTick(): void {
@@ -217,7 +220,7 @@ export class Joining {
     const { command } = joiner;
     joiner.command = null;
     const refusal = joiner.refusal ?? {
-      code: 'RN-MESH-011' as const,
+      code: ERROR_CODE.noMemberFound,
       text: `no member of the mesh answered within ${LIMITS.joinMsMax / 1_000} s`,
     };
     this.#node.refuse(command, refusal.code, `${refusal.text}; this node keeps trying to join`);
@@ -244,17 +247,17 @@ export class Joining {
     if (code === null)
       return this.#joinFailed(
         target,
-        { code: 'RN-MESH-035', text: `${where} closed the connection: ${ending.why}` },
+        { code: ERROR_CODE.peerClosedConnection, text: `${where} closed the connection: ${ending.why}` },
         false,
       );
-    const known = JOIN_REFUSALS[code] ?? { code: 'RN-MESH-035' as const, final: false };
+    const known = JOIN_REFUSALS[code] ?? { code: ERROR_CODE.peerClosedConnection, final: false };
     // A refusal before key exchange is unauthenticated. It counts only for an address that a waiting user typed, and never deletes stored state.
     const proven = ending.by === 'us' || ending.reject?.sealed === true || (typed && joiner.command !== null);
     const refusal = { code: known.code, final: known.final && proven };
     const why = ending.by === 'us' ? ending.why : refusalText(code);
     const code2 =
       code === 'IDENTITY_BAD' && ending.by === 'us' && joiner.intent.expect !== null
-        ? ('RN-MESH-017' as const)
+        ? ERROR_CODE.unexpectedFingerprint
         : refusal.code;
     // While a user waits, do not retry this address, and report the refusal when no other remains. An unattended join keeps retrying, so that a false refusal
     // on the LAN cannot end it.
@@ -343,19 +346,19 @@ export class Joining {
 
 /** The error that the user sees for each refusal, and whether it ends the join. */
 const JOIN_REFUSALS: Readonly<Partial<Record<RefusalCode, { readonly code: FaultCode; readonly final: boolean }>>> = {
-  TOKEN_BAD: { code: 'RN-MESH-007', final: true },
-  TOKEN_EXPIRED: { code: 'RN-MESH-008', final: true },
-  TOKEN_USED: { code: 'RN-MESH-009', final: true },
-  MESH_MISMATCH: { code: 'RN-MESH-010', final: false },
-  APPROVAL_DENIED: { code: 'RN-MESH-013', final: true },
-  LOBBY_FULL: { code: 'RN-MESH-014', final: true },
-  VERSION_FLOOR: { code: 'RN-MESH-015', final: true },
-  FRAME_VERSION: { code: 'RN-MESH-015', final: true },
-  NOT_PERMITTED: { code: 'RN-MESH-016', final: true },
-  IDENTITY_BARRED: { code: 'RN-MESH-034', final: true },
-  IDENTITY_CONTESTED: { code: 'RN-MESH-024', final: true },
-  QUORUM_UNREACHABLE: { code: 'RN-MESH-019', final: false },
-  IDENTITY_BAD: { code: 'RN-MESH-035', final: false },
+  TOKEN_BAD: { code: ERROR_CODE.invitationNotAccepted, final: true },
+  TOKEN_EXPIRED: { code: ERROR_CODE.invitationExpired, final: true },
+  TOKEN_USED: { code: ERROR_CODE.invitationUsed, final: true },
+  MESH_MISMATCH: { code: ERROR_CODE.differentMeshAnswered, final: false },
+  APPROVAL_DENIED: { code: ERROR_CODE.joinDenied, final: true },
+  LOBBY_FULL: { code: ERROR_CODE.tooManyJoinRequests, final: true },
+  VERSION_FLOOR: { code: ERROR_CODE.protocolIncompatible, final: true },
+  FRAME_VERSION: { code: ERROR_CODE.protocolIncompatible, final: true },
+  NOT_PERMITTED: { code: ERROR_CODE.meshClosed, final: true },
+  IDENTITY_BARRED: { code: ERROR_CODE.removedFromMesh, final: true },
+  IDENTITY_CONTESTED: { code: ERROR_CODE.identityConflict, final: true },
+  QUORUM_UNREACHABLE: { code: ERROR_CODE.noQuorum, final: false },
+  IDENTITY_BAD: { code: ERROR_CODE.peerClosedConnection, final: false },
 };
 
 function addressTextOf(text: string, portDefault: number): string | undefined {

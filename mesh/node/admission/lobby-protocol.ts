@@ -1,4 +1,5 @@
 /** The messages between a waiting applicant and its voter. Nothing about them is signed or stored. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
 import { isNodeName, nodeNameOf } from '#mesh/admission/names.ts';
@@ -113,7 +114,7 @@ export class LobbyProtocol {
           : 'the request expired';
       this.#node.event('APPROVAL_DENIED', 'warning', text, peer.text, context.source);
       this.#node.health.markRefused(text);
-      this.#deps.joining.endJoin({ code: 'RN-MESH-013', text });
+      this.#deps.joining.endJoin({ code: ERROR_CODE.joinDenied, text });
       session.close('SHUTDOWN');
       this.#node.touched.add(session);
     }

@@ -113,7 +113,7 @@ export class ApprovalRequests {
       at: Math.floor(this.#node.now.wall),
     };
     const { effect } = applyDecision(this.#node.crypto, mesh.registry, change, trial);
-    if (effect.kind === 'void') return this.#node.refuse(id, 'RN-MESH-030', effect.why);
+    if (effect.kind === 'void') return this.#node.refuse(id, ERROR_CODE.nodeNotPermitted, effect.why);
     this.order(id, orderOf(change, operation), value, reason);
   }
 
@@ -140,7 +140,7 @@ export class ApprovalRequests {
 
   propose(order: Order, reason: string, options: ProposalOptions): void {
     const { mesh } = this.#node;
-    if (mesh === null) return options.done({ code: 'RN-MESH-005', text: 'this node belongs to no mesh' }, '');
+    if (mesh === null) return options.done({ code: ERROR_CODE.notInMesh, text: 'this node belongs to no mesh' }, '');
     const entry = this.#prepare(order, mesh, () => this.#signAndEncrypt(order, reason, mesh));
     if ('code' in entry) return options.done(entry, '');
     const number = hex(entry.request.id);
@@ -189,7 +189,7 @@ export class ApprovalRequests {
   /** Signs a request and runs every check that this node can make before sending it. */
   #prepare(order: Order, mesh: MeshState, sign: () => RequestEntry): RequestEntry | Refusal {
     const { self, crypto } = this.#node;
-    const invalid = (text: string): Refusal => ({ code: 'RN-MESH-070', text });
+    const invalid = (text: string): Refusal => ({ code: ERROR_CODE.approvalRulesRefuse, text });
     const tooOld = versionRefusal(mesh.ledger.version, operationOf(order.operation)?.since ?? 1, 'this command');
     if (tooOld !== undefined) return tooOld;
     const bytesMax = argsBytesMax(order.operation);
@@ -210,10 +210,10 @@ export class ApprovalRequests {
     const fault = requestFault(crypto, mesh.approvals, electorate, entry, entry.request.basis + 1);
     if (fault !== undefined) return invalid(fault);
     const missing = this.#shortfall(mesh, electorate, entry);
-    if (missing !== undefined) return { code: 'RN-MESH-071', text: missing };
+    if (missing !== undefined) return { code: ERROR_CODE.tooFewVotersOnline, text: missing };
     const lost = order.operation === 'member-convict' ? undefined : quorumLoss(electorate, entry);
     return lost?.says === 'refuse'
-      ? { code: 'RN-MESH-072', text: `the mesh would lose quorum: ${lost.why.join('; ')}` }
+      ? { code: ERROR_CODE.approvalNotGranted, text: `the mesh would lose quorum: ${lost.why.join('; ')}` }
       : entry;
   }
 
@@ -281,7 +281,7 @@ export class ApprovalRequests {
     if (entry === undefined)
       return this.#node.refuse(
         id,
-        'RN-MESH-070',
+        ERROR_CODE.approvalRulesRefuse,
         'the request cannot be read; check that both agents are the same version',
       );
     this.#enter(entry, mesh, (failed) => {
@@ -306,7 +306,7 @@ export class ApprovalRequests {
     this.#deps.proposals.introduce(entry.request.initiator, mesh, (failed) => {
       if (failed !== undefined) return done(failed);
       const fault = requestFault(this.#node.crypto, mesh.approvals, mesh.electorate, entry, mesh.log.commitIndex + 1);
-      if (fault !== undefined) return done({ code: 'RN-MESH-070', text: fault });
+      if (fault !== undefined) return done({ code: ERROR_CODE.approvalRulesRefuse, text: fault });
       this.#deps.proposals.enter({ kind: APPROVAL_ENTRIES.request, body: encodeRequestEntry(entry) }, done);
     });
   }
@@ -331,7 +331,7 @@ export class ApprovalRequests {
       if (state === undefined || (asked.untilSettled === true && isPending(state))) continue;
       this.#asked.delete(number);
       const failed = failureOf(state, asked.void);
-      asked.done(failed === undefined ? undefined : { code: 'RN-MESH-072', text: failed }, number);
+      asked.done(failed === undefined ? undefined : { code: ERROR_CODE.approvalNotGranted, text: failed }, number);
     }
   }
 
@@ -354,7 +354,7 @@ export class ApprovalRequests {
       if (!stands && this.#node.now.mono >= until)
         this.#fail(
           number,
-          'RN-MESH-037',
+          ERROR_CODE.commandOutcomeUnknown,
           'the request may or may not have been recorded; check `robonet requests` before you try again',
         );
   }

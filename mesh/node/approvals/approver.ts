@@ -2,6 +2,7 @@
  * Decides on approval requests as a voter: approves, denies, or waits for a person's decision. The leader commits the
  * collected decisions.
  */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { APPROVAL_ENTRIES, type ApprovalEffect } from '#mesh/approvals/apply.ts';
@@ -440,13 +441,17 @@ export class Approver {
    */
   #answerable(typed: string, approves: boolean, mesh: MeshState): RequestState | Refusal {
     const state = findRequest(mesh.approvals, typed);
-    if (state === undefined) return { code: 'RN-MESH-073', text: `no request begins with "${typed}"` };
+    if (state === undefined)
+      return { code: ERROR_CODE.unknownApprovalRequest, text: `no request begins with "${typed}"` };
     if (state === 'several')
-      return { code: 'RN-MESH-073', text: `several requests begin with "${typed}"; give more of the id` };
+      return {
+        code: ERROR_CODE.unknownApprovalRequest,
+        text: `several requests begin with "${typed}"; give more of the id`,
+      };
     const { electorate } = mesh;
     const phase = phaseAt(state, this.#openFor(state.request.id));
     const number = requestText(state.request.id);
-    const no = (text: string): Refusal => ({ code: 'RN-MESH-074', text });
+    const no = (text: string): Refusal => ({ code: ERROR_CODE.nodeCannotApprove, text });
     if (phase !== 'open') return no(`request ${number} is no longer open: ${PHASE_WORDS[phase]}`);
     if (voterOf(electorate, this.#node.self.aid) === undefined)
       return no(

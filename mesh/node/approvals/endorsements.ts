@@ -2,6 +2,7 @@
  * Commits endorsements (signed confirmations and cancellations of requests) to the log. Each endorsement is sent to
  * every linked peer until the log has it, so a cancellation stops a command even while the mesh has no quorum.
  */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { type Millis, NEVER, SECOND } from '#core/time/time.ts';
 import { APPROVAL_ENTRIES } from '#mesh/approvals/apply.ts';
@@ -45,7 +46,11 @@ export class Endorsements {
   cancel(id: number, typed: string, mesh: MeshState): void {
     const state = findRequest(mesh.approvals, typed);
     if (state === undefined || state === 'several')
-      return this.#node.refuse(id, 'RN-MESH-073', `no request, or more than one, begins with "${typed}"`);
+      return this.#node.refuse(
+        id,
+        ERROR_CODE.unknownApprovalRequest,
+        `no request, or more than one, begins with "${typed}"`,
+      );
     this.submit(
       id,
       encodeEndorsement(signEndorsement(this.#node.crypto, this.#node.self.signKey, 'cancel', state.request.digest)),
@@ -61,7 +66,7 @@ export class Endorsements {
     const tooOld = versionRefusal(mesh.ledger.version, 2, 'signing or cancelling a request');
     if (tooOld !== undefined) return this.#node.refuse(id, tooOld.code, tooOld.text);
     const accepted = this.#accept(body, mesh);
-    if (typeof accepted === 'string') return this.#node.refuse(id, 'RN-MESH-074', accepted);
+    if (typeof accepted === 'string') return this.#node.refuse(id, ERROR_CODE.nodeCannotApprove, accepted);
     this.#deliver(accepted, mesh);
     this.#node.fx.reply({ id, kind: 'done', value: null });
   }

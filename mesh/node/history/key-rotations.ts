@@ -2,6 +2,7 @@
  * Learns, spreads and commits key rotations, and refuses replaced keys. A rotation is verified by its own signatures,
  * so any peer may deliver it.
  */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { type Millis, NEVER, SECOND } from '#core/time/time.ts';
 import type { Member } from '#mesh/admission/registry.ts';
@@ -307,13 +308,13 @@ export class KeyRotations {
   /** Replies with an identity's public data and membership, for recovery on another device. */
   document(id: number, who: string | null, mesh: MeshState): void {
     const member = mesh.find(who ?? this.#node.self.text);
-    if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
+    if (member === undefined) return this.#node.refuse(id, ERROR_CODE.unknownMember, `no member is called "${who}"`);
     const own = member.text === this.#node.self.text;
     const log = own ? this.#node.self.established : (this.#node.peers.get(member.text)?.established ?? null);
     if (log === null)
       return this.#node.refuse(
         id,
-        'RN-MESH-020',
+        ERROR_CODE.unknownMember,
         `this node has never met ${member.name} and does not know its keys; ask another member`,
       );
     const value: IdentityParts = {

@@ -1,4 +1,5 @@
 /** Accepts and dials connections, within rate and memory limits. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { hex } from '#core/bytes/bytes.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { StrangerWatch } from '#mesh/admission/stranger-watch.ts';
@@ -328,7 +329,7 @@ export class Connections {
         why === REFUSED && this.#wasLinkedAt(dial.target.id, dial.address),
       );
     this.dialFailed.emit(dial.target, {
-      code: 'RN-MESH-011',
+      code: ERROR_CODE.noMemberFound,
       text: `nothing answers at ${addressText(dial.address)} (${why})`,
     });
   }

@@ -1,4 +1,5 @@
 /** Opens and closes authenticated links, and routes their messages to registered handlers. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { NEVER } from '#core/time/time.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import { type Address, addressText, isPublic } from '#mesh/membership/address-policy.ts';
@@ -226,7 +227,7 @@ export class Links {
     if (context.counted === 'open') this.#node.gate.closed();
     for (const { command } of context.pings.values())
       if (command !== null)
-        this.#node.refuse(command, 'RN-MESH-023', 'the connection was lost before the response arrived');
+        this.#node.refuse(command, ERROR_CODE.noLinkToPeer, 'the connection was lost before the response arrived');
     if (peer !== undefined) return this.#onLinkEnded(peer, session, ending);
     this.#onOpeningEnded(context, ending);
   }
@@ -355,7 +356,7 @@ export class Links {
         if (asked !== null)
           this.#node.refuse(
             asked,
-            'RN-MESH-021',
+            ERROR_CODE.peerTimeout,
             `${this.#node.nameOf(session.peer?.text ?? '')} does not answer pings`,
           );
       context.pings.clear();

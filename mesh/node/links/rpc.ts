@@ -1,6 +1,7 @@
 /** RPC between members. This is the hot path: payloads are read in place, rights are checked once per frame, and no call has its own timer. */
 import { textOf } from '#core/bytes/bytes.ts';
 import { assert } from '#core/errors/assert.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { FaultCode } from '#core/errors/fault.ts';
 import type { Shape } from '#core/msgpack/shape.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
@@ -68,7 +69,7 @@ export class Rpc {
       for (const request of this.table.drop(text))
         this.#fail(
           request,
-          'RN-MESH-023',
+          ERROR_CODE.noLinkToPeer,
           `the connection to ${this.#node.nameOf(text)} was lost before the response arrived`,
         );
     });
@@ -77,7 +78,7 @@ export class Rpc {
   /** Sends an RPC request to a peer. The response is delivered as an effect with this `id`. */
   ask<Request>(id: number, who: string, verb: RpcMethod<Request, unknown>, question: Request, timeoutMs: Millis): void {
     const peer = this.#node.peers.get(who) ?? this.#node.findPeer(who);
-    if (peer === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
+    if (peer === undefined) return this.#node.refuse(id, ERROR_CODE.unknownMember, `no member is called "${who}"`);
     const session = this.#deps.topology.usableLink(peer);
     if (session === null) return this.#askWhenLinked(id, peer, verb, question, timeoutMs);
     const wireId = this.table.open(id, peer.text, this.#node.now.mono, timeoutMs);
@@ -85,7 +86,7 @@ export class Rpc {
     if (tooLarge > 0) {
       this.table.settle(wireId, peer.text);
       const words = `${tooLarge} bytes; ${this.#node.nameOf(peer.text)} accepts ${this.#node.messageBytesMax(session)} in one message`;
-      return this.#node.refuse(id, 'RN-MESH-025', words);
+      return this.#node.refuse(id, ERROR_CODE.messageTooLarge, words);
     }
     this.#leave(session);
   }
@@ -103,7 +104,8 @@ export class Rpc {
     const body = writer.copy();
     const deadline = this.#node.now.mono + timeoutMs;
     this.#deps.topology.withLink(peer, timeoutMs, (session) => {
-      if (session === null) this.#node.refuse(id, 'RN-MESH-023', `there is no link to ${this.#node.nameOf(peer.text)}`);
+      if (session === null)
+        this.#node.refuse(id, ERROR_CODE.noLinkToPeer, `there is no link to ${this.#node.nameOf(peer.text)}`);
       else this.ask(id, peer.text, bytesMethod(verb.name), body, Math.max(1, deadline - this.#node.now.mono));
     });
   }
@@ -210,7 +212,7 @@ export class Rpc {
     if (request === undefined || this.#callers.some((caller) => caller.onFailure(request, code, text))) return;
     this.#node.refuse(
       request,
-      code === 'NOT_PERMITTED' ? 'RN-MESH-030' : 'RN-MESH-022',
+      code === 'NOT_PERMITTED' ? ERROR_CODE.nodeNotPermitted : ERROR_CODE.peerRefused,
       `${this.#node.nameOf(peer.text)}: ${text}`,
     );
   }
@@ -227,7 +229,7 @@ export class Rpc {
     for (const call of this.table.sweep(this.#node.now.mono)) {
       this.#node.peers.get(call.peer)?.session?.send({ kind: 'cancel', id: call.wireId });
       const words = `${this.#node.nameOf(call.peer)} did not answer within ${Math.round(call.waitedMs)} ms`;
-      this.#fail(call.request, 'RN-MESH-021', words);
+      this.#fail(call.request, ERROR_CODE.peerTimeout, words);
     }
   }
 }

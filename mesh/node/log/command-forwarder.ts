@@ -82,10 +82,14 @@ export class CommandForwarder {
   forward(id: number, command: GovernedCommand, mesh: MeshState): void {
     if (!this.#deps.proposals.hasQuorum(mesh)) {
       this.#deps.partitions.onRefused(command.kind);
-      return this.#node.refuse(id, 'RN-MESH-019', this.#deps.proposals.noLeaderReason(mesh));
+      return this.#node.refuse(id, ERROR_CODE.noQuorum, this.#deps.proposals.noLeaderReason(mesh));
     }
     if (this.#asked.size >= LIMITS.decisionsMax)
-      return this.#node.refuse(id, 'RN-MESH-019', `${this.#asked.size} commands are already waiting for a response`);
+      return this.#node.refuse(
+        id,
+        ERROR_CODE.noQuorum,
+        `${this.#asked.size} commands are already waiting for a response`,
+      );
     const until = this.#node.now.mono + LIMITS.decisionMsMax;
     this.#asked.set(id, {
       command,
@@ -219,7 +223,7 @@ export class CommandForwarder {
       else if (call === null) {
         if (!lost) this.#deps.partitions.onRefused(command.kind);
         this.#answer(id, {
-          code: lost ? 'RN-MESH-037' : 'RN-MESH-019',
+          code: lost ? ERROR_CODE.commandOutcomeUnknown : ERROR_CODE.noQuorum,
           text: lost ? `the outcome is unknown (${this.#words(mesh)}); check before you try again` : this.#words(mesh),
         });
       }
@@ -241,7 +245,7 @@ export class CommandForwarder {
     if (answer === undefined)
       this.#node.refuse(
         id,
-        'RN-MESH-022',
+        ERROR_CODE.peerRefused,
         "the voter's response cannot be read; check the result before you try again",
       );
     else this.#node.fx.reply({ id, kind: 'done', value: answer.value });
@@ -259,7 +263,7 @@ export class CommandForwarder {
       // The command was not applied, so retry with the next leader.
       this.#asked.set(id, { ...asked, key: this.#deps.proposals.nextKey(), call: null, lost: false });
       this.#retrySoon();
-    } else this.#answer(id, { code: isFaultCode(code) ? code : 'RN-MESH-030', text });
+    } else this.#answer(id, { code: isFaultCode(code) ? code : ERROR_CODE.nodeNotPermitted, text });
     return true;
   }
 
@@ -270,29 +274,32 @@ export class CommandForwarder {
       this.#node.touched.add(session);
     };
     const { mesh } = this.#node;
-    if (mesh === null) return refuse('RN-MESH-005', 'this node belongs to no mesh');
+    if (mesh === null) return refuse(ERROR_CODE.notInMesh, 'this node belongs to no mesh');
     const refusal = this.#deps.access.accessRefusal(peer, 'work');
-    if (refusal !== null) return refuse('RN-MESH-030', refusal);
+    if (refusal !== null) return refuse(ERROR_CODE.nodeNotPermitted, refusal);
     peer.commands ??= new TokenBucket(LIMITS.commandsPerMinute / 60, LIMITS.commandsBurst, this.#node.now.mono);
     if (!peer.commands.take(1, this.#node.now.mono))
       return refuse(
-        'RN-MESH-019',
+        ERROR_CODE.noQuorum,
         `${this.#node.nameOf(peer.text)} is sending too many commands; try again in a minute`,
       );
     const forwarded = readForwarded(body, peer.aid);
     if (forwarded === undefined)
-      return refuse('RN-MESH-030', 'the leader cannot read this command; check that both agents are the same version');
+      return refuse(
+        ERROR_CODE.nodeNotPermitted,
+        'the leader cannot read this command; check that both agents are the same version',
+      );
     const { command, key, term } = forwarded;
     // Running the command again would return a result that is not in the log, such as a second invitation (C-63).
     const index = mesh.log.indexOf(key);
-    if (index !== undefined) return refuse('RN-MESH-038', decidedAs(command, index).text);
+    if (index !== undefined) return refuse(ERROR_CODE.commandResponseLost, decidedAs(command, index).text);
     if (this.#deps.proposals.isWaiting(key))
-      return refuse('RN-MESH-019', 'the command was already submitted and is waiting for a quorum');
-    if (term !== mesh.log.term) return refuse('RN-MESH-036', 'another leader was elected meanwhile');
+      return refuse(ERROR_CODE.noQuorum, 'the command was already submitted and is waiting for a quorum');
+    if (term !== mesh.log.term) return refuse(ERROR_CODE.leaderChanged, 'another leader was elected meanwhile');
     // During an election the caller tries again.
     if (!mesh.log.proposes)
       return refuse(
-        this.#deps.proposals.hasQuorum(mesh) ? 'RN-MESH-036' : 'RN-MESH-019',
+        this.#deps.proposals.hasQuorum(mesh) ? ERROR_CODE.leaderChanged : ERROR_CODE.noQuorum,
         this.#deps.proposals.noLeaderReason(mesh),
       );
     const id = this.#registerCallback((reply) => {
@@ -324,5 +331,5 @@ export class CommandForwarder {
 }
 
 function decidedAs({ kind }: GovernedCommand, index: number): Refusal {
-  return { code: 'RN-MESH-038', text: `${kind} was committed as entry ${index}` };
+  return { code: ERROR_CODE.commandResponseLost, text: `${kind} was committed as entry ${index}` };
 }

@@ -1,4 +1,5 @@
 /** Proposes entries and reports their outcome. A proposal commits in the term in which it was made, or never (C-38). */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { encodeChange, type LedgerChange } from '#mesh/admission/entries.ts';
@@ -33,8 +34,8 @@ interface Waiting {
   readonly term: number;
 }
 
-const undecided = (text: string): Refusal => ({ code: 'RN-MESH-019', text });
-const forbidden = (text: string): Refusal => ({ code: 'RN-MESH-030', text });
+const undecided = (text: string): Refusal => ({ code: ERROR_CODE.noQuorum, text });
+const forbidden = (text: string): Refusal => ({ code: ERROR_CODE.nodeNotPermitted, text });
 
 /**
  * Returns a refusal if the log has reached its size limit because it cannot be compacted, so that peers cannot grow it
@@ -46,7 +47,7 @@ function fullness(mesh: MeshState | null, kind: string): Refusal | undefined {
   if (bytes < (isFederation ? LOG_LIMITS.logBytesMax / 2 : LOG_LIMITS.logBytesMax)) return undefined;
   const mib = Math.round(bytes / 2 ** 20);
   return {
-    code: 'RN-MESH-085',
+    code: ERROR_CODE.meshLogFull,
     text: `the log of this mesh has ${mib} MiB; ${isFederation ? 'it accepts no more federation messages' : 'it accepts only voter changes'}`,
   };
 }
@@ -163,7 +164,7 @@ export class Proposals {
 
   #fault(mesh: MeshState | null, despiteConflict: boolean): Refusal | undefined {
     if (mesh === null) return forbidden('this node belongs to no mesh');
-    if (mesh.ledger.halted !== null) return { code: 'RN-MESH-111', text: mesh.ledger.halted };
+    if (mesh.ledger.halted !== null) return { code: ERROR_CODE.upgradeRequired, text: mesh.ledger.halted };
     if (!mesh.log.proposes) return undecided(this.noLeaderReason(mesh));
     const superseded = this.#hooks.keyRefusal();
     if (superseded !== null) return forbidden(superseded);
@@ -226,7 +227,7 @@ export class Proposals {
     for (const waiting of [...this.#waiting.values()])
       if (waiting.term < term)
         this.#settle(waiting.key, {
-          code: 'RN-MESH-036',
+          code: ERROR_CODE.leaderChanged,
           text: 'it was not applied: the leader changed before it was committed; try again',
         });
   }
@@ -279,7 +280,7 @@ export class Proposals {
     for (const { key, until } of [...this.#waiting.values()])
       if (isHopeless || now.mono >= until)
         this.#settle(key, {
-          code: 'RN-MESH-037',
+          code: ERROR_CODE.commandOutcomeUnknown,
           text: `the outcome is unknown (${words}); check before you try again`,
         });
   }
@@ -299,7 +300,7 @@ export class Proposals {
       text === this.#node.self.text ? this.#node.self.established : this.#node.peers.get(text)?.established;
     const known = mesh.registry.voterLogs.get(text);
     const unknown: Refusal = {
-      code: 'RN-MESH-027',
+      code: ERROR_CODE.membershipChangeImpossible,
       text: `the keys of ${this.#node.nameOf(text)} are unknown here; check that it is online`,
     };
     if (established == null) return done(known === undefined ? unknown : undefined);

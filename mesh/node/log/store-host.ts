@@ -1,4 +1,5 @@
 /** Connects the store to this node's links, log and rights. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { Millis } from '#core/time/time.ts';
 import { versionRefusal } from '#mesh/ledger/entry-versions.ts';
 import { STORE_VERSION } from '#mesh/ledger/store-entries.ts';
@@ -67,7 +68,7 @@ export function createStoreReplica(
 function upgradeRefusal({ ledger, version }: MeshState): Refusal | undefined {
   return ledger.halted === null
     ? versionRefusal(version, STORE_VERSION, 'the key-value store')
-    : { code: 'RN-MESH-111', text: ledger.halted };
+    : { code: ERROR_CODE.upgradeRequired, text: ledger.halted };
 }
 
 function viewOf({ self, peers }: NodeContext, mesh: MeshState, now: Millis): StoreView {

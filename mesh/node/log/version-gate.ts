@@ -1,4 +1,5 @@
 /** Raises the mesh version once the members support a newer one, and reports when this agent is too old for its mesh. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { HOUR, type Millis, MINUTE } from '#core/time/time.ts';
 import type { Member } from '#mesh/admission/registry.ts';
 import { encodeVersionEntry } from '#mesh/ledger/entry-versions.ts';
@@ -33,7 +34,7 @@ export class VersionGate {
     if (blockers.length > 0)
       return this.#node.refuse(
         id,
-        'RN-MESH-112',
+        ERROR_CODE.cannotFinalizeUpgrade,
         `cannot raise the mesh to version ${value.to}: ${blockers.join(', ')}`,
       );
     if (dryRun || value.from === value.to) return this.#node.fx.reply({ id, kind: 'done', value });

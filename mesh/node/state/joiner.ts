@@ -2,6 +2,7 @@
  * The state of a join: the invitation or request, the expected member, and the deadline for replying. The intent is stored, so a machine with an invitation on
  * its card keeps trying after every boot.
  */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { bytesEqual, fromHex, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { decodeRmp } from '#core/msgpack/decode.ts';
@@ -41,7 +42,7 @@ export function readIntent(
   });
   if (options.mode === 'token') {
     const outcome = parseToken(options.token);
-    if (outcome.kind !== 'token') return refused('RN-MESH-006', outcome.why);
+    if (outcome.kind !== 'token') return refused(ERROR_CODE.invitationMalformed, outcome.why);
     const { token } = outcome;
     return {
       kind: 'intent',
@@ -57,7 +58,10 @@ export function readIntent(
   }
   const expect = options.expect === null ? null : parseFingerprint(options.expect);
   if (expect === undefined)
-    return refused('RN-MESH-026', `"${options.expect ?? ''}" is not a complete fingerprint of 16 characters`);
+    return refused(
+      ERROR_CODE.fingerprintIncomplete,
+      `"${options.expect ?? ''}" is not a complete fingerprint of 16 characters`,
+    );
   const tag =
     options.mesh !== null && /^([0-9a-f]{16}|[0-9a-f]{64})$/.test(options.mesh)
       ? (fromHex(options.mesh)?.slice(0, 8) ?? null)
@@ -121,7 +125,7 @@ export class Joiner {
   /** Extends the join's deadline after a voter has asked this node to retry later. */
   onBusy(where: string, now: Millis): void {
     this.#extend(now);
-    this.refusal ??= { code: 'RN-MESH-035', text: `${where} is busy admitting other machines` };
+    this.refusal ??= { code: ERROR_CODE.peerClosedConnection, text: `${where} is busy admitting other machines` };
   }
 
   /**

@@ -1,4 +1,5 @@
 /** Replaces this node's log with another member's, on the owner's command (C-56) or when joining a repaired mesh (C-58). */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { bytesEqual, hex, utf8 } from '#core/bytes/bytes.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { recordClaimed } from '#mesh/admission/membership-record.ts';
@@ -69,16 +70,17 @@ export class LogAdoption {
     if (mesh.find(who)?.text === this.#node.self.text)
       return this.#node.refuse(
         id,
-        'RN-MESH-020',
+        ERROR_CODE.unknownMember,
         'that is this node; run the command on the nodes that should follow it',
       );
-    if (peer === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no other member is called "${who}"`);
+    if (peer === undefined)
+      return this.#node.refuse(id, ERROR_CODE.unknownMember, `no other member is called "${who}"`);
     const from = peer.text;
     const name = this.#node.nameOf(from);
-    const refuse = (why: string): void => this.#node.refuse(id, 'RN-MESH-055', why);
+    const refuse = (why: string): void => this.#node.refuse(id, ERROR_CODE.cannotAdoptLog, why);
     this.#deps.fence.survey([from], (answers) => {
       const standing = answers.get(from);
-      if (standing === undefined) return this.#node.refuse(id, 'RN-MESH-023', `${name} does not answer`);
+      if (standing === undefined) return this.#node.refuse(id, ERROR_CODE.noLinkToPeer, `${name} does not answer`);
       if (this.#deps.conflicts.isDisputed(from)) return refuse(`${name} is on two machines`);
       const isPastChange = mesh.log.peersPastChange(this.#node.now).includes(from);
       if (!this.#deps.fence.isApart(from) && !mesh.log.covered.has(from) && !isPastChange)
@@ -153,7 +155,7 @@ export class LogAdoption {
   #fail({ from, command }: Adoption, why: string): void {
     this.#copying = null;
     const text = `the log of ${this.#node.nameOf(from)} was not adopted: ${why}`;
-    if (command !== null) this.#node.refuse(command.id, 'RN-MESH-055', text);
+    if (command !== null) this.#node.refuse(command.id, ERROR_CODE.cannotAdoptLog, text);
     else this.#node.incident('CONSENSUS_REFUSED', 'warning', text, from, from);
   }
 
@@ -170,7 +172,7 @@ export class LogAdoption {
     if (command.plan !== plan.id) this.#planned = { ...copying, until: this.#node.now.mono + LIMITS.plannedMs };
     if (command.plan === null) return fx.reply({ id, kind: 'done', value: plan });
     if (command.plan !== plan.id)
-      return this.#node.refuse(id, 'RN-MESH-056', `the plan is now ${plan.id}, not ${command.plan}`);
+      return this.#node.refuse(id, ERROR_CODE.recoveryPlanChanged, `the plan is now ${plan.id}, not ${command.plan}`);
     this.#deps.replica.exchange(mesh, copy);
     this.#reported.clear();
     const text = `at the owner's request this node follows the log of ${plan.from}: ${[`voters are ${plan.voters.join(', ')}`, ...plan.differences].join('; ')}`;

@@ -1,4 +1,5 @@
 /** Recovers from a lost quorum by making this node the only voter, on its owner's command (C-53, C-54). */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { bytesEqual, hex, utf8 } from '#core/bytes/bytes.ts';
 import { encodeRepair } from '#mesh/admission/repair-record.ts';
 import { type Configuration, quorumOf } from '#mesh/consensus/config/configuration.ts';
@@ -50,10 +51,10 @@ export class QuorumRepair {
     const node = this.#node;
     this.#deps.fence.survey([...node.peers.keys()], (answers) => {
       const { mesh } = node;
-      if (mesh === null) return node.refuse(id, 'RN-MESH-005', 'this node belongs to no mesh');
+      if (mesh === null) return node.refuse(id, ERROR_CODE.notInMesh, 'this node belongs to no mesh');
       const lost = mesh.log.appended.voters.filter((voter) => this.#isLost(voter, answers));
       const alive = this.#whyNotLost(mesh, lost, answers);
-      if (alive !== undefined) return node.refuse(id, 'RN-MESH-053', alive);
+      if (alive !== undefined) return node.refuse(id, ERROR_CODE.meshStillHasQuorum, alive);
       // Keep uncommitted entries on disk, because the lost voters may have committed them.
       const { stored } = mesh.log;
       const { ledger } = this.#deps.replica.preview(mesh, stored);
@@ -64,10 +65,11 @@ export class QuorumRepair {
         node.health.contested ??
         this.#deps.rotations.superseded ??
         this.#entryFault(ledger, entry);
-      if (unfit !== undefined) return node.refuse(id, 'RN-MESH-054', unfit);
+      if (unfit !== undefined) return node.refuse(id, ERROR_CODE.cannotBecomeOnlyVoter, unfit);
       const plan = this.#plan(mesh, ledger, lost, answers);
       if (confirmed === null) return node.fx.reply({ id, kind: 'done', value: plan });
-      if (confirmed !== plan.id) return node.refuse(id, 'RN-MESH-056', `the plan is now ${plan.id}, not ${confirmed}`);
+      if (confirmed !== plan.id)
+        return node.refuse(id, ERROR_CODE.recoveryPlanChanged, `the plan is now ${plan.id}, not ${confirmed}`);
       const sealed = sealEntry(node.crypto, node.self.signKey, entry);
       const repair = hex(sealed.digest.subarray(0, 16));
       this.#deps.replica.exchange(mesh, { ...stored, entries: [...stored.entries, sealed] });

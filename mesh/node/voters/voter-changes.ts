@@ -1,4 +1,5 @@
 /** Adds and removes voters, and reports consensus events. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { effectiveRole, type Member } from '#mesh/admission/registry.ts';
 import type { ApprovalEffect } from '#mesh/approvals/apply.ts';
@@ -56,8 +57,9 @@ export class VoterChanges {
    */
   add(id: number, who: string, witness: boolean, mesh: MeshState): void {
     const member = mesh.find(who);
-    if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
-    const refuse = (why: string, next?: string): void => this.#node.refuse(id, 'RN-MESH-027', why, next);
+    if (member === undefined) return this.#node.refuse(id, ERROR_CODE.unknownMember, `no member is called "${who}"`);
+    const refuse = (why: string, next?: string): void =>
+      this.#node.refuse(id, ERROR_CODE.membershipChangeImpossible, why, next);
     const { config } = mesh.log;
     if (mesh.log.isVoter(member.text) && mesh.ledger.approvers.heard.has(member.text))
       return refuse(
@@ -85,19 +87,19 @@ export class VoterChanges {
 
   remove(id: number, who: string, mesh: MeshState): void {
     const member = mesh.find(who);
-    if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
+    if (member === undefined) return this.#node.refuse(id, ERROR_CODE.unknownMember, `no member is called "${who}"`);
     const { voters } = mesh.log.config;
     if (!mesh.log.isServer(member.text))
       return this.#node.refuse(
         id,
-        'RN-MESH-027',
+        ERROR_CODE.membershipChangeImpossible,
         `${member.name} is not a voter`,
         '`robonet voters` lists the voters.',
       );
     if (voters.length === 1 && voters[0] === member.text)
       return this.#node.refuse(
         id,
-        'RN-MESH-027',
+        ERROR_CODE.membershipChangeImpossible,
         `${member.name} is the only voter: the mesh would be read-only without it`,
         'First run `robonet voters add NODE`.',
       );

@@ -3,6 +3,7 @@ import { mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promi
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { textFileOf } from '#core/node/read-text-file.ts';
 import { fatOf, partitionsOf } from '../partitions.ts';
@@ -25,7 +26,7 @@ export interface BootPartition {
 export async function mountedPartition(folder: string): Promise<BootPartition> {
   const fail = (error: unknown): never => {
     throw new Fault(
-      'RN-PROV-073',
+      ERROR_CODE.systemImageUnusable,
       `the card at ${folder} cannot be used: ${error instanceof Error ? error.message : String(error)}`,
       {
         next: 'Check that it is mounted, writable by you, not locked, and has 40 MB free. Then run the command again.',

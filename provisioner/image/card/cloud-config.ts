@@ -1,5 +1,6 @@
 /** Edits a cloud-init file and keeps the rest of it. cloud-init reads YAML 1.1, so existing scalars are never reinterpreted and new text is quoted. */
 import { type Document, isMap, isScalar, isSeq, parseDocument, type Scalar, visit, YAMLMap, YAMLSeq } from 'yaml';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { ENCODING_ADVICE, splitLines, UNDECODABLE } from '#core/node/text-encoding.ts';
 import { formatProblems } from '#core/node/user-files/problem.ts';
@@ -171,7 +172,7 @@ function isBlank(node: unknown): boolean {
 }
 
 function unusable(message: string): Fault {
-  return new Fault('RN-PROV-073', message, {
+  return new Fault(ERROR_CODE.systemImageUnusable, message, {
     next: 'Correct that file on the card, or write the card again with Raspberry Pi Imager.',
   });
 }

@@ -1,6 +1,7 @@
 /** Prepares a boot partition for one board. A roboNet image needs only the seed; Raspberry Pi OS gets the agent too. */
 import { decodeText } from '#core/node/text-encoding.ts';
 import type { Readable } from 'node:stream';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { CLOUD_INIT_FILES, readSeed, type Seed, SEED_NAME, seedComplaint } from '#provisioner/seed/seed.ts';
 import { seedText } from '#provisioner/seed/seed-text.ts';
@@ -26,18 +27,22 @@ export async function planCard(partition: BootPartition, seed: Seed): Promise<Ca
   const { names } = partition;
   const machine = machineOf(partition);
   if (seed.install === true && machine !== 'PC')
-    throw new Fault('RN-PROV-073', 'only the PC image can install itself', {
+    throw new Fault(ERROR_CODE.systemImageUnusable, 'only the PC image can install itself', {
       next: 'Use robonet-mini-pc.img.xz, or leave out --installer.',
     });
   // Only the 32-bit Raspberry Pi OS brings these kernels; it has the 64-bit one as well.
   if (names.some((name) => /^kernel(7l?)?\.img$/.test(name)))
-    throw new Fault('RN-PROV-073', 'the image is a 32-bit system, on which the agent does not run', {
+    throw new Fault(ERROR_CODE.systemImageUnusable, 'the image is a 32-bit system, on which the agent does not run', {
       next: 'Use 64-bit Raspberry Pi OS; it needs a Pi 3, a Zero 2 W or newer.',
     });
   if (names.includes('rpi-preseed.toml') && !names.includes(SEED_NAME))
-    throw new Fault('RN-PROV-073', 'this card is set up by rpi-preseed, through which the agent cannot be added', {
-      next: 'Write it with SSH turned on in Raspberry Pi Imager, start the board, and run `provision HOST`.',
-    });
+    throw new Fault(
+      ERROR_CODE.systemImageUnusable,
+      'this card is set up by rpi-preseed, through which the agent cannot be added',
+      {
+        next: 'Write it with SSH turned on in Raspberry Pi Imager, start the board, and run `provision HOST`.',
+      },
+    );
   if (CLOUD_INIT_FILES.every((name) => names.includes(name))) {
     const { files, hostname, warnings } = await raspberryPiOsChanges(partition, seed);
     const { invitation, mesh, setup_code, name, labels, peers } = seed;
@@ -53,7 +58,7 @@ export async function planCard(partition: BootPartition, seed: Seed): Promise<Ca
   if (names.includes(SEED_NAME))
     return { machine, name: seed.name, seed, needsAgent: false, files: new Map(), warnings: [] };
   throw new Fault(
-    'RN-PROV-073',
+    ERROR_CODE.systemImageUnusable,
     `this boot partition has neither ${SEED_NAME} nor cloud-init's user-data and meta-data`,
     {
       next: 'Name the card itself (bootfs), with Raspberry Pi OS from November 2025 on or an image of `provision image`. Other systems join by `provision HOST` once they run.',
@@ -70,7 +75,7 @@ export function machineOf({ names }: BootPartition): CardMachine {
 export async function seedOnCard(partition: BootPartition): Promise<Seed> {
   const reading = readSeed(decodeText(await partition.readBytes(SEED_NAME)));
   if (reading.kind === 'bad')
-    throw new Fault('RN-PROV-077', `${SEED_NAME} on the card: ${seedComplaint(reading)}`, {
+    throw new Fault(ERROR_CODE.invalidBoardSettings, `${SEED_NAME} on the card: ${seedComplaint(reading)}`, {
       next: 'Correct that line, or empty the file.',
     });
   return reading.seed;

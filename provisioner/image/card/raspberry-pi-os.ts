@@ -1,5 +1,6 @@
 /** The changes to a Raspberry Pi OS card. What Imager or the user configured stays, unless the seed sets the same thing. */
 import { isMap, isSeq } from 'yaml';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { markedEncoding, splitLines } from '#core/node/text-encoding.ts';
 import type { Seed } from '#provisioner/seed/seed.ts';
@@ -61,9 +62,13 @@ async function checkCmdline(partition: BootPartition): Promise<readonly string[]
   const namesRoot = (line: string): boolean => /(^|\s)root=\S/.test(line);
   const ignored = rest.filter((line) => /^\s*[^\s#]/.test(line));
   if (first === '' || (!namesRoot(first) && ignored.some(namesRoot)))
-    throw new Fault('RN-PROV-073', 'cmdline.txt:1: this line has no root=, so the board cannot start', {
-      next: `Put all kernel parameters on the first line, or write the card again with ${IMAGER}.`,
-    });
+    throw new Fault(
+      ERROR_CODE.systemImageUnusable,
+      'cmdline.txt:1: this line has no root=, so the board cannot start',
+      {
+        next: `Put all kernel parameters on the first line, or write the card again with ${IMAGER}.`,
+      },
+    );
   const warnings: string[] = [];
   if (!namesRoot(first))
     warnings.push(
@@ -105,7 +110,7 @@ async function checkImagerSettings(partition: BootPartition, seed: Seed): Promis
   }
   if (partition.names.includes(FIRST_RUN))
     throw new Fault(
-      'RN-PROV-073',
+      ERROR_CODE.systemImageUnusable,
       `the card has its settings in ${FIRST_RUN}, as Raspberry Pi Imager 1 writes them, and this system may ignore them`,
       {
         next: `Write the card again with ${IMAGER}. To keep ${FIRST_RUN}, set \`hostname:\` in the card's user-data.`,
@@ -124,9 +129,13 @@ async function checkImagerSettings(partition: BootPartition, seed: Seed): Promis
 
 function editUserData(text: string, { name, time_zone: timeZone, ssh_key: keys = [] }: Seed): CloudConfig {
   if (text.trim() !== '' && !text.trimStart().startsWith(HEADER))
-    throw new Fault('RN-PROV-073', `user-data on the card does not begin with ${HEADER}, so it cannot be extended`, {
-      next: 'Boot the board as it is, then run `provision HOST`.',
-    });
+    throw new Fault(
+      ERROR_CODE.systemImageUnusable,
+      `user-data on the card does not begin with ${HEADER}, so it cannot be extended`,
+      {
+        next: 'Boot the board as it is, then run `provision HOST`.',
+      },
+    );
   const config = new CloudConfig('user-data', text);
   if (name !== undefined) {
     config.set(['hostname'], name);
@@ -159,9 +168,13 @@ function ensureLoginUser(config: CloudConfig): ConfigPath {
 function editNetwork(config: CloudConfig, wifi: SeedWifi): void {
   const root = networkRoot(config);
   if (config.get([...root, 'version']) === '1')
-    throw new Fault('RN-PROV-073', 'network-config on the card has version 1, which cannot describe Wi-Fi', {
-      next: 'Set the Wi-Fi in Raspberry Pi Imager, and leave out --wifi.',
-    });
+    throw new Fault(
+      ERROR_CODE.systemImageUnusable,
+      'network-config on the card has version 1, which cannot describe Wi-Fi',
+      {
+        next: 'Set the Wi-Fi in Raspberry Pi Imager, and leave out --wifi.',
+      },
+    );
   const useDhcp = (device: ConfigPath): void => {
     for (const key of ['dhcp4', 'optional']) config.set([...device, key], true);
   };

@@ -7,6 +7,7 @@ import * as z from 'zod';
 import { commandText, failureWords } from './public/command-words.ts';
 import { shortId } from './public/approval.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -29,15 +30,15 @@ export async function showAudit(invocation: Invocation, { output, signal }: Verb
   const from = invocation.text('verify');
   const to = invocation.text('export');
   if (from !== undefined && to !== undefined)
-    throw new Fault('RN-CLI-001', '--verify and --export cannot be used together');
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--verify and --export cannot be used together');
   const entries = from === undefined ? await clientFor(invocation).call('log', {}, { signal }) : readLog(from);
-  if (from === undefined && entries.length === 0) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
+  if (from === undefined && entries.length === 0) throw new Fault(ERROR_CODE.notInMesh, 'this node belongs to no mesh');
   const audit = verified(entries, from ?? "this node's log");
   if (to !== undefined) writeLog(to, { v: 1, type: 'robonet-log', mesh: audit.mesh.genesis.name, entries });
   const typed = invocation.argument(0)?.toLowerCase();
   const commands = typed === undefined ? audit.commands : audit.commands.filter(({ id }) => id.startsWith(typed));
   if (typed !== undefined && commands.length === 0)
-    throw new Fault('RN-MESH-073', `no request ID in this log starts with "${printable(typed)}"`);
+    throw new Fault(ERROR_CODE.unknownApprovalRequest, `no request ID in this log starts with "${printable(typed)}"`);
   const { mesh, entries: count, head } = audit;
   output.document('audit', {
     mesh: { id: Buffer.from(mesh.id).toString('hex'), name: mesh.genesis.name },
@@ -61,21 +62,22 @@ function verified(entries: readonly string[], what: string): Extract<AuditVerdic
     entries.map((entry) => new Uint8Array(Buffer.from(entry, 'base64url'))),
   );
   if (verdict.kind === 'holds') return verdict;
-  throw new Fault('RN-AGENT-021', `${what}: entry ${String(verdict.index)} is invalid: ${verdict.why}`);
+  throw new Fault(ERROR_CODE.invalidAuditLog, `${what}: entry ${String(verdict.index)} is invalid: ${verdict.why}`);
 }
 
 function readLog(file: string): readonly string[] {
   const where = file === '-' ? 'standard input' : file;
   const read = readTextFile(file, LOG_BYTES_MAX);
-  if (read.kind === 'problem') throw new Fault('RN-AGENT-012', `${where}: ${read.why}`);
+  if (read.kind === 'problem') throw new Fault(ERROR_CODE.inputFileUnreadable, `${where}: ${read.why}`);
   let value: unknown;
   try {
     value = JSON.parse(read.text);
   } catch (error) {
-    throw new Fault('RN-AGENT-012', `${where} is not JSON: ${messageOf(error)}`, { cause: error });
+    throw new Fault(ERROR_CODE.inputFileUnreadable, `${where} is not JSON: ${messageOf(error)}`, { cause: error });
   }
   const log = check(exportedLog, value, 'file');
-  if (log.kind === 'invalid') throw new Fault('RN-AGENT-012', `${where} is not an exported log: ${log.problem}`);
+  if (log.kind === 'invalid')
+    throw new Fault(ERROR_CODE.inputFileUnreadable, `${where} is not an exported log: ${log.problem}`);
   return log.value.entries;
 }
 
@@ -83,7 +85,7 @@ function writeLog(file: string, log: object): void {
   try {
     writeFileSync(file, `${JSON.stringify(log, null, 1)}\n`, { mode: 0o600 });
   } catch (error) {
-    throw new Fault('RN-AGENT-012', `${file} cannot be written: ${messageOf(error)}`, { cause: error });
+    throw new Fault(ERROR_CODE.inputFileUnreadable, `${file} cannot be written: ${messageOf(error)}`, { cause: error });
   }
 }
 

@@ -1,6 +1,7 @@
 /** Sentences about the audit, the policy and the operators. */
 import { counted, isWithin, listing, listOf, momentWords, rangeWords } from '#agent/platform/contract/answers.ts';
 import { type Answer, frame, type TimeRange, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 
 const OPERATIONS = {
@@ -28,7 +29,10 @@ async function auditAnswer(
     entries.map((entry) => new Uint8Array(Buffer.from(entry, 'base64url'))),
   );
   if (verdict.kind !== 'holds')
-    throw new Fault('RN-AGENT-021', `this node's log: entry ${String(verdict.index)} is invalid: ${verdict.why}`);
+    throw new Fault(
+      ERROR_CODE.invalidAuditLog,
+      `this node's log: entry ${String(verdict.index)} is invalid: ${verdict.why}`,
+    );
   const { node, what, range } = asked;
   const kinds = what?.flatMap((kind) => (kind === 'restart' ? [kind, 'reboot'] : [kind]));
   const rows = verdict.commands

@@ -2,6 +2,7 @@ import type { Change, Outcome, Plan } from '#agent/platform/changes/change.ts';
 import { inDryRun } from '#agent/platform/control/dry-run.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { applyChange } from './public/apply.ts';
 import { idOf } from './public/plan-id.ts';
@@ -24,7 +25,7 @@ export function start(platform: Platform): Service<'changes'> {
         const change = await findChange(platform.features, name);
         const plan = await planOf(change, input, context);
         if (idOf(plan) !== confirmed)
-          throw new Fault('RN-ACT-005', `the plan of ${name} is not the one that was confirmed`, {
+          throw new Fault(ERROR_CODE.commandNotConfirmed, `the plan of ${name} is not the one that was confirmed`, {
             next: 'Call `changes.plan` again, and pass its `id`.',
           });
         const { api } = platform.as(context.principal);

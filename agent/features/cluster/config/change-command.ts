@@ -1,5 +1,6 @@
 /** The commands that change settings, names and labels. */
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -32,7 +33,7 @@ export async function setOrUnset(invocation: Invocation, context: VerbContext): 
 export function rollback(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const version = invocation.argument(0);
   if (version !== undefined && !/^\d{1,8}$/.test(version))
-    throw new Fault('RN-CLI-001', `'${printable(version)}' is not a version number`, {
+    throw new Fault(ERROR_CODE.invalidCommandLine, `'${printable(version)}' is not a version number`, {
       next: 'See `robonet config history`.',
     });
   return change(invocation, context, { rollBackTo: version === undefined ? 'previous' : Number(version) });
@@ -50,7 +51,10 @@ export function label(invocation: Invocation, context: VerbContext): Promise<Exi
     .map((word) => {
       const [, key, text] = /^([^=]+)(?:=(.*)|-)$/.exec(word) ?? [];
       if (key === undefined)
-        throw new Fault('RN-CLI-001', `'${printable(word)}' is not a label; expected KEY=VALUE, or KEY- to remove one`);
+        throw new Fault(
+          ERROR_CODE.invalidCommandLine,
+          `'${printable(word)}' is not a label; expected KEY=VALUE, or KEY- to remove one`,
+        );
       return { node, key: `labels.${key}`, ...(text === undefined ? { value: null } : { text }) };
     });
   return change(invocation, context, { edits });

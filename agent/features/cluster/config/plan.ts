@@ -25,7 +25,7 @@ const NETWORK_KEYS: readonly string[] = ['port', 'interfaces', 'discovery', 'pee
 export async function planChange(platform: Platform, history: History, request: ChangeRequest): Promise<Change | null> {
   const version = latestVersion(history) + 1;
   if ((request.ifVersion ?? version) !== version)
-    throw new Fault(errors['RN-CONFIG-002'], 'the configuration has changed since the preview');
+    throw new Fault(errors.configChangeConflicts, 'the configuration has changed since the preview');
   const before = entriesAt(history);
   const restored = request.restore === undefined ? undefined : await restoration(platform, request.restore, before);
   const target = request.rollBackTo === undefined ? undefined : rollbackTarget(history, request.rollBackTo);
@@ -85,7 +85,7 @@ function rollbackTarget(history: History, wanted: number | 'previous'): number {
 function refuseOverlap(running: Change | undefined, edits: readonly Assignment[], isStaged: boolean): void {
   if (running === undefined || !(isStaged || running.edits.some(({ key }) => edits.some((edit) => edit.key === key))))
     return;
-  throw new Fault(errors['RN-CONFIG-002'], `version ${running.version} is still being rolled out`, {
+  throw new Fault(errors.configChangeConflicts, `version ${running.version} is still being rolled out`, {
     next: `Wait for it, or cancel it with \`robonet config rollback ${running.version - 1}\`.`,
   });
 }

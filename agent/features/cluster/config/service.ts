@@ -94,7 +94,7 @@ export function start(platform: Platform): Service<'config'> {
         const history = store.local();
         if (latestVersion(history) !== version || history.changes.at(-1)?.rollout !== undefined) await store.sync();
         await reconciler.run();
-        if (reconciler.lastError !== '') throw new Fault(errors['RN-CONFIG-002'], reconciler.lastError);
+        if (reconciler.lastError !== '') throw new Fault(errors.configChangeConflicts, reconciler.lastError);
         return reconciler
           .resolutions()
           .flatMap((each) => (each.blocked?.version === version ? (conflictText(each, members.list()) ?? []) : []));

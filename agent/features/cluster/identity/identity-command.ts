@@ -6,6 +6,7 @@ import { dirname } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { localClient, socketPath } from '#agent/cli/connection.ts';
 import { closedWords } from '#agent/cli/node-text.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { Output } from '#core/node/command-line/output.ts';
@@ -24,9 +25,13 @@ import { readSecretText, writeSecretFile } from './secret-file.ts';
 function nodeClient(invocation: Invocation): AgentClient {
   const client = localClient(invocation);
   if (existsSync(dirname(socketPath(invocation)))) return client;
-  throw new Fault('RN-AGENT-001', 'only a node has an identity, and the agent is not running on this computer', {
-    next: "Run this on the node, with its agent started. On a laptop, `robonet node NAME` shows a node's fingerprint, and `robonet operator key` your own key.",
-  });
+  throw new Fault(
+    ERROR_CODE.agentNotRunning,
+    'only a node has an identity, and the agent is not running on this computer',
+    {
+      next: "Run this on the node, with its agent started. On a laptop, `robonet node NAME` shows a node's fingerprint, and `robonet operator key` your own key.",
+    },
+  );
 }
 
 export async function showIdentity(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
@@ -70,7 +75,7 @@ export function rotateIdentity(invocation: Invocation, context: VerbContext): Pr
 
 export async function recoverIdentity(invocation: Invocation, context: VerbContext): Promise<number> {
   const given = givenKey(invocation);
-  if (given === null) throw new Fault('RN-CLI-001', 'a recovery needs the next key: --next-key FILE');
+  if (given === null) throw new Fault(ERROR_CODE.invalidCommandLine, 'a recovery needs the next key: --next-key FILE');
   const own = await nodeClient(invocation).call('identity', {}, { signal: context.signal });
   const request = { nextKey: given.text, recovery: true, document: documentFor(invocation, given, own.aid) };
   return runChange(rotateKey, request, invocation, context, ROTATION);
@@ -83,9 +88,13 @@ export async function recoverIdentity(invocation: Invocation, context: VerbConte
 export function namedCopy(invocation: Invocation): string | null {
   const copy = invocation.text('copy') ?? null;
   if ((copy === null) === !invocation.flag('restored'))
-    throw new Fault('RN-CLI-001', 'give either --copy to name the copy, or --restored if there is only one machine', {
-      next: '`robonet status` names both machines; `robonet identity settle --help` has examples.',
-    });
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      'give either --copy to name the copy, or --restored if there is only one machine',
+      {
+        next: '`robonet status` names both machines; `robonet identity settle --help` has examples.',
+      },
+    );
   return copy;
 }
 
@@ -99,7 +108,7 @@ function documentFor(invocation: Invocation, given: GivenKey, ownAid: string): s
   if (given.document === null || given.document.aid === ownAid) return null;
   if (invocation.flag('alone')) return given.json;
   throw new Fault(
-    'RN-CLI-001',
+    ERROR_CODE.invalidCommandLine,
     `the next key belongs to ${printable(String(given.document.fingerprint))}, which is not this machine`,
     {
       effect: 'Nothing was changed. Two conflicting rotations would ban that identity permanently.',
@@ -124,9 +133,13 @@ function givenKey(invocation: Invocation): GivenKey | null {
   const file = invocation.text('nextKey');
   if (file === undefined) return null;
   if (file.toLowerCase().startsWith(NEXT_KEY_PREFIX)) {
-    throw new Fault('RN-CLI-001', 'a next key on the command line would be visible to every user of this machine', {
-      next: 'Save it to a file and use --next-key FILE, or pipe it: `… | robonet identity rotate --next-key -`.',
-    });
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      'a next key on the command line would be visible to every user of this machine',
+      {
+        next: 'Save it to a file and use --next-key FILE, or pipe it: `… | robonet identity rotate --next-key -`.',
+      },
+    );
   }
   const text = readSecretText(file, 'the next key');
   if (!text.trimStart().startsWith('{')) return { text, document: null, json: '' };
@@ -134,11 +147,11 @@ function givenKey(invocation: Invocation): GivenKey | null {
   try {
     value = JSON.parse(text);
   } catch (error) {
-    throw new Fault('RN-MESH-060', `${file} is neither a next key nor an escrow file`, { cause: error });
+    throw new Fault(ERROR_CODE.wrongNextKey, `${file} is neither a next key nor an escrow file`, { cause: error });
   }
   const document = value as Partial<IdentityDocument> | null;
   if (typeof document?.nextKey !== 'string' || typeof document.aid !== 'string')
-    throw new Fault('RN-MESH-060', `${file} contains no next key`);
+    throw new Fault(ERROR_CODE.wrongNextKey, `${file} contains no next key`);
   return { text: document.nextKey, document: document as IdentityDocument, json: text };
 }
 
@@ -147,10 +160,10 @@ export function exportNextKey(invocation: Invocation, context: VerbContext): Pro
   const toPipe = file === '-';
   const keep = toPipe ? !invocation.flag('delete') : invocation.flag('keep');
   if (toPipe && invocation.flag('keep') && invocation.flag('delete'))
-    throw new Fault('RN-CLI-001', '--keep and --delete cannot be used together');
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--keep and --delete cannot be used together');
   if (!toPipe && invocation.flag('delete'))
     throw new Fault(
-      'RN-CLI-001',
+      ERROR_CODE.invalidCommandLine,
       '--delete applies only to standard output; with a file, the local copy is deleted automatically',
     );
   const step = `write the next key to ${toPipe ? 'standard output' : file}${keep ? '' : ', and delete the copy on this machine'}`;

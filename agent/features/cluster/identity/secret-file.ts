@@ -1,6 +1,7 @@
 /** Reads and writes secret files. Writes are synced and verified, because the other copy may be deleted next. */
 import { decodeText } from '#core/node/text-encoding.ts';
 import { closeSync, fsyncSync, openSync, readFileSync, writeSync } from 'node:fs';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { IDENTITY_DOCUMENT_CHARACTERS_MAX } from '#mesh/hcth/identity-document.ts';
@@ -14,11 +15,13 @@ export function readSecretText(file: string, what: string): string {
   try {
     text = decodeText(readFileSync(file === '-' ? 0 : file));
   } catch (error) {
-    throw new Fault('RN-AGENT-012', `${what} cannot be read from ${place}: ${messageOf(error)}`, { cause: error });
+    throw new Fault(ERROR_CODE.inputFileUnreadable, `${what} cannot be read from ${place}: ${messageOf(error)}`, {
+      cause: error,
+    });
   }
   if (text.length > IDENTITY_DOCUMENT_CHARACTERS_MAX)
-    throw new Fault('RN-AGENT-012', `${place} is too large to be ${what}`);
-  if (text.trim() === '') throw new Fault('RN-AGENT-012', `${place} is empty`);
+    throw new Fault(ERROR_CODE.inputFileUnreadable, `${place} is too large to be ${what}`);
+  if (text.trim() === '') throw new Fault(ERROR_CODE.inputFileUnreadable, `${place} is empty`);
   return text;
 }
 
@@ -34,13 +37,13 @@ export function writeSecretFile(file: string, text: string): void {
     }
     if (readFileSync(file, 'utf8') === text) return;
   } catch (error) {
-    throw new Fault('RN-AGENT-012', `${file} cannot be written: ${messageOf(error)}`, {
+    throw new Fault(ERROR_CODE.inputFileUnreadable, `${file} cannot be written: ${messageOf(error)}`, {
       cause: error,
       effect: 'The next key is still on this machine.',
       next: 'Name a new file in a folder that you may write to.',
     });
   }
-  throw new Fault('RN-AGENT-012', `${file} read back differs from what was written`, {
+  throw new Fault(ERROR_CODE.inputFileUnreadable, `${file} read back differs from what was written`, {
     effect: 'The next key is still on this machine.',
   });
 }

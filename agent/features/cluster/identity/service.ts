@@ -2,6 +2,7 @@
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { jsonOf } from '#core/bytes/json.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { nodeNameOf } from '#mesh/admission/names.ts';
@@ -52,8 +53,8 @@ export async function start(platform: Platform): Promise<Service<'identity'>> {
 function rotationOrder({ nextKey, recovery, document, dryRun }: RotateRequest): RotationOrder {
   const crypto = createNodeCrypto();
   const key = nextKey === null ? null : parseNextKey(crypto, nextKey);
-  if (key?.kind === 'bad') throw new Fault('RN-MESH-060', `the next key cannot be read: ${key.why}`);
+  if (key?.kind === 'bad') throw new Fault(ERROR_CODE.wrongNextKey, `the next key cannot be read: ${key.why}`);
   const identity = document === null ? null : readIdentityDocument(crypto, jsonOf(document));
-  if (typeof identity === 'string') throw new Fault('RN-MESH-065', identity);
+  if (typeof identity === 'string') throw new Fault(ERROR_CODE.identityDocumentUnusable, identity);
   return { nextKey: key?.key ?? null, recovery, document: identity, dryRun };
 }

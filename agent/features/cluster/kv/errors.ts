@@ -3,7 +3,8 @@ import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-KV-001': {
+  keyNotFound: {
+    code: 'RN-KV-001',
     title: 'the key does not exist',
     why: 'The key was never written, was deleted, or has expired. Keys are case-sensitive.',
     ...NOTHING_CHANGED,
@@ -11,7 +12,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
-  'RN-KV-002': {
+  revisionMismatch: {
+    code: 'RN-KV-002',
     title: 'the key has another revision',
     why: 'With --if-revision, a write happens only if the key is at that revision. Revision 0 means that the key does not exist.',
     ...NOTHING_CHANGED,

@@ -2,6 +2,7 @@ import type * as z from 'zod';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { type Prepare, UndoLog } from '#agent/platform/definitions/undo-log.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Store } from '#mesh/driver/store/store.ts';
 import type { Check, Committed, Entry, Write } from '#mesh/store/types.ts';
@@ -40,7 +41,7 @@ export function start(platform: Platform): Service<'kv'> {
    * Returns this node's copy of the store. Throws outside a mesh, where the empty copy would look like missing keys.
    */
   const localCopy = (): Store['local'] => {
-    if (node.ownStatus().mesh === null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
+    if (node.ownStatus().mesh === null) throw new Fault(ERROR_CODE.notInMesh, 'this node belongs to no mesh');
     return store.local;
   };
 
@@ -59,7 +60,7 @@ export function start(platform: Platform): Service<'kv'> {
     api: {
       'kv.get': async ({ key, local }) => {
         const entry = (await readableCopy(local, () => withheldKey(node, PREFIX + key))).get(PREFIX + key);
-        if (entry === undefined) throw new Fault(errors['RN-KV-001'], `there is no key "${key}"`);
+        if (entry === undefined) throw new Fault(errors.keyNotFound, `there is no key "${key}"`);
         return viewOf(entry);
       },
       'kv.list': async ({ prefix, local }) => {
@@ -100,7 +101,7 @@ export function start(platform: Platform): Service<'kv'> {
         const options = { after: after ?? now, signal, onWithheld };
         for await (const { key, entry, ...change } of store.watch(PREFIX + prefix, options))
           yield { key: key.slice(PREFIX.length), ...change, entry: entry === null ? null : viewOf(entry) };
-        if (!signal.aborted) throw new Fault('RN-AGENT-001', 'the agent is stopping');
+        if (!signal.aborted) throw new Fault(ERROR_CODE.agentNotRunning, 'the agent is stopping');
       },
     },
     stop: async () => {
@@ -124,7 +125,7 @@ async function commit(
   const found =
     current === undefined ? 'does not exist' : `${ifRevision === 0 ? 'already exists' : 'is'} at revision ${current}`;
   throw new Fault(
-    errors['RN-KV-002'],
+    errors.revisionMismatch,
     `"${key}" ${found}${ifRevision === 0 ? '' : `; revision ${String(ifRevision)} was expected`}`,
   );
 }

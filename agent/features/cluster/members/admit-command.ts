@@ -1,5 +1,6 @@
 /** `invite`, `approve` and `deny`: admission of new nodes. */
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import * as changes from './public/admission-changes.ts';
 import { answerRequest } from './answer-command.ts';
@@ -72,7 +73,7 @@ export function deny(invocation: Invocation, context: VerbContext): Promise<numb
 function completeFingerprint(text: string): string {
   if (text.replace(/[^0-9A-Za-z]/g, '').length === 16) return text;
   throw new Fault(
-    'RN-CLI-001',
+    ERROR_CODE.invalidCommandLine,
     `'${printable(text)}' is neither a 16-character fingerprint (XXXX-XXXX-XXXX-XXXX) nor an 8-digit request ID`,
     {
       next: 'Get the fingerprint from `robonet identity show` on the joining machine, or the request ID from `robonet requests`.',

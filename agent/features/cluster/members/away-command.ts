@@ -2,6 +2,7 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -14,7 +15,7 @@ export async function runAway(invocation: Invocation, context: VerbContext): Pro
   const forMs = invocation.flag('undo') ? 0 : invocation.number('for');
   const nodes = invocation.arguments;
   if ((forMs === undefined) !== (nodes.length === 0))
-    throw new Fault('RN-CLI-001', 'name nodes together with --for or --undo', {
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'name nodes together with --for or --undo', {
       next: 'For example, run `robonet node away van --for 7d`.',
     });
   if (forMs !== undefined)

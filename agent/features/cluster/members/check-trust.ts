@@ -1,6 +1,7 @@
 /** `trust --verify FILE`: verifies an exported trust history offline, without an agent. A failure is reported with its file, line and path. */
 import { LineCounter, parseDocument } from 'yaml';
 import { counted } from '#agent/platform/contract/answers.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -38,7 +39,7 @@ export function checkTrustFile(file: string): TrustCheck {
   if (verdict.kind === 'refused') {
     const { fault, at, why } = verdict;
     throw new Fault(
-      'RN-AGENT-014',
+      ERROR_CODE.invalidTrustExport,
       `${file}${lineOf(text, at)}: ${TITLES[fault]}: ${at.length === 0 ? '' : `${placeText(at)}: `}${why}`,
     );
   }
@@ -51,14 +52,14 @@ export function checkTrustFile(file: string): TrustCheck {
 function readText(file: string): string {
   const read = readTextFile(file, EXPORT_BYTES_MAX);
   if (read.kind === 'text') return read.text;
-  throw new Fault('RN-AGENT-012', `${file === '-' ? 'standard input' : file}: ${read.why}`);
+  throw new Fault(ERROR_CODE.inputFileUnreadable, `${file === '-' ? 'standard input' : file}: ${read.why}`);
 }
 
 function parseJson(file: string, text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
-    throw new Fault('RN-AGENT-012', `${file} is not JSON: ${messageOf(error)}`, { cause: error });
+    throw new Fault(ERROR_CODE.inputFileUnreadable, `${file} is not JSON: ${messageOf(error)}`, { cause: error });
   }
 }
 

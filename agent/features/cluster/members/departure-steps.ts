@@ -97,7 +97,7 @@ async function move(holding: Holding, context: Context): Promise<void> {
   }
   const loss = lossOf(holding, input.node);
   if (!acceptLosses.includes(loss.id))
-    throw new Fault(errors['RN-MEMBER-001'], `${name} did not move: ${reason}`, {
+    throw new Fault(errors.nodeHasOnlyCopies, `${name} did not move: ${reason}`, {
       next: `See \`robonet volume show ${name}\`. To leave without its latest data, add --accept-loss.`,
       losses: [loss],
     });

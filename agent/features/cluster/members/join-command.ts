@@ -44,7 +44,7 @@ export function initMesh(invocation: Invocation, context: VerbContext): Promise<
   const given = invocation.text('operator');
   const unfit = meshNameFault(options.name);
   if (unfit !== undefined)
-    throw new Fault('RN-CLI-001', `'${printable(options.name)}' is not a valid mesh name: ${unfit}`, {
+    throw new Fault(ERROR_CODE.invalidCommandLine, `'${printable(options.name)}' is not a valid mesh name: ${unfit}`, {
       next: 'Choose another name.',
     });
   const plan = async (): Promise<ShownPlan> => ({
@@ -82,7 +82,7 @@ async function firstSteps(invocation: Invocation, context: VerbContext): Promise
     const { mesh, state } = await localClient(invocation).call('status', {}, { signal: context.signal });
     if (mesh !== null)
       throw new Fault(
-        'RN-MESH-004',
+        ERROR_CODE.alreadyInMesh,
         state === 'member'
           ? `this node belongs to the mesh "${mesh.name}"`
           : `this node is ${state} of the mesh "${mesh.name}"`,
@@ -103,7 +103,8 @@ function oneOf<Choice extends string>(
   text: string | undefined,
 ): Choice {
   const choice = choices.find((candidate) => candidate === text) ?? choices[0];
-  if (choice === undefined) throw new Fault('RN-CLI-001', `'${text ?? ''}' is not one of ${choices.join(', ')}`);
+  if (choice === undefined)
+    throw new Fault(ERROR_CODE.invalidCommandLine, `'${text ?? ''}' is not one of ${choices.join(', ')}`);
   return choice;
 }
 
@@ -156,7 +157,7 @@ async function answered(
     const status = await client.call('status', {}, { signal });
     if (status.state === 'member') return status;
     throw new Fault(
-      'RN-AGENT-016',
+      ERROR_CODE.waitTimedOut,
       `this node is not a member after ${formatDuration(waitMs)}: ${status.stateReason ?? status.state}`,
       { cause: error },
     );
@@ -170,15 +171,19 @@ function joinOptions(invocation: Invocation): JoinOptions {
   if (file !== undefined) {
     if (invocation.flag('request'))
       throw new Fault(
-        'RN-CLI-001',
+        ERROR_CODE.invalidCommandLine,
         '--token-file and --request cannot be used together: an invitation needs no approval',
       );
     return { mode: 'token', token: readToken(file), peers };
   }
   if (mesh?.startsWith('rnj1.') === true) {
-    throw new Fault('RN-CLI-001', 'an invitation on the command line would be visible to every user of this machine', {
-      next: 'Save it to a file and use --token-file FILE, or pipe it: `… | robonet join --token-file -`.',
-    });
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      'an invitation on the command line would be visible to every user of this machine',
+      {
+        next: 'Save it to a file and use --token-file FILE, or pipe it: `… | robonet join --token-file -`.',
+      },
+    );
   }
   return { mode: 'request', mesh, expect: invocation.text('expect') ?? null, peers };
 }
@@ -188,10 +193,10 @@ function readToken(file: string): string {
   const where = file === '-' ? 'standard input' : file;
   const read = readTextFile(file, TOKEN_FILE_BYTES_MAX);
   if (read.kind === 'problem')
-    throw new Fault('RN-AGENT-012', `the invitation cannot be read from ${where}: ${read.why}`);
+    throw new Fault(ERROR_CODE.inputFileUnreadable, `the invitation cannot be read from ${where}: ${read.why}`);
   const token = read.text.split(/\s+/).find((word) => word.startsWith('rnj1.'));
   if (token === undefined || token.length > TOKEN_BYTES_MAX)
-    throw new Fault('RN-AGENT-018', `${where} contains no invitation (text that starts with rnj1.)`);
+    throw new Fault(ERROR_CODE.noInvitationInInput, `${where} contains no invitation (text that starts with rnj1.)`);
   return token;
 }
 
@@ -234,7 +239,7 @@ async function untilMember(
     const now = systemClock.mono();
     if (now >= deadline)
       throw new Fault(
-        'RN-AGENT-016',
+        ERROR_CODE.waitTimedOut,
         `this node is not a member after ${formatDuration(waitMs)}: ${status.stateReason ?? status.state}`,
       );
     if (now >= nextNote) {

@@ -21,7 +21,7 @@ export const leaveMesh = defineChange({
   name: 'members.leave',
   summary: 'Let this node leave its mesh.',
   method: 'leave',
-  lossError: errors['RN-MEMBER-001'],
+  lossError: errors.nodeHasOnlyCopies,
   input: z.strictObject({
     votersLost: z.boolean().default(false).describe('the quorum is lost for good, so hand nothing over'),
     acceptLoss: z.boolean().default(false).describe('go on if volumes fail to move'),

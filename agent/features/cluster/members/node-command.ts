@@ -14,6 +14,7 @@ import {
 } from '#agent/cli/node-text.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -255,7 +256,7 @@ export async function showTrust(invocation: Invocation, context: VerbContext): P
   const file = invocation.text('export');
   if (file !== undefined) {
     if (explanation.exported === null)
-      throw new Fault('RN-AGENT-020', `${printable(node.name)} has never authenticated to this node`);
+      throw new Fault(ERROR_CODE.noHistoryToExport, `${printable(node.name)} has never authenticated to this node`);
     writeExport(file, explanation.exported);
     output.note(`Exported to ${file}. Verify it on any machine with \`robonet trust --verify ${file}\`.`);
   }
@@ -306,7 +307,7 @@ function writeExport(file: string, exported: object): void {
   try {
     writeFileSync(file, text, { mode: 0o600 });
   } catch (error) {
-    throw new Fault('RN-AGENT-012', `${file} cannot be written: ${messageOf(error)}`, { cause: error });
+    throw new Fault(ERROR_CODE.inputFileUnreadable, `${file} cannot be written: ${messageOf(error)}`, { cause: error });
   }
 }
 

@@ -4,6 +4,7 @@ import { ownAppsOf } from '#agent/platform/definitions/node-apps.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { onlyCopiesAmong } from '#agent/platform/workloads/holdings.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { DataLoss } from '#core/errors/loss.ts';
 import { pendingInvitationKey, remoteInvitationKey } from '#mesh/admission/remote.ts';
@@ -36,9 +37,13 @@ const namesOf = (nodes: readonly NodeView[]): string => nodes.map(({ name }) => 
 function requireEnforcement({ members }: Platform): void {
   const older = members.list().filter((node) => !isRemote(node) && ignoresMark(node));
   if (older.length > 0)
-    throw new Fault(errors['RN-MEMBER-002'], `the agent on ${namesOf(older)} is too old to restrict a remote device`, {
-      next: UPDATE,
-    });
+    throw new Fault(
+      errors.cannotBeRemoteDevice,
+      `the agent on ${namesOf(older)} is too old to restrict a remote device`,
+      {
+        next: UPDATE,
+      },
+    );
 }
 
 /**
@@ -55,7 +60,7 @@ export async function setRemote(
   if (isRemote(member) === remote) return null;
   if (remote) requireEnforcement(platform);
   if (remote && member.voter)
-    throw new Fault('RN-MESH-027', `${member.name} is a voter`, {
+    throw new Fault(ERROR_CODE.membershipChangeImpossible, `${member.name} is a voter`, {
       next: `Run \`robonet node remote ${member.name}\`, which first hands over its vote and its data.`,
     });
   if (dryRun === true) return null;
@@ -70,7 +75,7 @@ export async function setRemote(
 export async function inviteRemote(platform: Platform, options: InviteOptions, by: Principal): Promise<Invitation> {
   const { node, store } = platform;
   if (options.role !== 'member')
-    throw new Fault(errors['RN-MEMBER-002'], `a remote device cannot have the role ${options.role}`, {
+    throw new Fault(errors.cannotBeRemoteDevice, `a remote device cannot have the role ${options.role}`, {
       next: 'Leave out the role.',
     });
   requireEnforcement(platform);

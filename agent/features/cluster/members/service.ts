@@ -3,6 +3,7 @@ import { recordIfUnsigned } from './public/unsigned-admissions.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { checkClockRate } from '#agent/platform/config/clock-rate.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatHostPort, parseHostPort } from '#core/terminal/address.ts';
 import { inviteRemote, remoteProblems, setRemote } from './remote-devices.ts';
@@ -54,7 +55,7 @@ export async function start(platform: Platform): Promise<Service<'members'>> {
       init: async (request) => {
         if (settings.clock_rate !== 1 && request.trustProfile !== 'lab') {
           throw new Fault(
-            'RN-AGENT-015',
+            ERROR_CODE.clockRateSettingRefused,
             `clock_rate is ${String(settings.clock_rate)}, but the requested trust profile is ${request.trustProfile}`,
             {
               effect: 'No mesh was created.',

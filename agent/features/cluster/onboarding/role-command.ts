@@ -127,7 +127,7 @@ export async function assignRole(invocation: Invocation, context: VerbContext): 
 async function storePassword(client: AgentClient, file: string, nodes: string[], context: VerbContext): Promise<void> {
   const name = SUDO_SECRET;
   const parsed = parsePassword(await readValue(file === '-' ? undefined : file, context.signal, 'sudo password'));
-  if (parsed.kind === 'problem') throw new Fault('RN-PROV-007', `${file} ${parsed.why}`);
+  if (parsed.kind === 'problem') throw new Fault(ERROR_CODE.credentialFileUnusable, `${file} ${parsed.why}`);
   const readers = await client.call('secrets.readers', { name, nodes });
   const { request } = await client.call('secrets.set', { name, envelope: seal(name, parsed.password, readers) });
   await approved(client, { request, value: null }, context);
@@ -164,7 +164,7 @@ async function started(client: AgentClient, node: string | undefined, signal: Ab
     if (role?.holder != null && role.holder === (node ?? role.holder)) return role;
     await systemClock.sleep(SECOND, { signal });
   }
-  throw new Fault('RN-AGENT-042', `${node ?? 'the node'} has not taken the role`, {
+  throw new Fault(ERROR_CODE.colonizeRoleRefused, `${node ?? 'the node'} has not taken the role`, {
     effect: 'The role is approved, and the nodes keep trying.',
     next: 'Run `robonet status` and `robonet colonize`.',
   });

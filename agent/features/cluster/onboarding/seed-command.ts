@@ -5,6 +5,7 @@ import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.
 import { RUN_DIRECTORY, SEED_PATH, STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 import { followSeed, seedOrder } from './seed/apply.ts';
 import { describeSeedStep } from './seed/plan.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -17,7 +18,10 @@ export function checkSeed(invocation: Invocation, { output }: VerbContext): unde
   const onlyMesh = CLOUD_INIT_FILES.every((name) => existsSync(join(dirname(seed), name)));
   const { report, steps } = seedOrder({ seed, stateDirectory: '/nonexistent', runDirectory: RUN_DIRECTORY, onlyMesh });
   if (report.state !== 'followed')
-    throw new Fault('RN-AGENT-022', existsSync(seed) ? `${seed}: ${report.reason}` : `there is no file ${seed}`);
+    throw new Fault(
+      ERROR_CODE.invalidSeedFile,
+      existsSync(seed) ? `${seed}: ${report.reason}` : `there is no file ${seed}`,
+    );
   output.document('seed', { state: report.state, steps: steps.map(describeSeedStep), warnings: report.warnings ?? [] });
   for (const warning of report.warnings ?? []) output.line(`warning: ${warning}`);
   output.line('The seed is valid. A board would:', ...steps.map((step) => `  ${describeSeedStep(step)}`));

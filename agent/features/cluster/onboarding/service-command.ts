@@ -61,7 +61,7 @@ export async function uninstallAgent(invocation: Invocation, context: VerbContex
       );
     return undefined;
   };
-  const code = await runLocalChange({ plan, lossError: errors['RN-MEMBER-001'], run }, invocation, context);
+  const code = await runLocalChange({ plan, lossError: errors.nodeHasOnlyCopies, run }, invocation, context);
   for (const folder of kept ?? []) context.output.line(printable(`The data in ${folder} stays.`));
   return code;
 }
@@ -90,7 +90,7 @@ async function planPurge(invocation: Invocation, context: VerbContext): Promise<
   }[agent.kind];
   const lossText = describeOnlyCopies('this node', copies);
   if (copies.length > 0 && invocation.flag('ifCopied'))
-    throw new Fault(errors['RN-MEMBER-001'], lossText, {
+    throw new Fault(errors.nodeHasOnlyCopies, lossText, {
       next: `${advice} To go on without the data, run the command without --if-copied.`,
     });
   const losses = copies.map(({ kind, name, text }) => ({ id: `${kind}:${name ?? text}`, text }));

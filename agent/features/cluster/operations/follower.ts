@@ -94,7 +94,7 @@ async function pollAnywhere(
   const { members, rpc } = platform;
   if (records.get(seen.id) === undefined && given === undefined) await records.sync();
   const node = records.get(seen.id)?.progress.node ?? given;
-  if (node === undefined) throw new Fault(errors['RN-OPERATION-002'], `no operation has the id ${seen.id}`);
+  if (node === undefined) throw new Fault(errors.operationNotFound, `no operation has the id ${seen.id}`);
   if (node === members.self().aid || records.get(seen.id)?.own?.local !== undefined) return poll(parts, seen, signal);
   try {
     return await rpc.call(node, 'operations.poll', seen, { signal });

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { deviceOf } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { MINUTE } from '#core/time/time.ts';
@@ -103,7 +104,7 @@ export class Rejoins {
   }
 }
 
-const refusal = (text: string): Fault => new Fault('RN-MESH-131', text);
+const refusal = (text: string): Fault => new Fault(ERROR_CODE.operatorNotPermitted, text);
 
 async function failuresOf(nodes: readonly NodeView[], ask: (node: NodeView) => Promise<unknown>): Promise<string[]> {
   const attempt = (node: NodeView): Promise<string[]> =>

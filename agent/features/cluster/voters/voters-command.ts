@@ -3,6 +3,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import { quorumWords } from '#agent/features/cluster/status/public/quorum-text.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -23,7 +24,7 @@ function advice({ mesh, nodes }: StatusAnswer): string | null {
 export async function showVoters(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const status = await clientFor(invocation).call('status', {}, { signal });
   const { mesh } = status;
-  if (mesh === null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
+  if (mesh === null) throw new Fault(ERROR_CODE.notInMesh, 'this node belongs to no mesh');
   const voters = status.nodes
     .filter((node) => node.voter)
     .map(({ aid, fingerprint, name, leader, witness, liveness }) => ({

@@ -22,7 +22,7 @@ export async function onAllNodes(
   { output, signal }: VerbContext,
   work: (node: string) => Promise<number | undefined>,
 ): Promise<number> {
-  if (replicas.length === 0) throw new Fault(errors['RN-SERVICE-003'], `${name} runs on no node`);
+  if (replicas.length === 0) throw new Fault(errors.serviceUnhealthy, `${name} runs on no node`);
   const failed: { readonly node: string; readonly error: string }[] = [];
   await forEachLimited(replicas, NODES_AT_ONCE, async ({ node, state }) => {
     if (state === 'unreachable') return void failed.push({ node, error: 'it is unreachable' });

@@ -3,6 +3,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { attachTerminal } from '#agent/cli/terminal.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { stateWord, versionWord } from '#agent/features/deploy/services/public/state-words.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -101,7 +102,10 @@ export async function exec(invocation: Invocation, context: VerbContext, oneOff?
   const [container, ...command] = isNamed ? words : [names[0] ?? '', ...words];
   checkContainer(app, container);
   if (command.length === 0 && !oneOff)
-    throw new Fault('RN-CLI-001', `give a command: \`robonet app exec ${app.name} CONTAINER -- COMMAND\``);
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      `give a command: \`robonet app exec ${app.name} CONTAINER -- COMMAND\``,
+    );
   warnIfUpdating(app, context);
   const target = {
     name: app.name,
@@ -114,7 +118,8 @@ export async function exec(invocation: Invocation, context: VerbContext, oneOff?
   if (!oneOff && invocation.flag('all'))
     return onAllNodes(app, context, (node) => execWithPrefix(client, { ...target, node, input: '' }, context));
   if (invocation.flag('tty')) {
-    if (output.json) throw new Fault('RN-CLI-001', 'a terminal has no JSON output', { next: 'Leave out --tty.' });
+    if (output.json)
+      throw new Fault(ERROR_CODE.invalidCommandLine, 'a terminal has no JSON output', { next: 'Leave out --tty.' });
     const term = context.env['TERM'] ?? 'xterm';
     return attachTerminal((size, body) =>
       client.stream('services.exec', { ...target, terminal: { ...size, term } }, { signal, body }),

@@ -47,7 +47,7 @@ export async function copy(invocation: Invocation, context: VerbContext): Promis
   const [name, from = '', to = ''] = invocation.arguments;
   const isDownload = IN_CONTAINER.test(from);
   if (isDownload === IN_CONTAINER.test(to))
-    throw new Fault('RN-CLI-001', 'one path must be CONTAINER:PATH, and the other on this computer', {
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'one path must be CONTAINER:PATH, and the other on this computer', {
       next: 'Start a local path that contains a colon with ./',
     });
   const [, container = '', inner = ''] = IN_CONTAINER.exec(isDownload ? from : to) ?? [];
@@ -81,7 +81,7 @@ async function copyOnNode(
       } else if (item.stream === 'stdout') yield Buffer.from(item.data, 'base64');
       else complaint += Buffer.from(item.data, 'base64').toString();
     }
-    throw new Fault(errors['RN-APP-003'], `${container}:${path}: ${complaint.trim().replace(/^Error: /, '')}`);
+    throw new Fault(errors.appFilesNotCopied, `${container}:${path}: ${complaint.trim().replace(/^Error: /, '')}`);
   };
   try {
     const { target, run } = await (isDownload
@@ -101,7 +101,7 @@ async function copyOnNode(
   } catch (error) {
     throw isFault(error)
       ? error
-      : new Fault(errors['RN-APP-003'], `cannot copy ${from} to ${to}: ${fileTrouble(error)}`);
+      : new Fault(errors.appFilesNotCopied, `cannot copy ${from} to ${to}: ${fileTrouble(error)}`);
   }
 }
 

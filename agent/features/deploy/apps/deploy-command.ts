@@ -52,7 +52,7 @@ export async function rollBack(invocation: Invocation, context: VerbContext): Pr
   const version = invocation.argument(1);
   const withData = invocation.flag('withData');
   if (previous === null && version === undefined && !withData)
-    throw new Fault(errors['RN-APP-002'], `${name} has no earlier healthy version`, {
+    throw new Fault(errors.appNotFound, `${name} has no earlier healthy version`, {
       next: 'Correct the Compose file, and run `robonet app up`.',
     });
   return runDeployment(client, { name, target: { kind: 'rollback', version, withData } }, invocation, context);

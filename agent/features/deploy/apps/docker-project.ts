@@ -31,7 +31,7 @@ const ANONYMOUS_VOLUME = /\/[\da-f]{64}\/_data$/;
 const APPLY_FILES =
   'Run `docker compose up -d` with the same files, profiles and variables. Use `sudo -E` to keep your variables.';
 
-export const refused = (text: string, next: string): Fault => new Fault(errors['RN-APP-001'], text, { next });
+export const refused = (text: string, next: string): Fault => new Fault(errors.invalidComposeFile, text, { next });
 const labelOf = ({ Config }: DockerContainer, key: string): string =>
   Config.Labels?.[`com.docker.compose.${key}`] ?? '';
 const real = (path: string): string => (existsSync(path) ? realpathSync(path) : path);

@@ -32,7 +32,7 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
       throw new Fault(error, error.message, { next: `${error.next} --public leaves the private files out.` });
     });
   if (view === null)
-    throw new Fault(errors['RN-APP-002'], `the mesh has no files of an app called ${name}`, {
+    throw new Fault(errors.appNotFound, `the mesh has no files of an app called ${name}`, {
       next: 'See `robonet app list`. An app from release 0.2 gets them with its next `robonet app up`.',
     });
 
@@ -66,7 +66,7 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
 const shellWord = (word: string): string => (/^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);
 
 const unusable = (text: string): Fault =>
-  new Fault(errors['RN-APP-003'], text, { next: 'Name a new or empty folder that you can write.' });
+  new Fault(errors.appFilesNotCopied, text, { next: 'Name a new or empty folder that you can write.' });
 
 function inFolder<Result>(folder: string, work: () => Result): Result {
   try {
@@ -97,7 +97,7 @@ function placeIn(folder: string, source: AppSource): (path: string) => string {
   for (const path of Object.keys(source.files)) while (!isWithin(root, tree.absolute(path))) root = posix.dirname(root);
   return (path) => {
     const names = posix.relative(root, tree.absolute(path)).split('/');
-    if (names.some(escapesFolder)) throw new Fault(errors['RN-APP-003'], `${path} cannot be created in ${folder}`);
+    if (names.some(escapesFolder)) throw new Fault(errors.appFilesNotCopied, `${path} cannot be created in ${folder}`);
     return join(folder, ...names);
   };
 }

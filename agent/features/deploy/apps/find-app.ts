@@ -36,7 +36,7 @@ export const containerNames = ({ spec }: ServiceView): readonly string[] => Obje
 export function checkContainer(app: ServiceView, name: string | undefined): void {
   if (name !== undefined && !containerNames(app).includes(name))
     throw new Fault(
-      errors['RN-APP-002'],
+      errors.appNotFound,
       printable(`${app.name} has no container ${name}; name one of ${containerNames(app).join(', ')}`),
     );
 }

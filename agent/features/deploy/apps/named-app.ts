@@ -1,6 +1,7 @@
 /** Finds an app by its name, for both commands and plans. */
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 
@@ -14,8 +15,11 @@ export function appNamed(services: readonly ServiceView[], name: string): Servic
   const apps = services.filter(isApp);
   const known = apps.length === 0 ? 'the mesh has no apps' : `the apps are ${apps.map(({ name }) => name).join(', ')}`;
   if (name === '')
-    throw new Fault('RN-CLI-001', `name an app, or run this in the folder of its valid Compose file; ${known}`);
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      `name an app, or run this in the folder of its valid Compose file; ${known}`,
+    );
   const app = apps.find((each) => each.name === name);
-  if (app === undefined) throw new Fault(errors['RN-APP-002'], printable(`no app is called ${name}; ${known}`));
+  if (app === undefined) throw new Fault(errors.appNotFound, printable(`no app is called ${name}; ${known}`));
   return app;
 }

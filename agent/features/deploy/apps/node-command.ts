@@ -8,6 +8,7 @@ import { viewOf } from '#agent/features/deploy/services/public/follow-deployment
 import { patienceFor } from '#agent/features/deploy/services/public/patience.ts';
 import type { Outcome } from '#agent/platform/changes/change.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -42,7 +43,9 @@ export async function changeOnNode(
   const { name, spec } = await findApp(client, invocation.argument(0), context);
   const node = await namedNode(client, invocation, context);
   if (kind === 'start' && spec.replicas === 0)
-    throw new Fault('RN-CLI-001', `${name} is stopped on all nodes`, { next: `Run \`robonet app start ${name}\`.` });
+    throw new Fault(ERROR_CODE.invalidCommandLine, `${name} is stopped on all nodes`, {
+      next: `Run \`robonet app start ${name}\`.`,
+    });
   const waits = (kind === 'stop' || kind === 'start') && !invocation.flag('detach');
   const run: typeof setOnNode.run = async (resolved, runner) => {
     const { message } = await setOnNode.run(resolved, runner);
@@ -85,7 +88,7 @@ export async function restartOnNode(invocation: Invocation, context: VerbContext
 
 async function namedNode(client: AgentClient, invocation: Invocation, { signal }: VerbContext): Promise<NodeView> {
   const reference = invocation.text('on');
-  if (reference === undefined) throw new Fault('RN-CLI-001', 'name a node with --on');
+  if (reference === undefined) throw new Fault(ERROR_CODE.invalidCommandLine, 'name a node with --on');
   return findMember((await client.call('status', {}, { signal })).nodes, reference);
 }
 
@@ -110,7 +113,7 @@ async function awaitStart(client: AgentClient, name: string, node: NodeView, con
     if (state === 'healthy' || state === 'unreachable') return state === 'healthy';
     if (state === 'failing' || systemClock.mono() - startedAt > patienceFor(view)) {
       const cause = detail ?? view.unplaced ?? 'it makes no progress';
-      throw new Fault(errors['RN-SERVICE-003'], `${name} does not run on ${node.name}: ${cause}`);
+      throw new Fault(errors.serviceUnhealthy, `${name} does not run on ${node.name}: ${cause}`);
     }
     await systemClock.sleep(SECOND, { signal: context.signal });
   }

@@ -82,7 +82,7 @@ async function* linesOf(path: string): AsyncIterable<Uint8Array> {
   } catch (error) {
     const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
     throw new Fault(
-      errors['RN-CATALOG-001'],
+      errors.catalogUnreadable,
       `cannot read ${path}: ${isMissing ? 'it does not exist' : messageOf(error)}`,
     );
   }

@@ -3,7 +3,8 @@ import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-CATALOG-001': {
+  catalogUnreadable: {
+    code: 'RN-CATALOG-001',
     title: 'the catalogue cannot be read',
     why: 'It is missing, too large, damaged or not in the CasaOS format.',
     ...NOTHING_CHANGED,
@@ -11,7 +12,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-CATALOG-002': {
+  catalogAppNotFound: {
+    code: 'RN-CATALOG-002',
     title: 'no such catalogue, app or variable',
     why: 'The name is unknown, a value is invalid, or the app fits no node.',
     ...NOTHING_CHANGED,

@@ -4,6 +4,7 @@ import { LINEAR_TIME } from '#core/node/user-files/yaml-source.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { type LocalPlan, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { deployAndReport, previewDeployment } from '#agent/features/deploy/services/public/deploy.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -19,7 +20,7 @@ export async function installApp(invocation: Invocation, context: VerbContext): 
   const app = await client.call('catalog.show', { app: invocation.argument(0) ?? '', timeZone }, { signal });
   const name = invocation.text('name') ?? app.name;
   if ((await client.call('services.list', {}, { signal })).some((each) => each.name === name))
-    throw new Fault(errors['RN-CATALOG-002'], `${name} is already installed`, {
+    throw new Fault(errors.catalogAppNotFound, `${name} is already installed`, {
       next: 'Choose another name with --name.',
     });
   const {
@@ -62,7 +63,7 @@ function placed(compose: string, node: string | undefined): string {
 function assignmentOf(text: string, { env }: VerbContext): readonly [string, string] {
   const [, name = text, value = env[text]] = /^([^=]+)=(.*)$/s.exec(text) ?? [];
   if (value !== undefined) return [name, value];
-  throw new Fault('RN-CLI-001', `--set ${name} has no value`, {
+  throw new Fault(ERROR_CODE.invalidCommandLine, `--set ${name} has no value`, {
     next: `Write --set ${name}=VALUE, or export ${name}.`,
   });
 }

@@ -77,7 +77,7 @@ export class Library {
 
   async entriesOf(name: string): Promise<readonly Entry[]> {
     const stored = this.#records.local.get(name)?.value;
-    if (stored === undefined) throw new Fault(errors['RN-CATALOG-002'], `there is no catalogue ${name}`);
+    if (stored === undefined) throw new Fault(errors.catalogAppNotFound, `there is no catalogue ${name}`);
     return this.#load(stored);
   }
 
@@ -97,7 +97,7 @@ export class Library {
         failures.push(`cannot read ${value.source}: ${messageOf(error)}`);
       }
     }
-    if (failures.length > 0) throw new Fault(errors['RN-CATALOG-001'], failures.join('; '));
+    if (failures.length > 0) throw new Fault(errors.catalogUnreadable, failures.join('; '));
   }
 
   async put(view: Omit<Stored, 'digest'>, entries: readonly Entry[], by?: Principal): Promise<void> {
@@ -111,7 +111,7 @@ export class Library {
 
   async remove(name: string, dryRun: boolean, by: Principal): Promise<void> {
     const before = await this.#records.get(name);
-    if (before === undefined) throw new Fault(errors['RN-CATALOG-002'], `there is no catalogue ${name}`);
+    if (before === undefined) throw new Fault(errors.catalogAppNotFound, `there is no catalogue ${name}`);
     if (dryRun) return;
     await this.#records.as(by).delete(name);
     await this.#deleteObject(before.value);
@@ -135,7 +135,7 @@ export class Library {
       this.#loaded.set(stored, entries);
       return entries;
     } catch (error) {
-      throw new Fault(errors['RN-CATALOG-001'], `the catalogue ${stored.name} cannot be read: ${messageOf(error)}`, {
+      throw new Fault(errors.catalogUnreadable, `the catalogue ${stored.name} cannot be read: ${messageOf(error)}`, {
         next: `Add it again from ${stored.source}, or remove it.`,
       });
     }

@@ -41,17 +41,17 @@ export async function start(platform: Platform): Promise<Service<'catalog'>> {
     all.filter(({ arch }) => architectures.length === 0 || architectures.includes(arch)).map(({ name }) => name);
   const find = async (app: string): Promise<Offered> => {
     const entry = (await library.entries()).find(({ id }) => id === app.toLowerCase());
-    if (entry === undefined) throw new Fault(errors['RN-CATALOG-002'], `no catalogue has an app ${app}`);
+    if (entry === undefined) throw new Fault(errors.catalogAppNotFound, `no catalogue has an app ${app}`);
     if (hostsFor(entry).length > 0) return entry;
     throw new Fault(
-      errors['RN-CATALOG-002'],
+      errors.catalogAppNotFound,
       `${app} runs only on ${entry.architectures.join(', ')}, which no node has`,
     );
   };
   const followed = async (origin: string): Promise<Entry> => {
     const [catalog = '', app] = origin.split('/');
     const entry = (await library.entriesOf(catalog)).find(({ id }) => id === app);
-    if (entry === undefined) throw new Fault(errors['RN-CATALOG-002'], `the catalogue ${catalog} has no app ${app}`);
+    if (entry === undefined) throw new Fault(errors.catalogAppNotFound, `the catalogue ${catalog} has no app ${app}`);
     return entry;
   };
   platform.loop(
@@ -73,13 +73,13 @@ export async function start(platform: Platform): Promise<Service<'catalog'>> {
         const known = library.list();
         const name = chosen ?? known.find((each) => each.source === source)?.name ?? nameOf(source);
         if (known.filter((each) => each.name !== name).length >= LIMITS.catalogsMax)
-          throw new Fault(errors['RN-CATALOG-001'], `a mesh has at most ${LIMITS.catalogsMax} catalogues`, {
+          throw new Fault(errors.catalogUnreadable, `a mesh has at most ${LIMITS.catalogsMax} catalogues`, {
             next: 'Remove one with `robonet app catalog remove NAME`.',
           });
         const { entries, skipped } = await readEntries(
           hasBody ? readLines(body) : readUrl(given, scratch, signal),
         ).catch((error: unknown) => {
-          throw new Fault(errors['RN-CATALOG-001'], `cannot read ${source}: ${messageOf(error)}`, { cause: error });
+          throw new Fault(errors.catalogUnreadable, `cannot read ${source}: ${messageOf(error)}`, { cause: error });
         });
         const view = { name, source, apps: entries.length, addedAt: clock.wall() };
         if (!dryRun) {

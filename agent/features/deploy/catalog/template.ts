@@ -142,7 +142,7 @@ export class Template {
     const names = this.variables.map((variable) => variable.name);
     const unknown = Object.keys(values).find((each) => !names.includes(each));
     if (unknown !== undefined)
-      throw new Fault(errors['RN-CATALOG-002'], `${id} has no variable ${unknown}`, {
+      throw new Fault(errors.catalogAppNotFound, `${id} has no variable ${unknown}`, {
         next: `It has ${names.join(', ') || 'none'}.`,
       });
     const warnings = this.variables
@@ -425,5 +425,5 @@ function unlessEmpty<Value extends object>(value: Value): Value | undefined {
 }
 
 function invalid({ name }: Variable, expected: string): Fault {
-  return new Fault(errors['RN-CATALOG-002'], `${name} must be ${expected}`, { next: 'Correct the value.' });
+  return new Fault(errors.catalogAppNotFound, `${name} must be ${expected}`, { next: 'Correct the value.' });
 }

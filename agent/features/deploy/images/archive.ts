@@ -43,7 +43,7 @@ export async function readArchive(tar: AsyncIterable<Uint8Array>, folder: string
   const named = (path: string): Blob => {
     const found = files.get(links.get(posix.normalize(path)) ?? posix.normalize(path));
     if (found === undefined)
-      throw new Fault(errors['RN-IMAGE-006'], `the archive has no ${path}`, {
+      throw new Fault(errors.invalidContainerImage, `the archive has no ${path}`, {
         next: 'Create it with `docker save` or `podman save`, not with `export`.',
       });
     return found;
@@ -113,7 +113,7 @@ async function readLayout(
   for (const [key, group] of Map.groupBy(images, (entry) => nameOf(entry) ?? entry.digest)) {
     const image = await indexOf(await presentOf(group, 0));
     if (image === undefined)
-      throw new Fault(errors['RN-IMAGE-006'], `the archive lacks layers of ${key}`, {
+      throw new Fault(errors.invalidContainerImage, `the archive lacks layers of ${key}`, {
         next: 'Pull the image, and save it again.',
       });
     names.set(image.digest, [
@@ -168,7 +168,7 @@ async function unpack(
   };
   await Promise.all([pipeline(tar, entries as unknown as NodeJS.WritableStream), save()]).catch((cause: unknown) => {
     if (cause instanceof Fault) throw cause;
-    throw new Fault(errors['RN-IMAGE-006'], `the archive cannot be unpacked: ${messageOf(cause)}`, { cause });
+    throw new Fault(errors.invalidContainerImage, `the archive cannot be unpacked: ${messageOf(cause)}`, { cause });
   });
   return { files, links };
 }

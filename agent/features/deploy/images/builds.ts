@@ -11,6 +11,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { meetsNeeds } from '#agent/platform/peers/selection.ts';
 import { CONTAINERS_SKILL, localImage } from '#agent/platform/workloads/containers.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { BuildProgress, BuildRequest } from './contract.ts';
@@ -91,11 +92,13 @@ export class Builds {
     const hosts = matching.length > 0 ? matching : awake.filter(isVerified);
     const builders = chooseBuilders(members.list(), ({ aid }) => hosts.some((node) => node.aid === aid));
     if (builders.size === 0)
-      throw new Fault('RN-TASK-001', 'no node of the app has Podman', { next: 'Run `robonet image setup --on NODE`.' });
+      throw new Fault(ERROR_CODE.noNodeMeetsRequirements, 'no node of the app has Podman', {
+        next: 'Run `robonet image setup --on NODE`.',
+      });
     return Array.from(builders, ([architecture, node]) => {
       if (node !== undefined) return [architecture, node];
       const next = 'Switch one on, end its drain or upgrade it. Or leave those nodes out with `on` or `needs`.';
-      throw new Fault('RN-TASK-001', `no ${architecture} node can build the image now`, { next });
+      throw new Fault(ERROR_CODE.noNodeMeetsRequirements, `no ${architecture} node can build the image now`, { next });
     });
   }
 
@@ -139,7 +142,7 @@ export class Builds {
     const read = (digest: string): Promise<Buffer> => this.#library.document(objects, digest);
     const [variant] = (await variantsOf(built, [architecture], read)).variants;
     if (variant === undefined)
-      throw new Fault(errors['RN-IMAGE-002'], `${node.name} built no image for ${architecture}`);
+      throw new Fault(errors.imageForAnotherArchitecture, `${node.name} built no image for ${architecture}`);
     const { digest } = variant;
     return { mediaType: `${OCI}.manifest.v1+json`, digest, size: (await read(digest)).length, platform };
   }

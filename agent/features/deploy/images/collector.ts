@@ -4,6 +4,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { requireReadable } from '#agent/platform/store/missing-keys.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { ImageUse, ImageView } from './contract.ts';
@@ -39,12 +40,12 @@ export class Collector {
     if (image !== undefined) {
       const found = this.#library.find(image);
       if (found === undefined)
-        throw new Fault(errors['RN-IMAGE-001'], `the mesh has no image ${image}`, {
+        throw new Fault(errors.imageNotFound, `the mesh has no image ${image}`, {
           next: 'Run `robonet image list`.',
         });
       chosen = chosen.filter(({ key }) => key === found.key);
       if (chosen.length === 0)
-        throw new Fault('RN-CLI-001', `${image} is in use, or needed for a rollback`, {
+        throw new Fault(ERROR_CODE.invalidCommandLine, `${image} is in use, or needed for a rollback`, {
           next: 'Run `robonet image list`.',
         });
     }

@@ -105,12 +105,14 @@ export async function checkExpansion(
     const proportionate = layer.size * LIMITS.expansionMax;
     const unpacked = await countUpTo(proportionate + allowance, uncompressed(read(layer))).catch((cause: unknown) => {
       if (cause instanceof Fault) throw cause;
-      throw new Fault(errors['RN-IMAGE-006'], `a layer of ${image} cannot be unpacked: ${messageOf(cause)}`, { cause });
+      throw new Fault(errors.invalidContainerImage, `a layer of ${image} cannot be unpacked: ${messageOf(cause)}`, {
+        cause,
+      });
     });
     allowance -= Math.max(0, unpacked - proportionate);
     if (allowance < 0)
       throw new Fault(
-        errors['RN-IMAGE-006'],
+        errors.invalidContainerImage,
         `a layer of ${image} unpacks to more than ${String(LIMITS.expansionMax)} times its size of ${formatBytes(layer.size)}`,
         { next: 'If you trust the image, store it uncompressed: `podman save IMAGE | robonet image push -`.' },
       );

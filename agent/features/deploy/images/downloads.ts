@@ -105,7 +105,7 @@ export class Downloads {
     const { bavail, bsize } = await statfs(this.#folder());
     if (bavail * bsize < layer.size - written + LIMITS.reserveBytes)
       throw new Fault(
-        errors['RN-IMAGE-007'],
+        errors.noSpaceForImage,
         `the disk of ${this.#platform.members.self().name} is too full for a layer of ${formatBytes(layer.size)}`,
       );
     const handle = await open(file, 'a');

@@ -1,10 +1,12 @@
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 const effect = 'Nothing that runs was changed.';
 
 export const errors = defineErrors({
-  'RN-IMAGE-001': {
+  imageNotFound: {
+    code: 'RN-IMAGE-001',
     title: 'the image does not exist',
     why: 'Neither the mesh nor the registry has an image with this name and tag.',
     effect,
@@ -12,7 +14,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-IMAGE-002': {
+  imageForAnotherArchitecture: {
+    code: ERROR_CODE.imageForAnotherArchitecture,
     title: 'the image is for another architecture',
     why: 'It was built for none of the processors of the nodes that run containers.',
     effect,
@@ -20,7 +23,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-IMAGE-003': {
+  registryRateLimited: {
+    code: 'RN-IMAGE-003',
     title: "the registry's rate limit is reached",
     why: 'The registry allows only a number of downloads for each address or account.',
     effect: `${effect} Layers that were fetched are kept.`,
@@ -28,7 +32,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.tryAgain,
   },
-  'RN-IMAGE-004': {
+  registryAccessRefused: {
+    code: 'RN-IMAGE-004',
     title: 'the registry refuses access',
     why: 'The image is private, the credentials are wrong, or the image does not exist: many registries do not say which.',
     effect,
@@ -36,7 +41,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.notPermitted,
   },
-  'RN-IMAGE-005': {
+  registryUnavailable: {
+    code: 'RN-IMAGE-005',
     title: 'the registry is unavailable',
     why: 'It cannot be reached from this node, or it reports a fault of its own.',
     effect: `${effect} Layers that were fetched are kept.`,
@@ -44,7 +50,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.unavailable,
   },
-  'RN-IMAGE-006': {
+  invalidContainerImage: {
+    code: ERROR_CODE.invalidContainerImage,
     title: 'the image is not valid',
     why: 'Its name or format is not understood, or its content does not match its digest.',
     effect,
@@ -52,7 +59,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-IMAGE-007': {
+  noSpaceForImage: {
+    code: ERROR_CODE.noSpaceForImage,
     title: 'the disk is too full for the image',
     why: 'Podman unpacks images on the system disk.',
     effect,
@@ -60,7 +68,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.failed,
   },
-  'RN-IMAGE-008': {
+  buildFailed: {
+    code: 'RN-IMAGE-008',
     title: 'the build failed',
     why: 'An instruction of the Dockerfile failed, or the build exceeded a limit.',
     effect,

@@ -218,7 +218,7 @@ export class Library {
     const variants = await this.#variantsFor(image, digest, (each) => this.document(objects, each));
     const missing = layersOf(variants).find((layer) => !objects.has(objectOf(layer.digest)));
     if (missing !== undefined)
-      throw new Fault(errors['RN-IMAGE-006'], `the layer ${missing.digest} of ${image} is missing`);
+      throw new Fault(errors.invalidContainerImage, `the layer ${missing.digest} of ${image} is missing`);
     // A pushed image is never checked against a registry, so marking it as pushed could stop the updates of a protected
     // service.
     const { tags = [] } = this.records.local.get(digest)?.value ?? {};
@@ -257,7 +257,7 @@ export class Library {
 
   unverified(objects: ObjectStore, digest: string, offset: number): AsyncIterable<Uint8Array> {
     if (!objects.has(objectOf(digest)))
-      throw new Fault(errors['RN-IMAGE-001'], `${digest} is not in the mesh`, {
+      throw new Fault(errors.imageNotFound, `${digest} is not in the mesh`, {
         next: 'Fetch the image again with `robonet image pull` or `robonet image push`.',
       });
     return objects.read({ name: objectOf(digest) }, offset);
@@ -296,7 +296,7 @@ export class Library {
     );
     if (variants.length > 0) return variants;
     throw new Fault(
-      errors['RN-IMAGE-002'],
+      errors.imageForAnotherArchitecture,
       `the image ${image} is for the architecture ${offered.join(', ') || 'of no machine'}, but the nodes are ${wanted.join(', ')}`,
     );
   }

@@ -28,7 +28,7 @@ export async function saveContext(file: string, content: AsyncIterable<Uint8Arra
   await writePaced(file, content, (bytes) => {
     if (bytes <= bytesMax) return;
     const next = 'List what the image does not need in .dockerignore.';
-    throw new Fault(errors['RN-IMAGE-008'], `the context exceeds the room of ${formatBytes(bytesMax)}`, { next });
+    throw new Fault(errors.buildFailed, `the context exceeds the room of ${formatBytes(bytesMax)}`, { next });
   });
 }
 
@@ -78,7 +78,7 @@ export class LocalBuilder {
       yield { text: '', digest: await built };
     } catch (error) {
       if (isFault(error)) throw error;
-      throw new Fault(errors['RN-IMAGE-008'], `the build failed: ${messageOf(error)}`);
+      throw new Fault(errors.buildFailed, `the build failed: ${messageOf(error)}`);
     }
   }
 

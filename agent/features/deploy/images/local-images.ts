@@ -155,7 +155,10 @@ export class LocalImages {
       await variantsOf(digest, [capabilities?.arch ?? process.arch], (each) => this.#document(digest, each))
     ).variants;
     if (variant !== undefined) return variant;
-    throw new Fault(errors['RN-IMAGE-002'], `the image ${this.#nameOf(digest)} is not for the architecture of ${node}`);
+    throw new Fault(
+      errors.imageForAnotherArchitecture,
+      `the image ${this.#nameOf(digest)} is not for the architecture of ${node}`,
+    );
   }
 
   #document(image: string, digest: string, bytesMax: number = LIMITS.documentBytesMax): Promise<Buffer> {
@@ -206,7 +209,7 @@ export class LocalImages {
     log('info', `loading ${name}: ${layers.length} of ${variant.layers.length} layers, ${formatBytes(bytes)}`);
     const freeBytes = await workloads.containers.freeBytes();
     const full = (detail: string): Fault =>
-      new Fault(errors['RN-IMAGE-007'], `the disk of ${node} is too full for the image ${name}: ${detail}`);
+      new Fault(errors.noSpaceForImage, `the disk of ${node} is too full for the image ${name}: ${detail}`);
     if (freeBytes < needed) throw full(`it needs ${formatBytes(needed)}, and ${formatBytes(freeBytes)} are free`);
 
     const manifest = plainManifest(variant);

@@ -57,7 +57,9 @@ export function parseDocument<Document>(schema: z.ZodType<Document>, bytes: Uint
   try {
     return schema.parse(JSON.parse(Buffer.from(bytes).toString()));
   } catch (cause) {
-    throw new Fault(errors['RN-IMAGE-006'], `${what} is not in a format of OCI or of Docker 1.10 and later`, { cause });
+    throw new Fault(errors.invalidContainerImage, `${what} is not in a format of OCI or of Docker 1.10 and later`, {
+      cause,
+    });
   }
 }
 
@@ -74,12 +76,13 @@ export async function* verified(
   let bytes = 0;
   for await (const chunk of content) {
     bytes += chunk.length;
-    if (bytes > bytesMax) throw new Fault(errors['RN-IMAGE-006'], `${digest} is larger than ${String(bytesMax)} bytes`);
+    if (bytes > bytesMax)
+      throw new Fault(errors.invalidContainerImage, `${digest} is larger than ${String(bytesMax)} bytes`);
     sum.update(chunk);
     yield chunk;
   }
   if (sum.digest('hex') !== hexOf(digest))
-    throw new Fault(errors['RN-IMAGE-006'], `the content of ${digest} does not match its digest`);
+    throw new Fault(errors.invalidContainerImage, `the content of ${digest} does not match its digest`);
 }
 
 export async function readAll(
@@ -91,7 +94,7 @@ export async function readAll(
   for await (const chunk of content) {
     bytes += chunk.length;
     if (bytes > bytesMax)
-      throw new Fault(errors['RN-IMAGE-006'], `a document is larger than ${String(bytesMax)} bytes`);
+      throw new Fault(errors.invalidContainerImage, `a document is larger than ${String(bytesMax)} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
@@ -143,7 +146,8 @@ export async function variantsOf(
       offered: [architecture],
     };
   }
-  if (depth > INDEX_DEPTH_MAX) throw new Fault(errors['RN-IMAGE-006'], "the image's indexes are nested too deeply");
+  if (depth > INDEX_DEPTH_MAX)
+    throw new Fault(errors.invalidContainerImage, "the image's indexes are nested too deeply");
   const variants = new Map<string, Variant>();
   const offered = new Set<string>();
   // The baseline of an architecture comes before variants such as amd64/v3.

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -34,12 +35,18 @@ export async function pushImage(invocation: Invocation, context: VerbContext): P
     const { images, blobs } = await readArchive(tarOf(stream), folder);
     const given = invocation.argument(1) ?? (isFile ? undefined : source);
     if (given !== undefined && images.length !== 1)
-      throw new Fault('RN-CLI-001', `the archive has ${String(images.length)} images, so they keep their own names`);
+      throw new Fault(
+        ERROR_CODE.invalidCommandLine,
+        `the archive has ${String(images.length)} images, so they keep their own names`,
+      );
     const tags = images.flatMap(({ digest, names }) =>
       (given === undefined ? names : [given]).map((image) => ({ image, digest })),
     );
     if (tags.length === 0)
-      throw new Fault('RN-CLI-001', `the image has no name: run \`robonet image push ${source} NAME:TAG\``);
+      throw new Fault(
+        ERROR_CODE.invalidCommandLine,
+        `the image has no name: run \`robonet image push ${source} NAME:TAG\``,
+      );
     const names = tags.map(({ image }) => parseReference(image).name);
     const run = async (): Promise<undefined> => {
       const missing = new Set(
@@ -80,7 +87,7 @@ function saved(image: string, folder: string): string {
       error === undefined ? `${engine}: ${stderr.trim().split('\n').at(-1) ?? ''}` : `${engine} is not installed`,
     );
   }
-  throw new Fault(errors['RN-IMAGE-001'], printable(reasons.join('; ')), {
+  throw new Fault(errors.imageNotFound, printable(reasons.join('; ')), {
     next: 'Name an archive, or an image that `docker images` or `podman images` lists.',
   });
 }
@@ -90,7 +97,7 @@ export const tarOf = (archive: Bytes): Bytes => uncompressed(archive, decompress
 async function* decompressWith(program: string, input: Bytes): AsyncGenerator<Uint8Array, void> {
   const child = spawn(program, ['--decompress', '--stdout'], { stdio: ['pipe', 'pipe', 'ignore'] });
   await once(child, 'spawn').catch((cause: unknown) => {
-    throw new Fault(errors['RN-IMAGE-006'], `the archive is compressed with ${program}, which is not installed`, {
+    throw new Fault(errors.invalidContainerImage, `the archive is compressed with ${program}, which is not installed`, {
       cause,
       next: `Install ${program} on this computer, or compress the archive with gzip.`,
     });

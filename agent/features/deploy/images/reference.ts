@@ -24,7 +24,7 @@ export function parseReference(text: string): Reference {
     : DOCKER_HUB;
   const [, path, tag = 'latest', digest] = REPOSITORY.exec(hasRegistry ? rest.join('/') : text) ?? [];
   if (path === undefined || !REGISTRY.test(registry))
-    throw new Fault(errors['RN-IMAGE-006'], `'${text}' is not the name of an image`, {
+    throw new Fault(errors.invalidContainerImage, `'${text}' is not the name of an image`, {
       next: 'Write it in lower case, as in nginx:1.27 or ghcr.io/owner/app:2.',
     });
   const repository = registry === DOCKER_HUB && !path.includes('/') ? `library/${path}` : path;

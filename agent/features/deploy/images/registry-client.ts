@@ -157,12 +157,12 @@ export class RegistryClient {
         ? `; it asks for a wait of ${formatDuration(retryAfterMs)}, and a pull waits at most ${formatDuration(LIMITS.retryAfterMsMax)}`
         : '';
     if (statusCode === 429)
-      return new Fault(errors['RN-IMAGE-003'], `the rate limit of ${registry} is reached${overLimit}`, {
+      return new Fault(errors.registryRateLimited, `the rate limit of ${registry} is reached${overLimit}`, {
         next: `Try again ${when}, or ${this.#credentialsAdvice()}.`,
       });
     const isPlain = (error as NodeJS.ErrnoException).code === 'EPROTO';
     const reason = `${messageOf(error).trim()}${overLimit}`;
-    return new Fault(errors['RN-IMAGE-005'], `the registry ${registry} is unavailable: ${reason}`, {
+    return new Fault(errors.registryUnavailable, `the registry ${registry} is unavailable: ${reason}`, {
       cause: error,
       ...(retryAfterMs > 0 && { next: `Try again ${when}.` }),
       ...(isPlain && {
@@ -255,9 +255,9 @@ export class RegistryClient {
     const { name } = this.#reference;
     if (statusCode === 200) return bodyOf(response);
     response.destroy();
-    if (statusCode === 404) throw new Fault(errors['RN-IMAGE-001'], `the image ${name} does not exist`);
+    if (statusCode === 404) throw new Fault(errors.imageNotFound, `the image ${name} does not exist`);
     if (statusCode === 401 || statusCode === 403)
-      throw new Fault(errors['RN-IMAGE-004'], `the image ${name} does not exist, or needs other credentials`, {
+      throw new Fault(errors.registryAccessRefused, `the image ${name} does not exist, or needs other credentials`, {
         next: `Check the name. For a private image, ${this.#credentialsAdvice()}. For one that you built, run \`robonet image push\`.`,
       });
     const message = `HTTP status ${String(statusCode)}`;

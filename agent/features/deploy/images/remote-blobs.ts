@@ -4,6 +4,7 @@
  */
 import { ownAppsOf } from '#agent/platform/definitions/node-apps.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -29,7 +30,7 @@ export async function* sendOwnBlob(
   const device = platform.members.find(from);
   const isOwn = isRemote(device) && (await ownAppsOf(platform, device)).some(({ digests }) => digests.includes(image));
   if (!isOwn || (digest !== image && !(await partsOf(library, image)).includes(digest)))
-    throw new Fault('RN-MESH-030', `${digest} is not part of an app that is meant for ${device.name}`, {
+    throw new Fault(ERROR_CODE.nodeNotPermitted, `${digest} is not part of an app that is meant for ${device.name}`, {
       next: `Name the device in the app's \`on\`, or set its labels with \`robonet node label ${device.name} KEY=VALUE\`.`,
     });
   yield* (await library.objects()).read({ name: objectOf(digest) }, offset);
@@ -61,7 +62,7 @@ export async function* fetchOwnBlob(
     .online()
     .filter(({ access }) => access?.rights.work === true)
     .toSorted((a, b) => distanceOf(a) - distanceOf(b));
-  let failure = new Fault('RN-MESH-023', 'no member that has the images can be reached');
+  let failure = new Fault(ERROR_CODE.noLinkToPeer, 'no member that has the images can be reached');
   let offset = start;
   const options = { signal, idleTimeoutMs: LIMITS.memberIdleMsMax };
   for (const { aid } of sources.slice(0, SOURCES_MAX)) {

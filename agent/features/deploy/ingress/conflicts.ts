@@ -18,7 +18,7 @@ const PROBED_NODES_MAX = 16;
  */
 const PROBE_MS_MAX = 13_000;
 
-const refused = (text: string): Fault => new Fault(errors['RN-INGRESS-001'], text);
+const refused = (text: string): Fault => new Fault(errors.ingressAddressUnusable, text);
 
 export async function checkPublication(
   { members, rpc, streams }: Platform,

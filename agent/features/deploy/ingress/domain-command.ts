@@ -11,6 +11,7 @@ import { SECRET_BYTES_MAX } from '#agent/lib/secrets/limits.ts';
 import { readValue } from '#agent/lib/secrets/read-value.ts';
 import type { Outcome } from '#agent/platform/changes/change.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -33,7 +34,7 @@ const TOKENS = {
   rfc2136: { check: tsigKeyOf, what: 'the TSIG key as hmac-sha256:KEY_NAME:SECRET' },
 } as const;
 
-const usage = (text: string): Fault => new Fault('RN-CLI-001', printable(text));
+const usage = (text: string): Fault => new Fault(ERROR_CODE.invalidCommandLine, printable(text));
 
 /** Runs `https domain`. The DNS token is read and encrypted on this computer. */
 export async function setDomain(invocation: Invocation, context: VerbContext): Promise<number> {
@@ -86,7 +87,7 @@ async function awaitCertificate(
   context: VerbContext,
 ): Promise<Outcome<object>> {
   const { output, signal } = context;
-  const failed = (text: string): Fault => new Fault(errors['RN-INGRESS-003'], printable(text));
+  const failed = (text: string): Fault => new Fault(errors.httpsNotReady, printable(text));
   const told = new Set<string>();
   const issued = await awaitView(client, signal, 40 * MINUTE, ({ domain }) => {
     if (domain === null) return true;
@@ -182,7 +183,7 @@ async function readToken(
   if (file === undefined && process.stdin.isTTY) output.note(`Enter ${what}.`);
   const token = await readValue(file, signal).catch((error: unknown) => {
     if (!(error instanceof Fault) || signal.aborted) throw error;
-    throw new Fault('RN-CLI-001', `no token: ${error.message}`, {
+    throw new Fault(ERROR_CODE.invalidCommandLine, `no token: ${error.message}`, {
       next: `Give ${what}, on standard input or with --token-file.`,
     });
   });

@@ -1,9 +1,11 @@
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-INGRESS-001': {
+  ingressAddressUnusable: {
+    code: ERROR_CODE.ingressAddressUnusable,
     title: 'the name, port or address cannot be used',
     why: 'Another service, program or device has it, or no node can serve it.',
     ...NOTHING_CHANGED,
@@ -11,7 +13,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-INGRESS-002': {
+  nameNotFound: {
+    code: 'RN-INGRESS-002',
     title: 'the name does not exist',
     why: 'No service is published under it, and it was not added.',
     ...NOTHING_CHANGED,
@@ -19,7 +22,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-INGRESS-003': {
+  httpsNotReady: {
+    code: 'RN-INGRESS-003',
     title: 'HTTPS does not work yet',
     why: 'The certificate authority or the DNS provider refused, port 443 is taken, or the names do not resolve.',
     effect: 'The settings are stored, and the mesh keeps trying.',

@@ -7,6 +7,7 @@ import { runChange, runLocalChange } from '#agent/features/cluster/changes/publi
 import { ensureLocalAuthority } from './public/local-authority.ts';
 import { qrLines } from '#agent/lib/qr/qr-code.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -41,7 +42,7 @@ export async function resolutionOf(client: AgentClient, { domain }: HttpsView): 
 }
 
 export const notServed = ({ problems }: HttpsView): Fault =>
-  new Fault(errors['RN-INGRESS-003'], printable(['no node serves the certificate yet', ...problems].join('; ')));
+  new Fault(errors.httpsNotReady, printable(['no node serves the certificate yet', ...problems].join('; ')));
 
 /** Runs `https local`. The authority's key is created and encrypted on this computer. */
 export async function setLocal(invocation: Invocation, context: VerbContext): Promise<number> {
@@ -101,7 +102,8 @@ export async function showStatus(invocation: Invocation, { output, signal }: Ver
 
 export function turnOff(invocation: Invocation, context: VerbContext): Promise<number> {
   const kind = keyKind.safeParse(invocation.argument(0)).data;
-  if (kind === undefined) throw new Fault('RN-CLI-001', 'say `robonet https off domain` or `robonet https off local`');
+  if (kind === undefined)
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'say `robonet https off domain` or `robonet https off local`');
   return runChange(turnOffHttps, { kind }, invocation, context, {
     document: 'https-off',
     stepIfEmpty: 'change nothing',

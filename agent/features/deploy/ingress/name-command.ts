@@ -3,6 +3,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { runChange, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -29,7 +30,8 @@ export async function listNames(invocation: Invocation, { output, signal }: Verb
 export function addName(invocation: Invocation, context: VerbContext): Promise<number> {
   const name = nameOf(invocation);
   const port = invocation.number('port');
-  if (port === undefined) throw new Fault('RN-CLI-001', `give the port: \`robonet name add ${name} --port PORT\``);
+  if (port === undefined)
+    throw new Fault(ERROR_CODE.invalidCommandLine, `give the port: \`robonet name add ${name} --port PORT\``);
   const input = { name, port, on: invocation.texts('on'), allow: invocation.texts('allowFrom') };
   return runChange(changes.addName, input, invocation, context, { document: 'name-add' });
 }
@@ -47,7 +49,7 @@ export async function showCertificate(invocation: Invocation, context: VerbConte
   const client = clientFor(invocation);
   const name = nameOf(invocation);
   const view = (await client.call('ingress.list', {}, { signal })).find((each) => each.name === name);
-  if (view === undefined) throw new Fault(errors['RN-INGRESS-002'], printable(`nothing is published as ${name}.local`));
+  if (view === undefined) throw new Fault(errors.nameNotFound, printable(`nothing is published as ${name}.local`));
   const print = (certificate: string): undefined => {
     output.document('name-certificate', { name, certificate });
     output.line(...certificate.trimEnd().split('\n'));

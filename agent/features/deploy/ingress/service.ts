@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
 import { type Write } from '#mesh/store/types.ts';
@@ -111,11 +112,15 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
           if (value === undefined) return [];
           return [value === null ? { kind: 'delete', key } : { kind: 'put', key, value }];
         });
-        if (writes.length === 0) throw new Fault('RN-CLI-001', 'give local or domain');
+        if (writes.length === 0) throw new Fault(ERROR_CODE.invalidCommandLine, 'give local or domain');
         if (input.local === null && directory.page?.handle !== undefined)
-          throw new Fault('RN-CLI-001', `the web page at ${directory.page.name}.local needs the local certificate`, {
-            next: 'Run `robonet ui disable` first. To keep plain HTTP for one app, set `redirect: false` under its `publish`.',
-          });
+          throw new Fault(
+            ERROR_CODE.invalidCommandLine,
+            `the web page at ${directory.page.name}.local needs the local certificate`,
+            {
+              next: 'Run `robonet ui disable` first. To keep plain HTTP for one app, set `redirect: false` under its `publish`.',
+            },
+          );
         if (input.dryRun) return { request: null };
         const { request } = await store.requestApproval({ writes }, 'change HTTPS for all names');
         return { request };
@@ -157,8 +162,8 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
       'ingress.remove': async ({ name, dryRun }, { principal }) => {
         if ((await directory.added.get(name)) === undefined) {
           const service = directory.services.find((each) => each.name === name)?.service;
-          if (service == null) throw new Fault(errors['RN-INGRESS-002'], `there is no name ${name}.local`);
-          throw new Fault(errors['RN-INGRESS-001'], `${name}.local belongs to service ${service}`, {
+          if (service == null) throw new Fault(errors.nameNotFound, `there is no name ${name}.local`);
+          throw new Fault(errors.ingressAddressUnusable, `${name}.local belongs to service ${service}`, {
             next: `Run \`robonet service update ${service} --unset publish\`.`,
           });
         }

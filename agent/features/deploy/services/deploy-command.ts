@@ -7,6 +7,7 @@ import { confirmAndApply, planDeployment } from './public/deploy.ts';
 import { remarksOf } from './public/plan-texts.ts';
 import type { Target } from './public/deployment.ts';
 import { readFields, SERVICE_FIELDS, type ServiceField, shellWords } from './public/fields.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { OptionName, Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -33,7 +34,10 @@ const UNSET = new Map<string, Partial<ServiceSpec>>([
 
 export async function runService(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   if (invocation.arguments.length < 2 && invocation.text('image') === undefined)
-    throw new Fault('RN-CLI-001', 'give a name and a command: `robonet service run NAME -- COMMAND`, or --image IMAGE');
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      'give a name and a command: `robonet service run NAME -- COMMAND`, or --image IMAGE',
+    );
   return deploy(
     invocation,
     context,
@@ -70,7 +74,8 @@ export async function restoreService(invocation: Invocation, context: VerbContex
 function without(spec: ServiceSpec, field: string): ServiceSpec {
   if (UNSET.has(field)) return { ...spec, containers: containersWithout(spec, field), ...UNSET.get(field) };
   const known = [...UNSET.keys(), ...Object.keys({ ...spec.env, ...spec.secrets })];
-  if (!known.includes(field)) throw new Fault('RN-CLI-001', `cannot unset '${field}'; choose from ${known.join(', ')}`);
+  if (!known.includes(field))
+    throw new Fault(ERROR_CODE.invalidCommandLine, `cannot unset '${field}'; choose from ${known.join(', ')}`);
   const omit = (variables: ServiceSpec['env']): ServiceSpec['env'] =>
     Object.fromEntries(Object.entries(variables).filter(([name]) => name !== field));
   return { ...spec, env: omit(spec.env), secrets: omit(spec.secrets) };
@@ -100,7 +105,8 @@ function optionValue({ name, kind }: ServiceField, invocation: Invocation): unkn
 
 function withNodeVariable(nodeEnv: ServiceSpec['nodeEnv'], text: string): ServiceSpec['nodeEnv'] {
   const [, where, name = '', value = ''] = /^(.+?):(\w+)=(.*)$/s.exec(text) ?? [];
-  if (where === undefined) throw new Fault('RN-CLI-001', 'write --env-on NODE:NAME=value, or KEY=VALUE:NAME=value');
+  if (where === undefined)
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'write --env-on NODE:NAME=value, or KEY=VALUE:NAME=value');
   return { ...nodeEnv, [where]: { ...nodeEnv?.[where], [name]: value } };
 }
 
@@ -133,11 +139,14 @@ function containerOptions(base: ServiceSpec, invocation: Invocation): Partial<Se
   const volumes = invocation.texts('volume').map(parseVolume);
   const all = Object.entries(base.containers ?? {});
   if (image === undefined && all.length === 0 && inner !== undefined)
-    throw new Fault('RN-CLI-001', '--port HOST:CONTAINER needs --image');
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--port HOST:CONTAINER needs --image');
   if (image === undefined && (all.length === 0 || (words.length + volumes.length === 0 && host === undefined)))
     return {};
   if (all.length > 1)
-    throw new Fault('RN-CLI-001', 'this service has several containers; change them in its Compose file');
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      'this service has several containers; change them in its Compose file',
+    );
   const [name, own] = all[0] ?? [MAIN_CONTAINER, { image: image ?? '' }];
   const mapped = own.ports?.find((each) => each.host === base.port);
   const container = inner ?? mapped?.container;

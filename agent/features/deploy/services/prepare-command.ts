@@ -3,6 +3,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { shortId, signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
 import { currentAdmin } from '#agent/features/cluster/approvals/public/signing.ts';
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -12,7 +13,9 @@ import * as changes from './public/node-changes.ts';
 export function confirmNode(invocation: Invocation, context: VerbContext): Promise<number> {
   const input = { node: invocation.argument(0), invitation: invocation.text('invitation') };
   if ((input.node === undefined) === (input.invitation === undefined))
-    throw new Fault('RN-CLI-001', 'name either a machine or an invitation', { next: '`robonet requests` lists both.' });
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'name either a machine or an invitation', {
+      next: '`robonet requests` lists both.',
+    });
   const client = clientFor(invocation);
   const run: typeof changes.confirmNode.run = async (resolved, runner) => {
     const { needsPerson, admins = 1 } = resolved.approval;

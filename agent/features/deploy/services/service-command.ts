@@ -2,6 +2,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -82,6 +83,9 @@ export function dismissData(invocation: Invocation, context: VerbContext): Promi
   const name = invocation.argument(0) ?? '';
   const node = invocation.text('on');
   if (node === undefined)
-    throw new Fault('RN-CLI-001', `name the node that has the data: \`robonet service dismiss ${name} --on NODE\``);
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      `name the node that has the data: \`robonet service dismiss ${name} --on NODE\``,
+    );
   return runChange(changes.dismissData, { name, node }, invocation, context, { document: 'service-dismiss' });
 }

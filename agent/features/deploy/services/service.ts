@@ -170,7 +170,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       .replicas.flatMap(({ node }) => (nodes.isOnline(node) && node === (named?.aid ?? node) ? [node] : []));
     if (first === undefined)
       throw new Fault(
-        errors['RN-SERVICE-003'],
+        errors.serviceUnhealthy,
         named === undefined ? `${name} runs on no reachable node` : `${named.name} is offline, or does not run ${name}`,
         {
           effect: 'Nothing was changed.',

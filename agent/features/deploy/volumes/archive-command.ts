@@ -4,6 +4,7 @@ import { access, constants, rename, rm, writeFile } from 'node:fs/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -19,7 +20,7 @@ export async function importVolume(invocation: Invocation, context: VerbContext)
   const [volume = '', source = ''] = invocation.arguments;
   if (source !== '-')
     await access(source, constants.R_OK).catch(() => {
-      throw new Fault('RN-CLI-001', printable(`${source} does not exist, or you may not read it`));
+      throw new Fault(ERROR_CODE.invalidCommandLine, printable(`${source} does not exist, or you may not read it`));
     });
   const input = { volume, on: invocation.text('on') };
   const { service, name, node } = await client.call('volumes.import', { ...input, dryRun: true }, { signal });
@@ -64,7 +65,7 @@ export async function exportVolume(invocation: Invocation, context: VerbContext)
   const [volume = '', file = ''] = invocation.arguments;
   if (file === '-' ? output.json : existsSync(file))
     throw new Fault(
-      'RN-CLI-001',
+      ERROR_CODE.invalidCommandLine,
       file === '-' ? 'standard output takes the archive, so --json needs a file' : printable(`${file} exists`),
       {
         next: 'Name a new file.',

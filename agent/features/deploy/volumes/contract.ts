@@ -175,7 +175,7 @@ export const contract = {
       loses: {
         what: 'the changes that the copy lacks',
         acceptedBy: 'acceptLoss',
-        error: { ...errors['RN-VOLUME-002'], next: 'Bring the holder back, or add --accept-loss.' },
+        error: { ...errors.volumeChangeRefused, next: 'Bring the holder back, or add --accept-loss.' },
       },
       safeguard: 'undo',
       timeline: 'move the volume {volume} to {to}',

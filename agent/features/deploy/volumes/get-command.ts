@@ -7,6 +7,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { extractEntry, withProgress } from './public/archive.ts';
 import { refused } from './public/errors.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -20,12 +21,14 @@ export async function getFromVolume(invocation: Invocation, context: VerbContext
   const target =
     statSync(given, { throwIfNoEntry: false })?.isDirectory() === true ? join(given, basename(path)) : given;
   if (target === '-' && output.json)
-    throw new Fault('RN-CLI-001', 'standard output takes the file, so --json needs a target');
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'standard output takes the file, so --json needs a target');
   const client = clientFor(invocation);
   const input = { volume, path, at: invocation.number('at'), snapshot: invocation.text('snapshot') };
   await Array.fromAsync(client.stream('volumes.export', { ...input, dryRun: true }, { signal }));
   if (target !== '-' && lstatSync(target, { throwIfNoEntry: false }) !== undefined)
-    throw new Fault('RN-CLI-001', printable(`${target} exists`), { next: 'Name a new file or folder.' });
+    throw new Fault(ERROR_CODE.invalidCommandLine, printable(`${target} exists`), {
+      next: 'Name a new file or folder.',
+    });
   const archive = client.stream('volumes.export', input, { signal });
   const what = printable(`${path} from ${volume} to ${target}`);
   const plan = async (): Promise<{ steps: string[] }> => {
@@ -67,7 +70,9 @@ async function extract(
 
 async function printFile(file: string, { output, signal }: VerbContext): Promise<undefined> {
   if (!lstatSync(file).isFile())
-    throw new Fault('RN-CLI-001', 'only a regular file can go to standard output', { next: 'Name a target.' });
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'only a regular file can go to standard output', {
+      next: 'Name a target.',
+    });
   for await (const piece of createReadStream(file) as AsyncIterable<Buffer>) {
     output.passOn('stdout', piece);
     await output.drained(signal);

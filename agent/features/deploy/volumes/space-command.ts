@@ -1,6 +1,7 @@
 /** `volume limit` and `volume prune`. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -10,7 +11,7 @@ import * as changes from './public/space-changes.ts';
 function parseLimit(text: string): number | null {
   if (text === 'none') return null;
   const size = parseBytes(text);
-  if ('problem' in size) throw new Fault('RN-CLI-001', `${size.problem}, or none`);
+  if ('problem' in size) throw new Fault(ERROR_CODE.invalidCommandLine, `${size.problem}, or none`);
   return size.value;
 }
 

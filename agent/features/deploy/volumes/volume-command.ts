@@ -4,6 +4,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { describeCopies, describeWindow } from './public/describe-copies.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
@@ -147,7 +148,8 @@ export async function showOrSetRetention(invocation: Invocation, context: VerbCo
 
 export function moveVolume(invocation: Invocation, context: VerbContext): Exit {
   const to = invocation.text('to') ?? invocation.argument(1);
-  if (to === undefined) throw new Fault('RN-CLI-001', 'name the new holder: `robonet volume move VOLUME --to NODE`');
+  if (to === undefined)
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'name the new holder: `robonet volume move VOLUME --to NODE`');
   const input = { volume: invocation.argument(0) ?? '', to, acceptLoss: invocation.flag('acceptLoss') };
   const [app] = input.volume.split('/');
   const progress = input.acceptLoss

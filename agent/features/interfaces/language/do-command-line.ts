@@ -3,6 +3,7 @@ import { commandTree } from '#agent/cli/command-tree.ts';
 import { contextOption, socketOption } from '#agent/cli/connection.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { optionWords } from '#agent/platform/contract/vocabulary.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildCommand, type Chosen, ParseStop } from '#core/node/command-line/build.ts';
@@ -25,11 +26,11 @@ export async function parseCommandLine(features: readonly Feature[], words: read
     await program.parseAsync(words, { from: 'user' });
   } catch (error) {
     if (error instanceof ParseStop)
-      throw new Fault('RN-CLI-001', `robonet ${words.join(' ')}: ${error.message}`, { cause: error });
+      throw new Fault(ERROR_CODE.invalidCommandLine, `robonet ${words.join(' ')}: ${error.message}`, { cause: error });
     throw error;
   }
   const [choice] = chosen;
-  if (choice === undefined) throw new Fault('RN-CLI-001', `robonet ${words.join(' ')} is no command`);
+  if (choice === undefined) throw new Fault(ERROR_CODE.invalidCommandLine, `robonet ${words.join(' ')} is no command`);
   return choice;
 }
 

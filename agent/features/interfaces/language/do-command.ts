@@ -5,6 +5,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { stepOf } from '#agent/features/work/workflows/public/plans/graph.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -63,7 +64,7 @@ export async function doSentence(
   output.complain(...cautions.map(printable));
   if (path !== undefined) {
     const fault = storageFault(reading);
-    if (fault !== undefined) throw new Fault('RN-TASK-008', fault);
+    if (fault !== undefined) throw new Fault(ERROR_CODE.sentenceRefused, fault);
     const { saveWorkflow } = await import('#agent/features/work/workflows/public/save-plan.ts');
     return saveWorkflow(
       path,

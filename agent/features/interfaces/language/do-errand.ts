@@ -13,6 +13,7 @@ import { fetchFile } from '#agent/features/work/files/public/fetch-file.ts';
 import { type Missing, reportMissing } from '#agent/cli/gathered.ts';
 import { runEverywhere } from '#agent/features/work/tasks/public/run-all.ts';
 import { filesAt, given, interpreterOf, type LocalFile } from '#agent/features/work/tasks/public/task-input.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -88,7 +89,10 @@ async function fetchAll(ordered: Ordered, context: VerbContext): Promise<ExitCod
   // The user did not choose these local file names, so an existing file is never overwritten.
   const taken = files.find(({ to }) => existsSync(to));
   if (taken !== undefined)
-    throw new Fault('RN-FILE-004', `${taken.to} already exists, and a sentence never overwrites a local file`);
+    throw new Fault(
+      ERROR_CODE.localFileInaccessible,
+      `${taken.to} already exists, and a sentence never overwrites a local file`,
+    );
   const steps = files.map(({ node, to }) => `fetch ${path} from ${node} into ${to}`);
   if (!(await isWanted(ordered, steps, context))) return EXIT.ok;
   const failed: Missing[] = [];

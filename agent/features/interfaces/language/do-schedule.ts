@@ -7,6 +7,7 @@ import { type Graph, stepOf, stepWords } from '#agent/features/work/workflows/pu
 import { scheduledWorkflow } from '#agent/features/work/workflows/public/from-plan.ts';
 import { localTime, planWords } from '#agent/features/work/workflows/public/schedule-words.ts';
 import type { Draft } from '#agent/features/work/workflows/public/schedule-draft.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -65,7 +66,7 @@ async function keepWorkflow(
   );
   const [problem] = await client.call('workflows.check', { definition }, { signal });
   if (problem !== undefined)
-    throw new Fault('RN-TASK-008', `this cannot be scheduled: ${problem.text}`, {
+    throw new Fault(ERROR_CODE.sentenceRefused, `this cannot be scheduled: ${problem.text}`, {
       next: 'Say it without its time to run it now.',
     });
   if (invocation.flag('plan')) {

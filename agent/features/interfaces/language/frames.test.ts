@@ -315,7 +315,7 @@ describe('an answer', () => {
     ));
 
   test('is given for a workflow that never ran', async () => {
-    const outputs = { 'workflows.show': new Fault(workflowErrors['RN-WORKFLOW-002'], 'no run') };
+    const outputs = { 'workflows.show': new Fault(workflowErrors.workflowNotFound, 'no run') };
     expect(await answerTo('did the backup workflow fail', outputs)).toBe('No run of backup is recorded.');
   });
 
@@ -351,7 +351,7 @@ describe('an answer', () => {
       { name: 'docs/2025/a.txt', deleted: false, author: 'ada', storedAt: NOW, size: 7, copies: 1 },
       { name: 'docs/old.txt', deleted: true, author: 'bo', storedAt: NOW, size: 0 },
     ];
-    const outputs = { versions, 'objects.where': new Fault(objectErrors['RN-OBJECT-001'], 'there is no object') };
+    const outputs = { versions, 'objects.where': new Fault(objectErrors.storedFileNotFound, 'there is no object') };
     expect(await answerTo('is docs/old.txt still there?', outputs)).toMatch(
       /^docs.old.txt is no longer in the store\..*deleted by bo/,
     );

@@ -6,6 +6,7 @@ import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { membersOf } from '#agent/platform/peers/selection.ts';
 import type { AnyProgress, NameType } from '#agent/platform/contract/vocabulary.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { ignoring } from './caveat.ts';
 import { correctionIn } from './correction.ts';
@@ -394,5 +395,5 @@ export function faultOf(rejection: Rejection): Fault {
   const offered = choices.map((choice, at) => `${String(at + 1)}. "${choice}"`).join('  ');
   const text =
     choices.length === 0 ? message : `${message}${/[.?]$/.test(message) ? '' : '.'} Did you mean: ${offered}`;
-  return new Fault(kind === 'refused' ? 'RN-TASK-008' : 'RN-TASK-007', text);
+  return new Fault(kind === 'refused' ? ERROR_CODE.sentenceRefused : ERROR_CODE.sentenceNotUnderstood, text);
 }

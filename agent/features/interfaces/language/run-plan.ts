@@ -110,7 +110,8 @@ async function runParts(run: Run, first: ApiCaller, report: Report): Promise<voi
 
 async function approval(request: string | null, platform: Platform): Promise<void> {
   const view = request === null ? undefined : await platform.approvals.settled(request);
-  if (view !== undefined && view.phase !== 'done') throw new Fault('RN-ACT-003', failureWords(view));
+  if (view !== undefined && view.phase !== 'done')
+    throw new Fault(ERROR_CODE.approvedCommandFailed, failureWords(view));
 }
 
 /** Runs the stages of a plan on its nodes. Returns false if a stage matched no nodes. */

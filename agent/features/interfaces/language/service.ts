@@ -81,9 +81,9 @@ export function start(platform: Platform): Service<'language'> {
         if (reading.kind !== 'graph') throw faultOf(reading);
         const { id, needsConfirmation } = planOf(reading, mesh);
         if (confirm !== undefined && confirm !== id)
-          throw new Fault('RN-ACT-005', `the plan ID is ${id}, not ${confirm}`);
+          throw new Fault(ERROR_CODE.commandNotConfirmed, `the plan ID is ${id}, not ${confirm}`);
         if (needsConfirmation && confirm === undefined)
-          throw new Fault('RN-ACT-005', `plan ${id} changes something and needs confirmation`);
+          throw new Fault(ERROR_CODE.commandNotConfirmed, `plan ${id} changes something and needs confirmation`);
         return { id, ...(await runPlan({ sentence, reading, mesh, platform, context })) };
       },
       'language.grammar': async (_, context) => {

@@ -1,6 +1,7 @@
 /** A plan that waits is stored as a schedule that runs once, and one with calls as a workflow with a trigger. Pure. */
 import type { Graph, StoredGraph, WaitStep } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { nextTime, WEEKDAYS } from '#agent/features/work/workflows/public/plans/timing.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import { type Millis, MINUTE } from '#core/time/time.ts';
@@ -27,6 +28,6 @@ function endOfWait(step: WaitStep, now: Millis, zone: string): Millis {
   if (day === 'tomorrow') return next(at, next('00:00', now) - 1);
   if (day !== 'next' && day !== 'today') return next(at, now, [day]);
   if (day === 'today' && next(at, now) > next('00:00', now))
-    throw new Fault('RN-TASK-007', `${at} has passed today. Say "tomorrow at ${at}"`);
+    throw new Fault(ERROR_CODE.sentenceNotUnderstood, `${at} has passed today. Say "tomorrow at ${at}"`);
   return next(at, now);
 }

@@ -3,6 +3,7 @@ import { failureWords } from '#agent/features/cluster/approvals/public/command-w
 import type { UnaryMethod } from '#agent/platform/contract/contract.ts';
 import type { Action, ActionContext, ActionResult } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { isPending } from '#mesh/approvals/state.ts';
 import type { Browser } from './jobs.ts';
@@ -75,7 +76,7 @@ function approvingCaller(session: Session, browser: Browser): ActionContext['cal
     await session.confirm(request, { method, input }, browser);
     const { message, tone } = await awaitRequest(session, request, '', UI_LIMITS.stepMsMax);
     const next = `${message} If the problem remains after that, use its button again.`;
-    if (tone === 'active') throw new Fault('RN-ACT-004', 'a step has not finished yet', { next });
+    if (tone === 'active') throw new Fault(ERROR_CODE.nodeNotBackOnline, 'a step has not finished yet', { next });
     return result;
   };
 }
@@ -88,7 +89,7 @@ function approver(session: Session, browser: Browser): ActionContext['approved']
   return async (request, origin) => {
     await session.confirm(request, origin, browser);
     const { message, tone } = await awaitRequest(session, request, '', UI_LIMITS.stepMsMax);
-    if (tone === 'active') throw new Fault('RN-ACT-004', message);
+    if (tone === 'active') throw new Fault(ERROR_CODE.nodeNotBackOnline, message);
   };
 }
 
@@ -105,7 +106,7 @@ export async function awaitRequest(
   for (let waitedMs = 0; ; waitedMs += POLL_MS) {
     const view = await client.call('request', { request });
     if (view.phase === 'done') return { message: done };
-    if (!isPending(view)) throw new Fault('RN-MESH-072', failureWords(view));
+    if (!isPending(view)) throw new Fault(ERROR_CODE.approvalNotGranted, failureWords(view));
     const needsPerson = view.phase === 'open' && (view.operators.length === 0 || view.asksHere !== null);
     if (waitedMs >= (needsPerson ? UI_LIMITS.requestMsMax : runningMsMax)) {
       const state = view.phase === 'open' ? 'waits for approval' : 'is running';

@@ -10,6 +10,7 @@ import * as z from 'zod';
 import type { Feature } from '#agent/platform/feature.ts';
 import type { HttpEnv, RawHandler } from '#agent/platform/http/server.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -251,7 +252,7 @@ async function readJson<Input>(
   try {
     return validate(schema, JSON.parse(Buffer.concat(chunks).toString()));
   } catch (error) {
-    throw error instanceof SyntaxError ? new Fault('RN-AGENT-008', 'the request is not JSON') : error;
+    throw error instanceof SyntaxError ? new Fault(ERROR_CODE.invalidRequest, 'the request is not JSON') : error;
   }
 }
 

@@ -8,6 +8,7 @@ import { signerOf } from '#agent/features/cluster/operations/public/command.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { Principal, Role } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -166,7 +167,7 @@ async function readStatus(client: AgentClient): Promise<StatusAnswer> {
     systemClock.sleep(UI_LIMITS.statusMsMax, { ref: false }),
   ]);
   if (status === undefined)
-    throw new Fault('RN-AGENT-002', `${member} does not answer`, { next: 'The page reconnects by itself.' });
+    throw new Fault(ERROR_CODE.agentTimeout, `${member} does not answer`, { next: 'The page reconnects by itself.' });
   return status;
 }
 

@@ -78,7 +78,7 @@ export function recoveryCodeAction(api: ApiCaller): Action {
       };
     },
     async run({ plan: code = '', operate }) {
-      if (lettersOf(code).length !== RECOVERY_LETTERS) throw new Fault(errors['RN-UI-002'], 'no code was shown');
+      if (lettersOf(code).length !== RECOVERY_LETTERS) throw new Fault(errors.pageOutOfDate, 'no code was shown');
       const name = await pairing.freeName(api, 'printed-code');
       await operate(devicePairing, { name, key: pairing.recoveryKeyOf(code), role: 'admin', isRecoveryCode: true });
       return { message: `The code works until you revoke ${name}.` };

@@ -8,6 +8,7 @@ import { SESSION_MS, signSession } from '#agent/platform/authority/session.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal, Role } from '#agent/platform/contract/principal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Order } from '#mesh/approvals/request.ts';
 import { parsePublicKey } from '#mesh/driver/operator-key.ts';
@@ -101,7 +102,9 @@ export class DeviceSession implements Session {
   #device(): DeviceView {
     const device = this.#devices.find(this.#key);
     if (device?.isSignedOut === false) return device;
-    throw new Fault('RN-MESH-131', 'this device is no longer paired', { next: 'Pair it with `robonet ui pair`.' });
+    throw new Fault(ERROR_CODE.operatorNotPermitted, 'this device is no longer paired', {
+      next: 'Pair it with `robonet ui pair`.',
+    });
   }
 
   #principal(): Principal {

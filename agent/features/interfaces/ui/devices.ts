@@ -91,7 +91,7 @@ export class Devices {
 }
 
 function codeExpired(): Fault {
-  return new Fault(errors['RN-UI-003'], 'the pairing code is wrong, has expired or was already used', {
+  return new Fault(errors.browserNotPaired, 'the pairing code is wrong, has expired or was already used', {
     next: 'Check it, or ask an admin for a new one.',
   });
 }

@@ -50,7 +50,7 @@ async function untilServed(client: AgentClient, name: string, signal: AbortSigna
     servedS = view?.node == null ? 0 : servedS + 1;
     if (servedS === 0 && waitedS >= SERVED_WITHIN_S)
       throw new Fault(
-        errors['RN-UI-004'],
+        errors.pageNameUnusable,
         [`no node answers for ${name}.local`, ...(view?.problems ?? [])].join('; '),
         {
           effect: 'The page is turned on, and answers as soon as a node can serve it.',

@@ -1,8 +1,10 @@
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-UI-001': {
+  tokenFileUnusable: {
+    code: 'RN-UI-001',
     title: 'the token file cannot be used',
     why: 'It cannot be read or created, or the token is too short.',
     effect: 'The page was not served.',
@@ -10,7 +12,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-UI-002': {
+  pageOutOfDate: {
+    code: ERROR_CODE.pageOutOfDate,
     title: 'the page is out of date',
     why: 'The panel, button or plan no longer exists, or your role does not allow it.',
     effect: 'Nothing was changed.',
@@ -19,7 +22,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-UI-003': {
+  browserNotPaired: {
+    code: ERROR_CODE.browserNotPaired,
     title: 'the browser was not paired',
     why: 'The page is off, or the code has expired, was used or does not match.',
     effect: 'The browser has no access.',
@@ -27,7 +31,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
-  'RN-UI-004': {
+  pageNameUnusable: {
+    code: 'RN-UI-004',
     title: 'the page cannot be served under this name',
     why: 'Devices are paired under another name, or no node can answer for it.',
     effect: 'The page does not answer under this name.',
@@ -35,7 +40,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
-  'RN-UI-005': {
+  actionOutcomeUnknown: {
+    code: 'RN-UI-005',
     title: 'the outcome of an action is unknown',
     why: 'Another node serves the page now, or the browser was away for too long.',
     effect: 'The change may have been made, or may still be under way.',
@@ -43,7 +49,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
-  'RN-UI-020': {
+  cardSetupRefused: {
+    code: ERROR_CODE.cardSetupRefused,
     title: 'the card was not set up',
     why: 'It is already claimed, the code is wrong, the time has passed, or the name is in use.',
     effect: 'The card stays as it was.',

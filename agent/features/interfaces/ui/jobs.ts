@@ -35,7 +35,7 @@ class Job implements Browser {
     this.#changed.resolve(undefined);
     const signature = await Promise.race([promise, systemClock.sleep(UI_LIMITS.browserMsMax, { ref: false })]);
     if (signature !== undefined) return signature;
-    throw new Fault(errors['RN-UI-002'], 'the browser did not sign in time', { next: 'Answer it under Approvals.' });
+    throw new Fault(errors.pageOutOfDate, 'the browser did not sign in time', { next: 'Answer it under Approvals.' });
   };
 
   constructor(work: (browser: Browser) => Promise<Outcome>) {
@@ -69,7 +69,7 @@ export class Jobs {
 
   resume(id: string, signature: string | undefined): Promise<Outcome | Pending> {
     const job = this.#jobs.get(id);
-    if (job === undefined) throw new Fault(errors['RN-UI-005'], 'the page lost track of this change');
+    if (job === undefined) throw new Fault(errors.actionOutcomeUnknown, 'the page lost track of this change');
     return job.next(signature);
   }
 }

@@ -126,7 +126,7 @@ export class Pages {
       .flatMap(partsWithActions)
       .flatMap(({ actions = [] }) => actions)
       .find((each) => idOf(each) === id && this.#mayCall(each.method));
-    if (action === undefined) throw new Fault(errors['RN-UI-002'], 'this has changed since the page showed it');
+    if (action === undefined) throw new Fault(errors.pageOutOfDate, 'this has changed since the page showed it');
     return action;
   }
 
@@ -149,7 +149,7 @@ export class Pages {
   ): Promise<readonly PageBlock<Action>[]> {
     const found = this.#panels.find(({ id }) => id === panel);
     if (found === undefined)
-      throw new Fault(errors['RN-UI-002'], `there is no page "${panel}"`, { next: 'Choose one from the menu.' });
+      throw new Fault(errors.pageOutOfDate, `there is no page "${panel}"`, { next: 'Choose one from the menu.' });
     const { client } = this.#session;
     // Cancelling a call closes an operator's connection, so only streams, which may not end, are cancelled.
     const api: ApiCaller = {

@@ -28,7 +28,7 @@ export function recoveryKeyOf(code: string): string {
 export async function pageAddress(api: Api): Promise<string> {
   const { url } = await api.call('ui.status', {});
   if (url === null)
-    throw new Fault(errors['RN-UI-003'], 'the web page is off', { next: 'Run `robonet ui enable` first.' });
+    throw new Fault(errors.browserNotPaired, 'the web page is off', { next: 'Run `robonet ui enable` first.' });
   return (await api.call('ingress.list', {})).find(({ links }) => links.includes(url))?.links[0] ?? url;
 }
 
@@ -61,7 +61,7 @@ export async function receiveKey(api: Api, code: string, signal?: AbortSignal): 
   );
   // Every node can read the pairing ID, and could offer a key of its own.
   if (proof !== createHmac('sha256', code).update(key).digest('base64url'))
-    throw new Fault(errors['RN-UI-003'], 'a key was offered by someone who has not seen the code');
+    throw new Fault(errors.browserNotPaired, 'a key was offered by someone who has not seen the code');
   return key;
 }
 

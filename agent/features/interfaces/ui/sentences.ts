@@ -80,7 +80,7 @@ export async function runSentence(
   const button = await buttonFor(client, features, plan);
   if (button !== undefined) return perform(session, button, { values: {}, plan: confirm }, browser);
   if (plan.kind !== 'plan' || plan.id !== confirm)
-    throw new Fault(errors['RN-UI-002'], 'the plan has changed', { next: 'Plan the sentence again.' });
+    throw new Fault(errors.pageOutOfDate, 'the plan has changed', { next: 'Plan the sentence again.' });
   if (plan.needsConfirmation) session.record(plan.summary);
   const { answer, rows, request } = await client.call('language.run', { sentence, confirm }, { timeoutMs: 0 });
   const columns = [...new Set(rows.flatMap((row) => Object.keys(row)))];

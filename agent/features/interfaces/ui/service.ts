@@ -68,7 +68,7 @@ export function start(platform: Platform): Service<'ui'> {
         const name = chosen ?? before?.name ?? hostNameOf(platform.node.ownStatus().mesh?.name ?? '');
         const isNewName = name !== before?.name;
         if (before !== undefined && isNewName && hasDevices())
-          throw new Fault(errors['RN-UI-004'], `devices are paired with ${before.name}.local`, {
+          throw new Fault(errors.pageNameUnusable, `devices are paired with ${before.name}.local`, {
             next: 'List them with `robonet ui devices`, and revoke each with `robonet operator revoke NAME`.',
           });
         if (isNewName) await checkName(platform, name);
@@ -126,9 +126,9 @@ export function start(platform: Platform): Service<'ui'> {
 async function checkName(platform: Platform, name: string): Promise<void> {
   const next = 'Choose another name with `robonet ui enable --name NAME`.';
   if ((await platform.api.call('ingress.list', {})).some((each) => each.name === name))
-    throw new Fault(errors['RN-UI-004'], `${name}.local is already published`, { next });
+    throw new Fault(errors.pageNameUnusable, `${name}.local is already published`, { next });
   if (platform.members.list().some((member) => member.name.toLowerCase() === name))
-    throw new Fault(errors['RN-UI-004'], `${name}.local is the name of a node`, { next });
+    throw new Fault(errors.pageNameUnusable, `${name}.local is the name of a node`, { next });
 }
 
 function lazyHandler(

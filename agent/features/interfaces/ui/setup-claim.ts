@@ -34,7 +34,7 @@ export interface Claimant extends Visitor {
   readonly fingerprint: string;
 }
 
-const refusal = (message: string, next: string): Fault => new Fault(errors['RN-UI-020'], message, { next });
+const refusal = (message: string, next: string): Fault => new Fault(errors.cardSetupRefused, message, { next });
 
 const alreadyClaimed = (): Fault =>
   refusal('This machine is already claimed.', 'If that was not you, write its card again.');

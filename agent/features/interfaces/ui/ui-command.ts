@@ -82,7 +82,7 @@ function createToken(path: string): string {
     writeFileSync(path, `${token}\n`, { flag: 'wx', mode: 0o600 });
   } catch (error) {
     throw new Fault(
-      errors['RN-UI-001'],
+      errors.tokenFileUnusable,
       `cannot create ${path}: ${fileTrouble(error).replace('read it', 'write there')}`,
     );
   }
@@ -92,11 +92,11 @@ function createToken(path: string): string {
 function loadToken(path: string): string {
   const file = readTextFile(path, 1024);
   if (file.kind === 'problem' && file.missing) return createToken(path);
-  if (file.kind === 'problem') throw new Fault(errors['RN-UI-001'], `cannot read ${path}: ${file.why}`);
+  if (file.kind === 'problem') throw new Fault(errors.tokenFileUnusable, `cannot read ${path}: ${file.why}`);
   const token = file.text.trim();
   if (token.length < UI_LIMITS.tokenCharactersMin || !/^[!-~]+$/.test(token))
     throw new Fault(
-      errors['RN-UI-001'],
+      errors.tokenFileUnusable,
       `${path} must hold one word of at least ${UI_LIMITS.tokenCharactersMin} ASCII characters`,
     );
   return token;

@@ -4,6 +4,7 @@ import { access, constants, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -33,7 +34,7 @@ export async function ask(invocation: Invocation, context: VerbContext): Promise
   const utterances = utterancesOf(samples, surroundings.settings.pauseMs);
   if (utterances.length === 0)
     throw new Fault(
-      errors['RN-VOICE-002'],
+      errors.noSpeechFound,
       `${input} holds no speech in its ${(durationMs(samples) / 1_000).toFixed(1)} seconds`,
     );
 
@@ -67,7 +68,7 @@ export async function ask(invocation: Invocation, context: VerbContext): Promise
 }
 
 async function readAudio(path: string, signal: AbortSignal): Promise<Int16Array> {
-  const unusable = (why: string): Fault => new Fault(errors['RN-VOICE-001'], `${path} cannot be used: ${why}`);
+  const unusable = (why: string): Fault => new Fault(errors.audioFileUnusable, `${path} cannot be used: ${why}`);
   let bytes: Buffer;
   try {
     bytes = Buffer.concat(
@@ -75,7 +76,7 @@ async function readAudio(path: string, signal: AbortSignal): Promise<Int16Array>
     );
   } catch (error) {
     signal.throwIfAborted();
-    throw new Fault(errors['RN-VOICE-001'], `${path} cannot be read: ${messageOf(error)}`, {
+    throw new Fault(errors.audioFileUnusable, `${path} cannot be read: ${messageOf(error)}`, {
       next: 'Check the path and its permissions.',
     });
   }
@@ -87,7 +88,7 @@ async function readAudio(path: string, signal: AbortSignal): Promise<Int16Array>
 }
 
 function unwritable(path: string, error: unknown): Fault {
-  return new Fault('RN-CLI-001', `${path} cannot be written: ${messageOf(error)}`, {
+  return new Fault(ERROR_CODE.invalidCommandLine, `${path} cannot be written: ${messageOf(error)}`, {
     next: 'Give --out a file in a folder that you may write to.',
   });
 }

@@ -52,7 +52,7 @@ export async function addPhrase(invocation: Invocation, context: VerbContext): P
     ...challenge,
     ...COMMAND_NAMES.flatMap((name) => phrasesOf(name, current.language)).map(cleaned),
   ];
-  const invalid = (why: string, next: string): Fault => new Fault(errors['RN-VOICE-006'], why, { next });
+  const invalid = (why: string, next: string): Fault => new Fault(errors.invalidVoiceSetting, why, { next });
   if (cleaned(phrase) === '')
     throw invalid(`"${phrase}" has no word that can be recognised`, 'Spell the phrase as it sounds, in Latin letters.');
   if (reserved.includes(cleaned(phrase))) throw invalid(`"${phrase}" already has a meaning`, 'Choose another phrase.');
@@ -80,7 +80,7 @@ export async function removePhrase(invocation: Invocation, context: VerbContext)
   );
   const phrases = current.phrases.filter((each) => cleaned(each.phrase) !== cleaned(phrase));
   if (phrases.length === current.phrases.length)
-    throw new Fault(errors['RN-VOICE-006'], `there is no phrase "${phrase}"`, {
+    throw new Fault(errors.invalidVoiceSetting, `there is no phrase "${phrase}"`, {
       next: '`robonet voice settings` lists them.',
     });
   return configure(invocation, context, { phrases });

@@ -84,7 +84,7 @@ async function installAndCheck(
 
 async function install(packages: readonly string[], { output, signal }: VerbContext): Promise<void> {
   const failure = (why: string, next: string): Fault =>
-    new Fault(errors['RN-VOICE-003'], `${packages.join(', ')} must be installed, and ${why}`, { next });
+    new Fault(errors.noSpeechEngine, `${packages.join(', ')} must be installed, and ${why}`, { next });
   if (!hasProgram('apt-get'))
     throw failure('this system has no apt', 'Install them with your package manager, or attach a Wyoming server.');
   if (process.getuid?.() !== 0) throw failure('that needs root', 'Run this command again with sudo.');
@@ -116,7 +116,7 @@ async function checkSpeech(client: AgentClient, hasEngines: boolean, signal: Abo
         node: 'this machine, which runs no agent',
       };
   if (plainWords(heard.text) !== SAMPLE.text)
-    throw new Fault(errors['RN-VOICE-004'], `"${SAMPLE.text}" was recognised as "${heard.text}"`);
+    throw new Fault(errors.speechEngineFailed, `"${SAMPLE.text}" was recognised as "${heard.text}"`);
   return `a spoken sentence was recognised on ${heard.node}`;
 }
 
@@ -127,7 +127,7 @@ async function checkMicrophone(device: string, signal: AbortSignal): Promise<str
     () => heard.abort(),
     AbortSignal.any([signal, heard.signal, AbortSignal.timeout(DEVICE_MS_MAX)]),
   );
-  if (!heard.signal.aborted) throw new Fault(errors['RN-VOICE-005'], `the microphone "${device}" sends no audio`);
+  if (!heard.signal.aborted) throw new Fault(errors.audioDeviceUnusable, `the microphone "${device}" sends no audio`);
   return 'it records';
 }
 

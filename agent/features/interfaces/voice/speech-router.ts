@@ -48,7 +48,7 @@ export class SpeechRouter {
       });
       for await (const message of node.self ? this.serveRecognition(input, upload, signal) : messages)
         if (message !== null) return { ...message, node: node.name };
-      throw new Fault(errors['RN-VOICE-004'], `${node.name} sent no transcript`);
+      throw new Fault(errors.speechEngineFailed, `${node.name} sent no transcript`);
     });
   }
 
@@ -140,7 +140,7 @@ export class SpeechRouter {
   ): AsyncGenerator<null, Result> {
     const { name } = this.#platform.members.self();
     if (this.#running >= VOICE_LIMITS.concurrentRunsMax)
-      throw new Fault(errors['RN-VOICE-004'], `the speech engines of ${name} are busy`, { next: 'Try again.' });
+      throw new Fault(errors.speechEngineFailed, `the speech engines of ${name} are busy`, { next: 'Try again.' });
     const attempt = async (): Promise<Result> => {
       if (server !== undefined) {
         try {
@@ -152,7 +152,7 @@ export class SpeechRouter {
           if (builtIn === undefined || !isFault(error)) throw error;
         }
       }
-      if (builtIn === undefined) throw new Fault(errors['RN-VOICE-003'], `${name} has no speech engine`);
+      if (builtIn === undefined) throw new Fault(errors.noSpeechEngine, `${name} has no speech engine`);
       return builtIn();
     };
     this.#running += 1;
@@ -171,7 +171,7 @@ async function readBody(body: Chunks): Promise<Buffer> {
   for await (const chunk of body) {
     bytes = Buffer.concat([bytes, chunk]);
     if (bytes.length > BODY_BYTES_MAX)
-      throw new Fault(errors['RN-VOICE-001'], `the grammar and the audio exceed ${BODY_BYTES_MAX} bytes`);
+      throw new Fault(errors.audioFileUnusable, `the grammar and the audio exceed ${BODY_BYTES_MAX} bytes`);
   }
   return bytes;
 }
@@ -182,7 +182,7 @@ function parseBody(body: Buffer): { grammar: Grammar; samples: Int16Array } {
   try {
     grammar = JSON.parse(body.toString('utf8', 0, audioAt));
   } catch (error) {
-    throw new Fault(errors['RN-VOICE-001'], 'the body does not begin with a grammar', {
+    throw new Fault(errors.audioFileUnusable, 'the body does not begin with a grammar', {
       cause: error,
       next: 'Send the grammar as one line of JSON first.',
     });

@@ -261,7 +261,7 @@ async function load(path: string, features: readonly Feature[]): Promise<MeshFil
   if (source.kind === 'problem') throw invalid(`cannot read ${path}: ${source.why}`, 'Check the path.');
   const file = readMeshFile(source.text, await loadCatalog(features));
   if ('problems' in file)
-    throw new Fault(errors['RN-CONFIG-001'], formatProblems(path, file.problems), {
+    throw new Fault(errors.invalidSetting, formatProblems(path, file.problems), {
       next: 'Correct the file and apply it again.',
     });
   const twice = [...file.apps.keys()].find((name) => file.services.has(name));

@@ -54,7 +54,7 @@ async function takeUpload({ tasks, node }: Application, platform: Platform): Pro
     ? (await platform.use('secrets')).open(TASKS_LABEL, JSON.parse(bytes.toString()) as Envelope)
     : undefined;
   if (text === undefined)
-    throw new Fault(errors['RN-APPLY-001'], 'the uploaded files are missing or damaged', NOTHING_CHANGED);
+    throw new Fault(errors.applyNeedsAnotherRun, 'the uploaded files are missing or damaged', NOTHING_CHANGED);
   staging.remove(tasks, node);
   return JSON.parse(text);
 }

@@ -7,6 +7,7 @@ import * as z from 'zod';
 import { PLACING_FUNCTIONS } from '#agent/features/work/actions/public/placing-script.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { PACKAGES } from '#agent/platform/system/packages.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE } from '#core/time/time.ts';
@@ -50,7 +51,7 @@ const RESTART =
 const failureOf =
   (step: string) =>
   (cause: unknown): never => {
-    throw new Fault('RN-ACT-003', `${step}: ${messageOf(cause)}`, { cause });
+    throw new Fault(ERROR_CODE.approvedCommandFailed, `${step}: ${messageOf(cause)}`, { cause });
   };
 
 export function start(platform: Platform): Service<'apply'> {
@@ -84,7 +85,7 @@ export function start(platform: Platform): Service<'apply'> {
     const [code, output, errors] = await Promise.all([run.exited, text(run.stdout), text(run.stderr)]);
     if (code === 0) return output;
     const lines = `${output}${errors}`.trim().split('\n');
-    throw new Fault('RN-ACT-003', `${name}: ${lines.at(-1) || run.describeExit()}`);
+    throw new Fault(ERROR_CODE.approvedCommandFailed, `${name}: ${lines.at(-1) || run.describeExit()}`);
   };
 
   const apt = platform.machine.use(PACKAGES);
@@ -125,7 +126,8 @@ export function start(platform: Platform): Service<'apply'> {
         .catch(failureOf(name));
     }
     const missing = await missingOf(packages);
-    if (missing.length > 0) throw new Fault('RN-ACT-003', `apt did not install ${missing.join(', ')}`);
+    if (missing.length > 0)
+      throw new Fault(ERROR_CODE.approvedCommandFailed, `apt did not install ${missing.join(', ')}`);
     if (files.length === 0) return;
     for (const { path } of files) written.delete(path);
     record.writeJson([...written]);
@@ -159,10 +161,10 @@ export function start(platform: Platform): Service<'apply'> {
         try {
           const bytes = (await stat(path)).size > 2 * LIMITS.contentBytesMax ? undefined : await readFile(path);
           if (bytes === undefined || hash('sha256', bytes) !== manifest)
-            throw new Fault('RN-ACT-003', 'the upload is not the one that was approved');
+            throw new Fault(ERROR_CODE.approvedCommandFailed, 'the upload is not the one that was approved');
           const wanted = manifestSchema.parse(JSON.parse(bytes.toString()));
           if (!isSummaryOf(what, wanted))
-            throw new Fault('RN-ACT-003', 'the upload is not what the approvers were shown');
+            throw new Fault(ERROR_CODE.approvedCommandFailed, 'the upload is not what the approvers were shown');
           await provide(wanted);
           return `installed ${String(wanted.packages.length)} packages and wrote ${String(wanted.files.length)} files`;
         } finally {

@@ -130,7 +130,7 @@ async function deploy(
     const planned = await api.call('services.plan', { ...request, ifRevision: signed?.revision }, { signal });
     const unseen = linesOf(planned).filter((line) => confirmed?.includes(line) === false);
     if (unseen.length > 0)
-      throw new Fault(errors['RN-APPLY-001'], `the plan of ${name} has changed: ${unseen.join('; ')}`);
+      throw new Fault(errors.applyNeedsAnotherRun, `the plan of ${name} has changed: ${unseen.join('; ')}`);
     if (signed === undefined) context.emit({ kind: 'data', data: linesOf(planned) });
     return planned.revision;
   };
@@ -171,7 +171,7 @@ async function untilNodesFit(what: string, { input, signal }: Context, work: () 
       if (!isFaultAmong(error, [ERROR_CODE.noNodeMeetsRequirements, ERROR_CODE.invalidWorkflow])) throw error;
       if (systemClock.mono() < deadline) continue;
       if (error.code !== ERROR_CODE.noNodeMeetsRequirements) throw error;
-      throw new Fault('RN-TASK-001', error.message, {
+      throw new Fault(ERROR_CODE.noNodeMeetsRequirements, error.message, {
         effect: `The changes before ${what} were applied; it and the later ones were not.`,
       });
     }

@@ -241,7 +241,7 @@ export class Schedules {
       .call('workflows.apply', { definition, dryRun })
       .catch((error: unknown) => {
         if (!isFault(error, ERROR_CODE.invalidWorkflow)) throw error;
-        throw new Fault('RN-CLI-001', error.message.replace('triggers.0.cron', '--cron'), {
+        throw new Fault(ERROR_CODE.invalidCommandLine, error.message.replace('triggers.0.cron', '--cron'), {
           next: 'Give minute, hour, day, month and weekday, as in --cron "0 4 * * *".',
         });
       });

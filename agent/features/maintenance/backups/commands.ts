@@ -10,6 +10,7 @@ import {
   versionId,
 } from '#agent/features/storage/objects/public/options.ts';
 import type { CommandGroup, LoadFeatures } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -252,8 +253,9 @@ const restoreFor = (features: LoadFeatures): VerbSpec => ({
   run: async (typed, context) => {
     const named = typed.argument(0);
     if (named !== undefined && ((typed.text('app') ?? typed.text('volume')) !== undefined || typed.flag('missing')))
-      throw new Fault('RN-CLI-001', 'the name of an app excludes --app, --volume and --missing');
-    if (typed.text('files') === '') throw new Fault('RN-CLI-001', '--files needs the name of a file or folder');
+      throw new Fault(ERROR_CODE.invalidCommandLine, 'the name of an app excludes --app, --volume and --missing');
+    if (typed.text('files') === '')
+      throw new Fault(ERROR_CODE.invalidCommandLine, '--files needs the name of a file or folder');
     const invocation = typed.with([typed.text('files')], { app: named ?? typed.text('app') });
     if (invocation.flag('dismiss') || invocation.flag('cancel'))
       return (await import('./cli/dismiss-command.ts')).dismiss(invocation, context);
@@ -294,13 +296,13 @@ const storeRestoreFor = (features: LoadFeatures): VerbSpec => ({
       (['app', 'as', 'volume', 'on', 'keyFile'] as const).some((name) => invocation.text(name) !== undefined)
     )
       throw new Fault(
-        'RN-CLI-001',
+        ERROR_CODE.invalidCommandLine,
         '--app, --as, --volume, --generation, --missing, --key-file and --on need --from FOLDER',
       );
     const time = invocation.number('asOf');
     if (time !== undefined)
       return (await import('#agent/features/storage/objects/public/as-of.ts')).restoreAsOf(invocation, context, time);
-    if (invocation.flag('mirror')) throw new Fault('RN-CLI-001', '--mirror needs --as-of TIME');
+    if (invocation.flag('mirror')) throw new Fault(ERROR_CODE.invalidCommandLine, '--mirror needs --as-of TIME');
     return (await import('#agent/features/storage/objects/public/restore.ts')).restore(invocation, context);
   },
 });

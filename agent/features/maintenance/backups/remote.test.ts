@@ -38,7 +38,7 @@ const put = (content) => a.client.call('objects.put', { name: 'doc' }, { body: [
 const intercept = (handle) => {
   const { request } = Rclone.prototype;
   vi.spyOn(Rclone.prototype, 'request').mockImplementation(async function (...values) {
-    if (handle(...values) === 'fail') throw new Fault(errors['RN-BACKUP-005'], 'denied');
+    if (handle(...values) === 'fail') throw new Fault(errors.backupCredentialsRefused, 'denied');
     return request.apply(this, values);
   });
 };

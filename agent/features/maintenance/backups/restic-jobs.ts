@@ -4,6 +4,7 @@ import { accountedTo } from '#agent/platform/contract/activity.ts';
 import type { ApiContext, StreamContext } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE } from '#core/time/time.ts';
@@ -37,7 +38,7 @@ export async function* runJob(platform: Platform, job: Job, context: ApiContext)
   const { source } = job;
   const node = 'node' in source ? source.node : (await platform.use('volumes')).holderOf(source.service)?.node;
   if (node === undefined || !platform.members.online().some(({ aid }) => aid === node))
-    throw new Fault('RN-MESH-023', `${platform.members.get(node ?? '')?.name ?? 'its node'} is offline`);
+    throw new Fault(ERROR_CODE.noLinkToPeer, `${platform.members.get(node ?? '')?.name ?? 'its node'} is offline`);
   const { streams } = platform.as(principal);
   yield* streams.open(node, 'backups.restic-here', { ...job, isScheduled }, { signal, upload: body });
 }
@@ -87,7 +88,7 @@ async function installed(platform: Platform, mayInstall: boolean): Promise<Resti
   }
   if (restic.isInstalled()) return restic;
   const { name } = platform.members.self();
-  throw new Fault(errors['RN-BACKUP-020'], `${name} lacks restic`, {
+  throw new Fault(errors.resticUnavailable, `${name} lacks restic`, {
     next: `Run \`robonet image setup --on ${name}\`, or \`sudo apt install restic\` there.`,
   });
 }
@@ -101,6 +102,6 @@ async function* explained({ members }: Platform, requests: AsyncIterable<Uint8Ar
     yield* requests;
   } catch (cause) {
     if (isFault(cause)) throw cause;
-    throw new Fault(errors['RN-BACKUP-021'], `restic on ${members.self().name}: ${messageOf(cause)}`, { cause });
+    throw new Fault(errors.resticFailed, `restic on ${members.self().name}: ${messageOf(cause)}`, { cause });
   }
 }

@@ -4,6 +4,7 @@ import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/cont
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Problem, Service } from '#agent/platform/feature.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { ANY_NODE } from './model/keys.ts';
 import { newestCopyAt } from './model/newest-copy.ts';
@@ -66,7 +67,10 @@ export function restoreHandlers(parts: Parts): Handlers {
           (isFolder && !request.from.startsWith('/')) ||
           (request.app === undefined ? request.as : request.volume) !== undefined
         )
-          throw new Fault('RN-CLI-001', 'a folder must be absolute, `as` needs `app`, and `app` excludes `volume`');
+          throw new Fault(
+            ERROR_CODE.invalidCommandLine,
+            'a folder must be absolute, `as` needs `app`, and `app` excludes `volume`',
+          );
         // The node that the request came through decides whether its credentials count.
         const by = { ...adminOf(principal, session), node: principal.node };
         return asLines(planRestoreHere(parts, { request, key, verifies }, by, signal));
@@ -105,7 +109,7 @@ export async function restoreScheduled(
     while (events.at(-1)?.kind !== 'end');
   }
   const fault = faultIn(events);
-  if (fault !== undefined) throw new Fault(errors['RN-BACKUP-010'], fault.message);
+  if (fault !== undefined) throw new Fault(errors.appPartlyRestored, fault.message);
   return summary?.at ?? null;
 }
 
@@ -128,7 +132,7 @@ async function locate(
   known.sort((a, b) => rankOf(b) - rankOf(a) || copiedAt(b) - copiedAt(a) || ranAt(b) - ranAt(a));
   const path = from ?? known[0]?.path;
   if (path === undefined)
-    throw new Fault(errors['RN-BACKUP-004'], 'this mesh knows no backup', {
+    throw new Fault(errors.backupNotFound, 'this mesh knows no backup', {
       next: 'Add --from TARGET, and --key-file FILE if another mesh made it.',
     });
   if (isRemoteAddress(path, true)) {

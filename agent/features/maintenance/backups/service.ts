@@ -8,6 +8,7 @@ import { authorOf } from '#agent/features/storage/objects/public/author.ts';
 import { isAway } from '#agent/platform/operations/runner.ts';
 import { requireBackupKey } from '#agent/platform/remote/borrowed-keys.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import {
@@ -292,16 +293,22 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       },
       'backups.schedule': async ({ node, dryRun, ...settings }, { principal }) => {
         if (node === undefined && !isRemoteAddress(settings.path, true))
-          throw new Fault('RN-CLI-001', '--every needs the node that has the disk', { next: 'Add --on NODE.' });
+          throw new Fault(ERROR_CODE.invalidCommandLine, '--every needs the node that has the disk', {
+            next: 'Add --on NODE.',
+          });
         const {
           aid: host = ANY_NODE,
           name: hostName = ANY_NODE,
           access,
         } = node === undefined ? {} : members.find(node);
         if (access?.rights.work === false)
-          throw new Fault('RN-MESH-131', `${hostName} does not get the store's key, so it cannot make a backup`, {
-            next: `Run \`robonet node verify ${hostName}\`.`,
-          });
+          throw new Fault(
+            ERROR_CODE.operatorNotPermitted,
+            `${hostName} does not get the store's key, so it cannot make a backup`,
+            {
+              next: `Run \`robonet node verify ${hostName}\`.`,
+            },
+          );
         return { request: await registry.requestSchedule({ host, hostName, ...settings }, principal, dryRun) };
       },
       'backups.run': ({ node, ...input }, { principal, signal }) => {
@@ -309,10 +316,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         const isChosen = node !== undefined && schedule?.host !== ANY_NODE;
         const runner = isChosen ? node : schedule && scheduler.runnerOf(schedule);
         if (runner === undefined)
-          throw new Fault(
-            errors['RN-BACKUP-004'],
-            `no online node has a schedule and the credentials for ${input.path}`,
-          );
+          throw new Fault(errors.backupNotFound, `no online node has a schedule and the credentials for ${input.path}`);
         return platform.as(principal).rpc.call(runner, 'backups.run-here', input, { signal });
       },
       'backups.restore-app': ({ name, dryRun }, { principal }) => restoreApp(shared, name, dryRun, principal),
@@ -320,7 +324,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         const where = whereOf(place);
         const backup = registry.find(where);
         if (backup === undefined)
-          throw new Fault(errors['RN-BACKUP-004'], `no backup to ${where.path} on ${where.hostName} is known`);
+          throw new Fault(errors.backupNotFound, `no backup to ${where.path} on ${where.hostName} is known`);
         return { request: dryRun ? null : await registry.forget(where, principal) };
       },
     },

@@ -3,6 +3,7 @@ import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { changeInterfaces } from './public/changes.ts';
 import type { NodeInterfaces } from './public/schemas.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -43,6 +44,8 @@ function namesIn(lists: readonly string[]): InterfaceName[] {
   return [...words].map((word) => {
     const name = INTERFACES.find((each) => each === word);
     if (name !== undefined) return name;
-    throw new Fault('RN-CLI-001', `there is no interface "${word}"`, { next: `Use ${INTERFACES.join(', ')}.` });
+    throw new Fault(ERROR_CODE.invalidCommandLine, `there is no interface "${word}"`, {
+      next: `Use ${INTERFACES.join(', ')}.`,
+    });
   });
 }

@@ -9,6 +9,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { patient, progressLine, rethrowLocal } from '#agent/features/storage/objects/public/transfer.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { allowAgentWrites } from '#agent/service/writable-path.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -31,12 +32,16 @@ export async function disk(invocation: Invocation, context: VerbContext): Promis
   const isRemote = invocation.text('on') !== undefined;
   const isDevice = typed !== undefined && /^\/dev\/\w+$/.test(typed) && !isFolder(typed);
   if (modes.length > (typed === undefined ? 1 : 0))
-    throw new Fault('RN-CLI-001', 'give only one of a disk, --system, --resume and --cancel');
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'give only one of a disk, --system, --resume and --cancel');
   if (invocation.flag('replace') && typed === undefined && mode !== 'system')
-    throw new Fault('RN-CLI-001', '--replace needs a disk, a folder or --system');
-  if (invocation.flag('erase') && !isDevice) throw new Fault('RN-CLI-001', '--erase needs a disk, such as /dev/sda');
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--replace needs a disk, a folder or --system');
+  if (invocation.flag('erase') && !isDevice)
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--erase needs a disk, such as /dev/sda');
   if (isRemote && typed !== undefined && !isDevice)
-    throw new Fault('RN-CLI-001', 'with --on, name a disk, such as /dev/sda; choose a folder on the node itself');
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      'with --on, name a disk, such as /dev/sda; choose a folder on the node itself',
+    );
 
   const before = await list(invocation, context);
   if (mode === 'resume' || mode === 'cancel') return control(mode, before, invocation, context);

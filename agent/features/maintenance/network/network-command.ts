@@ -3,6 +3,7 @@ import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { changeNetwork } from './changes.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { readValue } from '#agent/lib/secrets/read-value.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -60,7 +61,7 @@ export function removeWifi(invocation: Invocation, context: VerbContext): Promis
 function nodesOf(invocation: Invocation): ChangeRequest['nodes'] {
   if (invocation.flag('all')) return 'all';
   if (invocation.texts('on').length > 0) return invocation.texts('on');
-  throw new Fault('RN-CLI-001', 'say which nodes to change', { next: 'Add --on NODE, or --all.' });
+  throw new Fault(ERROR_CODE.invalidCommandLine, 'say which nodes to change', { next: 'Add --on NODE, or --all.' });
 }
 
 function apply(request: ChangeRequest, invocation: Invocation, context: VerbContext): Promise<number> {

@@ -37,7 +37,7 @@ const steps: OperationSteps<ChangeInput, Observed, Step, Outcomes> = {
     if (trial.state !== 'kept')
       return {
         kind: 'stop',
-        fault: new Fault(errors['RN-NETWORK-002'], `${node.name} reverted the change: ${trial.text}`),
+        fault: new Fault(errors.networkSettingsReverted, `${node.name} reverted the change: ${trial.text}`),
       };
     const step = { finished: [...finished, { node: node.name, text: trial.text }] };
     return { kind: 'step', step, text: `finishing ${node.name}` };

@@ -2,6 +2,7 @@
 import { open, rm } from 'node:fs/promises';
 import { clientFor } from '#agent/cli/connection.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -16,7 +17,7 @@ export async function writeBundle(invocation: Invocation, { output, signal }: Ve
   const file = invocation.argument(0) ?? fileNameAt(systemClock.wall());
   const nodes = invocation.texts('on');
   const handle = await open(file, 'wx', 0o600).catch((error: unknown) => {
-    throw new Fault('RN-CLI-001', `${file} cannot be created: ${messageOf(error)}`, {
+    throw new Fault(ERROR_CODE.invalidCommandLine, `${file} cannot be created: ${messageOf(error)}`, {
       cause: error,
       next: 'Name a new file in a folder that you can write to.',
     });

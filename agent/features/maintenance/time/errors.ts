@@ -2,7 +2,8 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors, Fault } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-TIME-001': {
+  timeNotSet: {
+    code: 'RN-TIME-001',
     title: 'the time was not set',
     why: 'The time is implausible, or a node has a time server, runs in a container or has restarted meanwhile.',
     effect: 'That clock may still be wrong.',
@@ -12,4 +13,4 @@ export const errors = defineErrors({
   },
 });
 
-export const refusal = (text: string): Fault => new Fault(errors['RN-TIME-001'], text);
+export const refusal = (text: string): Fault => new Fault(errors.timeNotSet, text);

@@ -2,6 +2,7 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { parseMoment } from '#agent/cli/moment.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -33,7 +34,7 @@ export function timeOf(typed: string | undefined): Millis {
   if (typed === undefined || typed === 'now') return systemClock.wall();
   const moment = parseMoment(typed);
   if (moment.kind === 'value' && /\d-\d\d[T ]\d+:/.test(typed)) return moment.value;
-  throw new Fault('RN-CLI-001', `'${printable(typed)}' is not a date and time`, {
+  throw new Fault(ERROR_CODE.invalidCommandLine, `'${printable(typed)}' is not a date and time`, {
     next: 'Write both, as in "2027-03-01 14:30".',
   });
 }

@@ -4,6 +4,7 @@ import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import { defineChange, type Runner } from '#agent/platform/changes/change.ts';
 import { isTransient } from '#agent/platform/operations/rules.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { Release } from './install/release.ts';
@@ -61,7 +62,7 @@ export const pushEverywhere = defineChange({
 function refusal(release: Release, outdated: readonly Skipped[]): Fault {
   const isAnyOnline = outdated.some(({ node }) => node.self || node.liveness === 'up');
   return new Fault(
-    'RN-AGENT-028',
+    ERROR_CODE.releaseDownloadFailed,
     `no node can be updated to ${named(release)} now; ${outdated.map(skipping).join('; ')}`,
     {
       effect: 'Nothing was changed.',

@@ -9,6 +9,7 @@ import { noteRefusal, takePushed } from './install/pushed.ts';
 import { unpackRelease } from './install/release.ts';
 import { RELEASE_KEY_PATH } from './install/trusted-keys.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -29,7 +30,10 @@ export async function placePushed(): Promise<undefined> {
     replaceFile(signatureFile, utf8(offer.signature));
     const { release } = await unpackRelease({ file, signatureFile, keyFile: RELEASE_KEY_PATH }, fresh);
     if (release.build !== offer.build)
-      throw new Fault('RN-AGENT-024', `${file} is release ${release.version} (${release.build}), not the approved one`);
+      throw new Fault(
+        ERROR_CODE.releaseForAnotherMachine,
+        `${file} is release ${release.version} (${release.build}), not the approved one`,
+      );
     refuseOlder({ ...release, signedAt: signedAt(offer.signature) }, releaseInUse(STATE_DIRECTORY));
     placeRelease({ executable, stateDirectory: STATE_DIRECTORY, from: buildIdentity, to: release, expected });
   } catch (error) {

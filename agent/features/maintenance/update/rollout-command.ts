@@ -5,6 +5,7 @@ import { RELEASES_PREFIX } from '#agent/features/storage/objects/public/releases
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runChange, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -74,7 +75,7 @@ export function updateEverywhere(invocation: Invocation, context: VerbContext): 
 
 export function finalizeUpgrade(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   if (invocation.text('file') !== undefined || invocation.flag('everywhere') || invocation.flag('rollback'))
-    throw new Fault('RN-CLI-001', '--finalize is a separate step: update the nodes first');
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--finalize is a separate step: update the nodes first');
   return runChange(finalizeMesh, {}, invocation, context, { document: 'update-finalize' });
 }
 
@@ -84,7 +85,7 @@ function sourceOf(word: string | undefined): { readonly source?: Source; readonl
   const local = statSync(word, { throwIfNoEntry: false });
   if (local?.isFile() === true && local.size <= RELEASE_BYTES_MAX) return { upload: word };
   if (local === undefined && word.startsWith(RELEASES_PREFIX)) return { source: { file: word } };
-  throw new Fault('RN-CLI-001', `${word} is neither an address nor a release's archive`, {
+  throw new Fault(ERROR_CODE.invalidCommandLine, `${word} is neither an address nor a release's archive`, {
     next: `Give an address that begins with https:// or http://, or the file ${ARCHIVE_NAME}.`,
   });
 }

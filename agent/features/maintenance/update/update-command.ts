@@ -48,7 +48,7 @@ export async function updateAgent(invocation: Invocation, context: VerbContext):
   if (invocation.flag('everywhere'))
     return (await import('./rollout-command.ts')).updateEverywhere(invocation, context);
   if (file !== undefined && invocation.flag('rollback'))
-    throw new Fault('RN-CLI-001', '--file and --rollback cannot be used together');
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--file and --rollback cannot be used together');
   const executable = ownExecutable();
   const fresh = freshPath(executable);
   try {
@@ -224,7 +224,7 @@ function namesOf(holders: Candidate['holders']): readonly string[] {
 
 async function previous(executable: string): Promise<Found> {
   if (!takePrevious(executable))
-    throw new Fault('RN-AGENT-027', 'there is no previous release on this machine', {
+    throw new Fault(ERROR_CODE.cannotSelfUpdate, 'there is no previous release on this machine', {
       next: 'Install the release that you want with `sudo robonet update --file FILE`; add --downgrade if it is older.',
     });
   return {
@@ -241,7 +241,7 @@ async function previous(executable: string): Promise<Found> {
 function ownExecutable(): string {
   const executable = replaceableExecutable();
   if (!isThisProgram(executable))
-    throw new Fault('RN-AGENT-027', `this program is not the installed agent, ${executable}`, {
+    throw new Fault(ERROR_CODE.cannotSelfUpdate, `this program is not the installed agent, ${executable}`, {
       next: `Run the same command with ${executable}, or install this program: \`sudo robonet update --self\`.`,
     });
   return executable;

@@ -5,6 +5,7 @@ import { answering } from '#agent/api/answering.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { copyThisProgram, serviceExecutable } from '#agent/service/executable.ts';
 import { installPlan, perform, requireRoot } from '#agent/service/service.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -19,7 +20,9 @@ export async function upgradeAgent(invocation: Invocation, context: VerbContext)
   const { output, signal } = context;
   const executable = replaceableExecutable();
   if (!existsSync(executable))
-    throw new Fault('RN-AGENT-027', 'no agent is installed', { next: 'Run `sudo robonet agent install`.' });
+    throw new Fault(ERROR_CODE.cannotSelfUpdate, 'no agent is installed', {
+      next: 'Run `sudo robonet agent install`.',
+    });
   const client = createClient(SOCKET_PATH);
   const installed = await askRelease(executable, executable);
   // Release 0.1.0 ran its service from npm's folder, where npm replaces the file under the running agent.
@@ -56,10 +59,12 @@ export async function upgradeAgent(invocation: Invocation, context: VerbContext)
 /** Returns the path of the service's executable. Throws unless this process may replace it. */
 export function replaceableExecutable(): string {
   if (!buildIdentity.packaged)
-    throw new Fault('RN-AGENT-027', 'this agent runs from source', { next: 'Build it with `npm run build`.' });
+    throw new Fault(ERROR_CODE.cannotSelfUpdate, 'this agent runs from source', {
+      next: 'Build it with `npm run build`.',
+    });
   const executable = serviceExecutable();
   if (executable === packagedExecutablePath)
-    throw new Fault('RN-AGENT-027', 'this agent belongs to the Debian package robonet', {
+    throw new Fault(ERROR_CODE.cannotSelfUpdate, 'this agent belongs to the Debian package robonet', {
       next: 'Install the new package: `apt install ./robonet_….deb`.',
     });
   requireRoot();

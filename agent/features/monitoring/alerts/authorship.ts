@@ -11,6 +11,7 @@ import { type Dependant, dependsOn, type Holder } from '#agent/platform/authorit
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { RevertReport } from '#agent/platform/contract/revert.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
 import type { Entry } from '#mesh/store/types.ts';
@@ -99,7 +100,7 @@ function mayUseSecrets(platform: Platform, { revision, author, subject }: Stored
 export function actingFor(platform: Platform, receiver: Receiver): Platform {
   const stored = storedIn(platform);
   if (hasSecret(receiver) && (stored === undefined || !mayUseSecrets(platform, stored)))
-    throw new Fault('RN-MESH-131', 'sending its secret was not approved', { next: ADOPT.next });
+    throw new Fault(ERROR_CODE.operatorNotPermitted, 'sending its secret was not approved', { next: ADOPT.next });
   return platform.as(platform.authority.ofAuthor(stored?.author, stored?.subject ?? '', 'alert receiver'));
 }
 
@@ -163,7 +164,7 @@ export class Authorship {
       (raw) => JSON.stringify(settingsIn(raw) ?? current) !== JSON.stringify(current),
     );
     if (previous !== undefined) return fromStored(storedSettings.parse(previous));
-    throw new Fault(errors['RN-ALERT-002'], 'this node has no earlier alert rules', {
+    throw new Fault(errors.alertRuleNotFound, 'this node has no earlier alert rules', {
       next: 'Run the command on a node that was a member when they were applied. An empty file returns to the built-in rules.',
     });
   }

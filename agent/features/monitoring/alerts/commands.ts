@@ -3,6 +3,7 @@ import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent } from '#agent/cli/options.ts';
 import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -71,7 +72,8 @@ const verbs: readonly VerbSpec[] = [
       async () => (await import('./public/changes.ts')).silence,
       (invocation) => {
         const forMs = invocation.number('for') ?? HOUR;
-        if (forMs < MINUTE || forMs > 365 * DAY) throw new Fault('RN-CLI-001', '--for must be between 1m and 365d');
+        if (forMs < MINUTE || forMs > 365 * DAY)
+          throw new Fault(ERROR_CODE.invalidCommandLine, '--for must be between 1m and 365d');
         return { rule: invocation.argument(0), node: invocation.text('on'), forMs };
       },
       {

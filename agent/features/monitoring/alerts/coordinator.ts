@@ -68,7 +68,7 @@ export class Coordinator {
     await this.#ensureCoordinating();
     const alert = this.#store.get(id);
     if (alert === undefined || (by !== null && !canAcknowledge(alert)))
-      throw new Fault(errors['RN-ALERT-002'], `alert ${id} is not firing`);
+      throw new Fault(errors.alertRuleNotFound, `alert ${id} is not firing`);
     const acknowledged = { ...alert, acknowledgedBy: by, unsigned, hasNews: false };
     this.#store.set(acknowledged);
     await this.run();
@@ -95,7 +95,7 @@ export class Coordinator {
     if (this.#store.get(id) === undefined) {
       if (this.#store.list().filter(({ pending }) => Object.keys(pending).length > 0).length >= LIMITS.historyMax)
         throw new Fault(
-          errors['RN-ALERT-003'],
+          errors.alertsUnavailable,
           `${String(LIMITS.historyMax)} notifications are already waiting for delivery`,
         );
       this.#store.set(alert);
@@ -110,7 +110,7 @@ export class Coordinator {
 
   async #ensureCoordinating(): Promise<void> {
     await this.run();
-    if (this.#role === 'none') throw new Fault(errors['RN-ALERT-003'], 'the leader has changed');
+    if (this.#role === 'none') throw new Fault(errors.alertsUnavailable, 'the leader has changed');
   }
 
   async #round(): Promise<void> {

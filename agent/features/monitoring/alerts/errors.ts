@@ -2,7 +2,8 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-ALERT-001': {
+  alertRulesRefused: {
+    code: 'RN-ALERT-001',
     title: 'the alert rules were refused',
     why: 'The file cannot be read, or a rule or receiver in it is invalid.',
     effect: 'The previous rules stay in effect.',
@@ -10,7 +11,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-ALERT-002': {
+  alertRuleNotFound: {
+    code: 'RN-ALERT-002',
     title: 'the alert, rule or silence does not exist',
     why: 'The name or id is mistyped, or it has ended.',
     effect: 'Nothing was changed.',
@@ -19,7 +21,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-ALERT-003': {
+  alertsUnavailable: {
+    code: 'RN-ALERT-003',
     title: 'alerts cannot take the request now',
     why: 'This node is in no mesh, the mesh is electing a leader, or a limit is reached.',
     effect: 'Nothing was changed or sent.',

@@ -18,7 +18,7 @@ type TestResult = OutputOf<Api['alerts.notify']> & OutputOf<Api['alerts.deliveri
 export async function settingsIn(api: ApiCaller, path: string, text: string): Promise<AlertSettings> {
   const metrics = text.includes('robonet_plugin') ? await api.call('plugins.metrics', {}) : [];
   const reading = readRulesFile(text, (await api.call('status', {})).nodes, metrics.filter(isPluginMetric));
-  if ('problems' in reading) throw new Fault(errors['RN-ALERT-001'], formatProblems(path, reading.problems));
+  if ('problems' in reading) throw new Fault(errors.alertRulesRefused, formatProblems(path, reading.problems));
   return reading.settings;
 }
 

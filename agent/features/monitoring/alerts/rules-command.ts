@@ -46,7 +46,7 @@ export async function showRules(invocation: Invocation, { output, signal }: Verb
 export async function applyFile(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const path = invocation.argument(0) ?? '';
   const file = readTextFile(path, LIMITS.fileBytesMax);
-  if (file.kind === 'problem') throw new Fault(errors['RN-ALERT-001'], `cannot read ${path}: ${file.why}`);
+  if (file.kind === 'problem') throw new Fault(errors.alertRulesRefused, `cannot read ${path}: ${file.why}`);
   const settings = await settingsIn(clientFor(invocation), path, file.text);
   return runChange(applyRules, { settings }, invocation, context, SHOWING_RULES);
 }

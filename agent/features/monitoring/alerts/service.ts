@@ -72,7 +72,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
     call: (aid: string) => Promise<Result>,
   ): Promise<Result> => {
     if (platform.node.ownStatus().mesh === null)
-      throw new Fault(errors['RN-ALERT-003'], 'this node belongs to no mesh');
+      throw new Fault(errors.alertsUnavailable, 'this node belongs to no mesh');
     for (let attempt = 1; ; attempt += 1) {
       mesh.refresh();
       try {
@@ -82,7 +82,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
         mesh.refresh();
         if (!isFault(error) || asked === mesh.coordinator?.aid) throw error;
       }
-      if (attempt === COORDINATOR_ATTEMPTS) throw new Fault(errors['RN-ALERT-003'], 'no node coordinates alerts');
+      if (attempt === COORDINATOR_ATTEMPTS) throw new Fault(errors.alertsUnavailable, 'no node coordinates alerts');
       await systemClock.sleep(SECOND / 2, { signal });
     }
   };
@@ -114,16 +114,16 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
           (each) => canAcknowledge(each) && (each.rule === reference || each.id === reference),
         );
         if (alert === undefined)
-          throw new Fault(errors['RN-ALERT-002'], `no firing alert has the id or rule '${reference}'`);
+          throw new Fault(errors.alertRuleNotFound, `no firing alert has the id or rule '${reference}'`);
         const by = fixedName(principal) ?? members.self().name;
         return view(dryRun ? alert : await mark(alert.id, by, { principal, signal }));
       },
       'alerts.silence': async ({ rule = null, node, forMs, dryRun }, { principal }) => {
         const known = [...rulesOf(store.settings).map(({ name }) => name), ...store.list().map((alert) => alert.rule)];
         if (rule !== null && !known.includes(rule))
-          throw new Fault(errors['RN-ALERT-002'], `there is no rule '${rule}'`);
+          throw new Fault(errors.alertRuleNotFound, `there is no rule '${rule}'`);
         if (activeSilences().length >= LIMITS.silencesMax)
-          throw new Fault(errors['RN-ALERT-003'], `there are already ${String(LIMITS.silencesMax)} silences`);
+          throw new Fault(errors.alertsUnavailable, `there are already ${String(LIMITS.silencesMax)} silences`);
         const id = randomBytes(4).toString('hex');
         const silence = {
           rule,
@@ -145,7 +145,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
       },
       'alerts.unsilence': async ({ id, dryRun }, { principal }) => {
         const silence = activeSilences().find((each) => each.id === id);
-        if (silence === undefined) throw new Fault(errors['RN-ALERT-002'], `there is no silence '${id}'`);
+        if (silence === undefined) throw new Fault(errors.alertRuleNotFound, `there is no silence '${id}'`);
         await authorship.endSilence(id, principal, dryRun);
         return silenceView(silence);
       },
@@ -154,7 +154,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
       'alerts.deliveries': async ({ id }) => {
         if (mesh.hasLeader) await store.sync();
         const alert = (await current()).find((each) => each.id === id);
-        if (alert === undefined) throw new Fault(errors['RN-ALERT-002'], `there is no alert '${id}'`);
+        if (alert === undefined) throw new Fault(errors.alertRuleNotFound, `there is no alert '${id}'`);
         return { pending: pendingOf(alert, store.settings) };
       },
       'alerts.rules': async () => {
@@ -192,7 +192,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
       'alerts.relay': ({ receiver: key, alert, reached }) => {
         const receiver = store.settings.receivers.find((each) => receiverKey(each) === key);
         if (receiver === undefined)
-          throw new Fault(errors['RN-ALERT-002'], 'this node does not know that receiver yet');
+          throw new Fault(errors.alertRuleNotFound, 'this node does not know that receiver yet');
         return sendHere(platform, receiver, { ...alert, nodes: [...alert.nodes] }, reached);
       },
       'alerts.unsaved': () => store.unsaved,

@@ -2,7 +2,8 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-TRACE-001': {
+  traceNotFound: {
+    code: 'RN-TRACE-001',
     title: 'there is no trace for this id',
     why: 'The id is mistyped or ambiguous, or the nodes have dropped its steps. They keep the latest 2,000 until they restart.',
     effect: 'Nothing was changed.',

@@ -3,6 +3,7 @@ import type { Api, Declared, OutputOf, ParsedInputOf } from '#agent/platform/con
 import type { Platform } from '#agent/platform/feature.ts';
 import { outputOf } from '#agent/platform/sandbox/execution.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { LOG_LIMITS as LIMITS } from './public/limits.ts';
@@ -82,7 +83,7 @@ export async function readJournal(
   const { code, stdout, stderr } = await outputOf(['journalctl', ...words], RESPONSE_MS);
   if (code !== 0)
     throw new Fault(
-      'RN-TASK-010',
+      ERROR_CODE.queryUnanswerable,
       code === null && stderr.includes('ENOENT') ? 'it has no systemd journal' : `journalctl failed: ${stderr.trim()}`,
     );
   const found = stdout.split('\n').flatMap((json): JournalLine[] => {

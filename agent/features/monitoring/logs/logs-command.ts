@@ -2,6 +2,7 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { logLevels } from '#core/log/log.ts';
@@ -32,7 +33,10 @@ function selectionOf(invocation: Invocation): {
   const from = invocation.number('since');
   const to = invocation.number('until');
   if (from !== undefined && to !== undefined && from > to)
-    throw new Fault('RN-CLI-001', `--since (${formatLocal(from)}) is after --until (${formatLocal(to)})`);
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      `--since (${formatLocal(from)}) is after --until (${formatLocal(to)})`,
+    );
   return { from, to, nodes: invocation.texts('on'), limit: invocation.number('limit') };
 }
 

@@ -32,7 +32,7 @@ export async function trace(platform: Platform, id: string, signal: AbortSignal)
       steps.push({ ...span, ...unfinished, node, peer: peer && nameOf(peer), at: startedAt, slowest: false });
     }
   });
-  if (ids.size > 1) throw new Fault(errors['RN-TRACE-001'], `${String(ids.size)} ids begin with ${id}`);
+  if (ids.size > 1) throw new Fault(errors.traceNotFound, `${String(ids.size)} ids begin with ${id}`);
   const unreachable = silent.map(({ name }) => name);
 
   // A step that waits for another node is not chosen as the slowest, because that node's own steps explain it.
@@ -63,7 +63,7 @@ export async function trace(platform: Platform, id: string, signal: AbortSignal)
   );
   if (steps.length === 0)
     throw new Fault(
-      errors['RN-TRACE-001'],
+      errors.traceNotFound,
       `no node has a trace of ${id}${unreachable.length > 0 ? `; no answer from ${unreachable.join(', ')}` : ''}`,
     );
   return {

@@ -1,5 +1,6 @@
 /** `robonet metrics`. */
 import { clientFor } from '#agent/cli/connection.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { Output } from '#core/node/command-line/output.ts';
@@ -39,7 +40,7 @@ export async function showMetrics(invocation: Invocation, context: VerbContext):
   }
   const sinceMs = invocation.number('since') ?? HOUR;
   if (sinceMs < MINUTE || sinceMs > LIMITS.rollupsKeptMs)
-    throw new Fault('RN-CLI-001', '--since must be between 1m and 30d', {
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--since must be between 1m and 30d', {
       next: 'For longer retention, scrape the nodes with Prometheus.',
     });
   const chosen = invocation.texts('metric').map(metricNamed);
@@ -80,7 +81,7 @@ function metricNamed(text: string): SeriesName {
   if (isPluginMetric(text)) return text;
   const name = METRIC_NAMES.find((each) => each === text.toLowerCase().replaceAll('-', '_'));
   if (name === undefined)
-    throw new Fault('RN-CLI-001', `there is no metric '${text}'`, {
+    throw new Fault(ERROR_CODE.invalidCommandLine, `there is no metric '${text}'`, {
       next: `Use one of ${METRIC_NAMES.join(', ')}, or a plugin's metric as \`robonet metrics\` lists it.`,
     });
   return name;

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { findNode } from '#agent/cli/find-node.ts';
 import { defineChange } from '#agent/platform/changes/change.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -22,11 +23,11 @@ export const verifyNode = defineChange({
     requireRightsEntries(status);
     const { aid, name, fingerprint, access } = findNode(status, input.node);
     if (!status.self.voter && status.self.access?.admission !== 'verified')
-      throw new Fault('RN-MESH-030', `${status.self.name} is not verified itself`, {
+      throw new Fault(ERROR_CODE.nodeNotPermitted, `${status.self.name} is not verified itself`, {
         next: `Run \`robonet node verify ${name}\` on a verified member or a voter.`,
       });
     if (access?.suspended != null)
-      throw new Fault('RN-MESH-030', `${name} cannot be verified: ${access.remedy ?? access.suspended}`);
+      throw new Fault(ERROR_CODE.nodeNotPermitted, `${name} cannot be verified: ${access.remedy ?? access.suspended}`);
     await api.call('access.verify', { node: aid, dryRun: true });
     return { steps: [`verify ${name} (${fingerprint})`], resolved: { aid, name, fingerprint } };
   },
@@ -56,7 +57,7 @@ export const allowNode = defineChange({
     requireRightsEntries(status);
     const { aid, name, fingerprint } = findNode(status, node);
     if (grants.length > 0 && (await api.call('policy', {})).rights === 'strict')
-      throw new Fault('RN-MESH-030', 'the strict policy ties all rights to trust', {
+      throw new Fault(ERROR_CODE.nodeNotPermitted, 'the strict policy ties all rights to trust', {
         next: 'First run `robonet policy rights admission`.',
       });
     return { steps: [`request approval that ${grantText(name, grants)}`], resolved: { aid, name, fingerprint } };
@@ -109,7 +110,7 @@ export const policyNamed = (typed: string): (typeof RIGHTS_POLICIES)[number] => 
 export const admissionNamed = (typed: string): (typeof ADMISSION_MODES)[number] => oneOf(typed, ADMISSION_MODES);
 
 function requireRightsEntries({ mesh }: Pick<StatusView, 'mesh'>): void {
-  if (mesh === null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
+  if (mesh === null) throw new Fault(ERROR_CODE.notInMesh, 'this node belongs to no mesh');
   const refusal = versionRefusal(mesh.version ?? 1, 2, 'changing rights');
   if (refusal !== undefined) throw new Fault(refusal.code, refusal.text);
 }
@@ -119,7 +120,7 @@ function oneOf<Word extends string>(typed: string, words: readonly Word[]): Word
   if (word !== undefined) return word;
   const suggestion = nearest(typed, words);
   throw new Fault(
-    'RN-CLI-001',
+    ERROR_CODE.invalidCommandLine,
     `'${printable(typed)}' is not one of ${words.join(', ')}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
   );
 }

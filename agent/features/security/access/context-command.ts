@@ -2,6 +2,7 @@
 import { membersSeen } from '#agent/api/remote.ts';
 import { selectContext } from '#agent/cli/select-context.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -42,11 +43,12 @@ export async function saveContext(invocation: Invocation, context: VerbContext):
   const { output, env, signal } = context;
   const host = invocation.argument(0) ?? '';
   const address = parseAddress(host, MESH_PORT);
-  if (address === undefined) throw new Fault('RN-CLI-001', `'${printable(host)}' is not HOST or HOST:PORT`);
+  if (address === undefined)
+    throw new Fault(ERROR_CODE.invalidCommandLine, `'${printable(host)}' is not HOST or HOST:PORT`);
   const typed = invocation.text('fingerprint');
   const expected = parseFingerprint(typed ?? '');
   if (typed !== undefined && expected === undefined)
-    throw new Fault('RN-CLI-001', 'a fingerprint has 16 characters, as in K7QM-2XWD-P4RT-A6ZB');
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'a fingerprint has 16 characters, as in K7QM-2XWD-P4RT-A6ZB');
   const { contexts } = readContexts(env);
   const meshOf = (aid: string): string | undefined =>
     contexts.find(({ members }) => members.some((member) => member.aid === aid))?.meshId;
@@ -54,7 +56,7 @@ export async function saveContext(invocation: Invocation, context: VerbContext):
     if (expected !== undefined) return fingerprintOf(aid) === expected;
     if (meshOf(aidText(aid)) !== undefined) return true;
     throw new Fault(
-      'RN-MESH-132',
+      ERROR_CODE.nodeNotKnownMember,
       `${host} has the fingerprint ${fingerprintOf(aid)}, which this computer has not seen before`,
     );
   };
@@ -62,7 +64,7 @@ export async function saveContext(invocation: Invocation, context: VerbContext):
     (error: unknown) => {
       throw isFault(error)
         ? error
-        : new Fault('RN-AGENT-001', `cannot reach ${host}: ${messageOf(error)}`, {
+        : new Fault(ERROR_CODE.agentNotRunning, `cannot reach ${host}: ${messageOf(error)}`, {
             next: 'Check the address, or name another member.',
           });
     },
@@ -70,7 +72,7 @@ export async function saveContext(invocation: Invocation, context: VerbContext):
   result.channel.destroy();
   const { mesh, operator } = result;
   if (expected === undefined && meshOf(result.aid) !== mesh.id)
-    throw new Fault('RN-MESH-132', `${host} now belongs to another mesh`);
+    throw new Fault(ERROR_CODE.nodeNotKnownMember, `${host} now belongs to another mesh`);
   const run = (): undefined => {
     const name = addContext(env, mesh, membersSeen(result));
     updateContexts(env, () => ({ current: name }));

@@ -50,7 +50,7 @@ export const revokeOperator = defineChange({
     const operators = await api.call('approvals.operators', {});
     const operator = operators.find(({ name, key }) => name === typed || key === typed);
     if (operator === undefined)
-      throw new Fault('RN-MESH-020', `no operator is named '${printable(typed)}'`, {
+      throw new Fault(ERROR_CODE.unknownMember, `no operator is named '${printable(typed)}'`, {
         next: '`robonet operator list` shows them.',
       });
     requireQuorum(await api.call('status', {}));

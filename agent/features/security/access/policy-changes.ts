@@ -5,6 +5,7 @@ import { contract as approvals } from '#agent/features/cluster/approvals/contrac
 import { shortId } from '#agent/features/cluster/approvals/public/approval.ts';
 import { defineChange } from '#agent/platform/changes/change.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -82,13 +83,13 @@ export const drillApproval = defineChange({
 /** Reads the arguments of `policy quorum`. */
 export function quorumIn(typed: string, count: string): QuorumRule {
   if (!/^(?:\d{1,3}|default)$/.test(count))
-    throw new Fault('RN-CLI-001', `'${count}' is neither a number of voters nor "default"`);
+    throw new Fault(ERROR_CODE.invalidCommandLine, `'${count}' is neither a number of voters nor "default"`);
   const command = commandNameOf(typed);
   if (command !== undefined) return { command, quorum: count === 'default' ? null : Number(count) };
   const known = [LOG_QUORUM, ADMIN_QUORUM, ...new Set(OPERATIONS.flatMap(({ name, risk }) => [name, risk]))];
   const suggestion = nearest(typed, known);
   throw new Fault(
-    'RN-MESH-075',
+    ERROR_CODE.unknownCommandClass,
     `unknown command or class '${printable(typed)}'${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`,
   );
 }

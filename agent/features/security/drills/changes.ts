@@ -58,7 +58,7 @@ async function waitForReport(id: string, { api, signal }: Runner): Promise<Repor
       if (!isFault(error) || signal.aborted) throw error;
     }
   }
-  throw new Fault(errors['RN-DRILL-002'], 'the drill sent no report in time');
+  throw new Fault(errors.drillReportMissing, 'the drill sent no report in time');
 }
 
 export const changes = [injectFault];

@@ -2,7 +2,8 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-DRILL-001': {
+  drillCannotRun: {
+    code: 'RN-DRILL-001',
     title: 'the failure drill cannot run now',
     why: 'A failure drill needs a mesh with a leader, a second node to observe, and a way to undo its fault. Only one runs at a time.',
     effect: 'No fault was injected.',
@@ -11,7 +12,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.unavailable,
   },
-  'RN-DRILL-002': {
+  drillReportMissing: {
+    code: 'RN-DRILL-002',
     title: 'the failure drill sent no report',
     why: 'The observing node failed, or the mesh has not regained its quorum.',
     effect: 'The fault has ended by itself.',

@@ -21,14 +21,14 @@ export function planDrill(status: StatusView, fault: FaultName, chosen?: NodeVie
   const node = chosen ?? nodes.find(({ leader }) => leader);
   const margin = quorumMargin(status) ?? -1;
   if (mesh === null || node === undefined || margin < 0)
-    throw new Fault(errors['RN-DRILL-001'], 'the mesh has no leader');
-  if (!node.self && node.liveness !== 'up') throw new Fault(errors['RN-DRILL-001'], `${node.name} is ${node.liveness}`);
+    throw new Fault(errors.drillCannotRun, 'the mesh has no leader');
+  if (!node.self && node.liveness !== 'up') throw new Fault(errors.drillCannotRun, `${node.name} is ${node.liveness}`);
   const others = nodes.filter(
     ({ aid, self, liveness, access }) =>
       aid !== node.aid && (self || liveness === 'up') && access?.rights.host === true,
   );
   const observer = others.find(({ self }) => self) ?? others.find(({ voter }) => voter) ?? others[0];
-  if (observer === undefined) throw new Fault(errors['RN-DRILL-001'], 'no second node is online to observe the drill');
+  if (observer === undefined) throw new Fault(errors.drillCannotRun, 'no second node is online to observe the drill');
 
   const losesQuorum = node.voter && margin === 0 && fault !== 'slow-disk';
   const electionMs = TIMING_PROFILES[mesh.timing].electionMsMax + 700;

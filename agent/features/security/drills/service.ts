@@ -16,7 +16,7 @@ export function start(platform: Platform): Service<'drills'> {
   let timer: NodeJS.Timeout | undefined;
   let isObserving = false;
   const refuseSecond = (): void => {
-    if (timer !== undefined || isObserving) throw new Fault(errors['RN-DRILL-001'], 'another drill is running');
+    if (timer !== undefined || isObserving) throw new Fault(errors.drillCannotRun, 'another drill is running');
   };
 
   const inject = (fault: FaultName): void => {
@@ -55,7 +55,7 @@ export function start(platform: Platform): Service<'drills'> {
         refuseSecond();
         if (fault === 'kill-leader' && process.env['NOTIFY_SOCKET'] === undefined && supervisorPid() !== process.ppid)
           throw new Fault(
-            errors['RN-DRILL-001'],
+            errors.drillCannotRun,
             `nothing would restart the agent on ${members.self().name}; start it with \`robonet agent start\``,
           );
         await rpc.call(observer, 'drills.observe', { id, fault });

@@ -49,7 +49,7 @@ const secrets: StateKind<z.infer<typeof saved>> = {
     // Refuse a different value of the secret: later backups reuse the blob, so a wrong value under this id would stay
     // in them.
     if (platform.store.at('approved/', envelope).local.get(name)?.value.ephemeralKey !== ephemeralKey)
-      throw new Fault(errors['RN-SECRET-001'], `${platform.members.self().name} has another version of it`);
+      throw new Fault(errors.secretNotFound, `${platform.members.self().name} has another version of it`);
     yield Buffer.from(await service.read(name, 'the backup', { allowStale: true, isUse: false }));
   },
   isLost: ({ nodes: readers }, nodes) => readers !== null && !nodes.some(({ name }) => readers.includes(name)),

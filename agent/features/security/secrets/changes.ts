@@ -16,7 +16,7 @@ export async function findSecret(api: ApiCaller, name: string): Promise<SecretVi
     secrets.map((each) => each.name),
   );
   throw new Fault(
-    errors['RN-SECRET-001'],
+    errors.secretNotFound,
     `no secret is called '${printable(name)}'${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
   );
 }

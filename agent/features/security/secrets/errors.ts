@@ -1,8 +1,10 @@
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-SECRET-001': {
+  secretNotFound: {
+    code: 'RN-SECRET-001',
     title: 'the secret does not exist',
     why: 'It was never set, or it has been revoked.',
     effect: 'Nothing was started or changed.',
@@ -11,7 +13,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-SECRET-002': {
+  secretNotReadable: {
+    code: ERROR_CODE.secretNotReadable,
     title: 'the node may not read the secret',
     why: 'A secret is encrypted only for the nodes chosen when it was set. A node must be named, be allowed secrets, or have reached trust level T2.',
     effect: 'Nothing was started or changed.',

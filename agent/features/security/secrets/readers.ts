@@ -36,7 +36,7 @@ export async function collectReaders(
   const allowed = await Promise.all(nodes.map(isAllowed));
   const refused = nodes.filter((_, index) => allowed[index] !== true).map(({ name }) => name);
   if (refused.length > 0)
-    throw new Fault(errors['RN-SECRET-002'], `not trusted with secrets yet: ${refused.join(', ')}`, {
+    throw new Fault(errors.secretNotReadable, `not trusted with secrets yet: ${refused.join(', ')}`, {
       next:
         areNamed || isStrict
           ? `See \`robonet trust ${refused[0] ?? ''}\`.`
@@ -49,7 +49,7 @@ export async function collectReaders(
       } catch (error) {
         const key = known.find((reader) => reader.aid === aid)?.key;
         if (key !== undefined) return { aid, name, key };
-        throw new Fault(errors['RN-SECRET-002'], `${name} did not give its key: ${messageOf(error)}`, {
+        throw new Fault(errors.secretNotReadable, `${name} did not give its key: ${messageOf(error)}`, {
           next: 'A node must be online for its first secret. Start it, or name the others with --on.',
         });
       }

@@ -2,6 +2,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -16,15 +17,19 @@ import { readValue } from '#agent/lib/secrets/read-value.ts';
 export async function set(invocation: Invocation, context: VerbContext): Promise<number> {
   const { signal } = context;
   if (invocation.arguments.length > 1)
-    throw new Fault('RN-CLI-001', 'the value of a secret cannot be an argument', {
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'the value of a secret cannot be an argument', {
       next: 'Remove it from your shell history. Type it at the prompt, pipe it, or use --file.',
     });
   const client = clientFor(invocation);
   const name = invocation.argument(0) ?? '';
   if (appOfSecret(name) !== undefined)
-    throw new Fault('RN-CLI-001', `${name} holds all private values of an app, which could not start with one value`, {
-      next: `Instead, ${howToReplace(name)}.`,
-    });
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      `${name} holds all private values of an app, which could not start with one value`,
+      {
+        next: `Instead, ${howToReplace(name)}.`,
+      },
+    );
   const readers = await client.call(
     'secrets.readers',
     { name, nodes: invocation.texts('on'), all: invocation.flag('all') },

@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import * as z from 'zod';
 import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { DamageError } from '#agent/platform/state/state-file.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
@@ -67,14 +68,14 @@ export function start(platform: Platform): Service<'secrets'> {
   const read: Secrets['read'] = async (name, dependant, { allowStale = false, isUse = true } = {}) => {
     const entry = allowStale ? secrets.local.get(name) : await secrets.get(name);
     if (entry === undefined)
-      throw new Fault(errors['RN-SECRET-001'], `${dependant} needs the secret ${name}, which was revoked or never set`);
+      throw new Fault(errors.secretNotFound, `${dependant} needs the secret ${name}, which was revoked or never set`);
     const self = members.self();
     const value = readers(name).includes(self.aid)
       ? unseal(name, shares.ownEnvelope(name, entry.value), nodeKey(platform.state))
       : undefined;
     if (value === undefined)
       throw new Fault(
-        errors['RN-SECRET-002'],
+        errors.secretNotReadable,
         `${dependant} needs the secret ${name}, which was not set for ${self.name}`,
       );
     redactor.add(value);
@@ -180,7 +181,7 @@ export function start(platform: Platform): Service<'secrets'> {
           .list()
           .filter((node) => (all ? !isRemote(node) : ids.includes(node.aid)) || members.list().length === 1);
         if (nodes.length === 0)
-          throw new Fault('RN-CLI-001', `say which nodes need ${name}`, {
+          throw new Fault(ERROR_CODE.invalidCommandLine, `say which nodes need ${name}`, {
             next: 'Add --on NODE for each of them, or --all.',
           });
         return collectReaders(platform, { nodes, areNamed: !all, known });

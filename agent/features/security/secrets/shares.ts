@@ -51,7 +51,7 @@ export class Shares {
     const [reader] = await collectReaders(this.#platform, { nodes: [members.find(node)], areNamed: true, known: [] });
     const shared = reader && rewrap(name, this.ownEnvelope(name, approved), privateKey, reader);
     if (shared === undefined)
-      throw new Fault(errors['RN-SECRET-002'], `${members.self().name} cannot read the secret ${name}`);
+      throw new Fault(errors.secretNotReadable, `${members.self().name} cannot read the secret ${name}`);
     await this.#shares.put(`${name}/${node}`, {
       of: approved.ephemeralKey,
       ephemeralKey: shared.ephemeralKey,

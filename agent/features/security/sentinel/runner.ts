@@ -6,6 +6,7 @@ import { pack, unpack } from '#agent/platform/codec/payload.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { Restriction } from '#mesh/node/state/traffic.ts';
@@ -149,7 +150,7 @@ export class Runner {
     const { monitor } = this.#platform.node;
     if (monitor?.verify(from, signed) !== true) {
       monitor?.countInvalid(from, null);
-      throw new Fault('RN-AGENT-008', "the report's signature does not verify");
+      throw new Fault(ERROR_CODE.invalidRequest, "the report's signature does not verify");
     }
     this.observer.receive(from, validate(reportSchema, unpack(signed.body)), signed);
   }

@@ -1,5 +1,6 @@
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/prompt.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import * as changes from './changes.ts';
 import { undoChanges } from './undo-change.ts';
@@ -81,7 +82,7 @@ export function release(invocation: Invocation, context: VerbContext): Promise<n
 export function setMode(invocation: Invocation, context: VerbContext): Promise<number> {
   const mode = invocation.argument(0) ?? '';
   if (mode !== 'enforce' && mode !== 'observe')
-    throw new Fault('RN-CLI-001', `'${printable(mode)}' is not one of enforce, observe`);
+    throw new Fault(ERROR_CODE.invalidCommandLine, `'${printable(mode)}' is not one of enforce, observe`);
   return runChange(changes.setMode, { mode }, invocation, context, { document: 'sentinel-mode' });
 }
 
@@ -89,7 +90,7 @@ export function undo(invocation: Invocation, context: VerbContext): Promise<numb
   const node = invocation.argument(0) ?? '';
   const sinceMs = invocation.number('since');
   if (sinceMs === undefined)
-    throw new Fault('RN-CLI-001', 'say how far back to undo', {
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'say how far back to undo', {
       next: `Add --since, such as --since 2h; \`robonet sentinel explain ${node}\` shows the times.`,
     });
   const input = {

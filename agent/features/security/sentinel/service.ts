@@ -1,5 +1,6 @@
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 import { gatherActivity } from './gather-activity.ts';
@@ -34,7 +35,7 @@ export function start(platform: Platform): Service<'sentinel'> {
     const { aid, name } = members.find(reference);
     const peer = observer.peer(aid);
     if (peer !== undefined) return peer;
-    throw new Fault('RN-AGENT-019', `${name} is not a peer of this node; a node does not observe itself`, {
+    throw new Fault(ERROR_CODE.unknownNode, `${name} is not a peer of this node; a node does not observe itself`, {
       next: 'Run this command on another node.',
     });
   };

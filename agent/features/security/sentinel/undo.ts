@@ -2,6 +2,7 @@
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { RevertReport, RevertRequest } from '#agent/platform/contract/revert.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { UndoResult } from './contract.ts';
@@ -15,7 +16,7 @@ import type { UndoableRecords } from './undoable-records.ts';
 export function refuseMassRevert(reports: readonly RevertReport[]): void {
   const count = reports.find(({ what }) => what === 'objects')?.reverted ?? 0;
   if (count <= LIMITS.harmMax) return;
-  throw new Fault('RN-MESH-131', `reverting ${count} objects needs an operator's key`, {
+  throw new Fault(ERROR_CODE.operatorNotPermitted, `reverting ${count} objects needs an operator's key`, {
     effect: 'Nothing was reverted.',
     changedNothing: true,
     next: 'Run this command where your operator key is. If it has a passphrase, run `ssh-add` first.',

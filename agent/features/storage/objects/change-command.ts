@@ -5,6 +5,7 @@ import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { currentAdmin } from '#agent/features/cluster/approvals/public/signing.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -35,16 +36,20 @@ async function namesToRemove(invocation: Invocation, { signal }: VerbContext): P
   const typed = invocation.argument(0) ?? '';
   const purge = invocation.flag('purge');
   const isRecursive = invocation.flag('recursive');
-  if (typed === '') throw new Fault('RN-CLI-001', 'the name is empty');
+  if (typed === '') throw new Fault(ERROR_CODE.invalidCommandLine, 'the name is empty');
   const found = (await latestUnder(clientFor(invocation), typed, signal)).flatMap(({ name, deleted }) =>
     purge || !deleted ? [name] : [],
   );
   const inFolder = found.filter((name) => name.startsWith(asFolder(typed)));
   const names = [...new Set([...found.filter((name) => name === typed), ...(isRecursive ? inFolder : [])])];
   if (names.length === 0 && inFolder.length > 0)
-    throw new Fault(errors['RN-OBJECT-005'], `"${typed}" is a folder with ${counted(inFolder.length, 'object')}`, {
-      next: 'Add -r to delete all of them.',
-    });
+    throw new Fault(
+      errors.invalidFileStoreRequest,
+      `"${typed}" is a folder with ${counted(inFolder.length, 'object')}`,
+      {
+        next: 'Add -r to delete all of them.',
+      },
+    );
   if (names.length === 0) throw notFound(typed);
   await checkMayChange(clientFor(invocation), names, signal);
   return names;

@@ -31,7 +31,7 @@ const CLOCK_SKEW_MS = 60_000;
 export function safeParts(relative: string): string[] {
   const parts = relative.split('/');
   if (parts.some((part) => ['', '.'].includes(part) || escapesFolder(part)))
-    throw new Fault(errors['RN-OBJECT-005'], `"${relative}" is not a path inside the target folder`, {
+    throw new Fault(errors.invalidFileStoreRequest, `"${relative}" is not a path inside the target folder`, {
       next: 'Download it by itself, with a file name of your choice: `robonet store get NAME FILE`.',
     });
   return parts;
@@ -50,7 +50,7 @@ export async function checkFolders(
     if (found === undefined) await create?.(path, index + 1);
     else if (!found.isDirectory())
       throw new Fault(
-        errors['RN-OBJECT-006'],
+        errors.localFileUnusable,
         `${path} is a ${found.isSymbolicLink() ? 'link' : 'file'}, not a folder`,
       );
   }
@@ -93,7 +93,7 @@ export async function compare(
   if (found === undefined) return 'absent';
   if (!found.isFile() && !found.isSymbolicLink())
     throw new Fault(
-      errors['RN-OBJECT-006'],
+      errors.localFileUnusable,
       `${path} is ${found.isDirectory() ? 'a folder, ' : ''}not a regular file`,
       {
         next: 'Choose another path, or - for standard output.',
@@ -180,11 +180,11 @@ async function downloadLocked(
         ? Buffer.alloc(0)
         : await buffer(client.stream('objects.get', { name, version }, { signal }));
     if (target.length === 0 || target.includes(0))
-      throw new Fault(errors['RN-OBJECT-005'], `"${name}" is marked as a link, but its content is not a path`);
+      throw new Fault(errors.invalidFileStoreRequest, `"${name}" is marked as a link, but its content is not a path`);
     await rm(partial, { force: true });
     await symlink(target, partial).catch((error: NodeJS.ErrnoException) => {
       ignoreUnsupported(error);
-      throw new Fault(errors['RN-OBJECT-006'], `the disk of ${path} cannot hold links`, { cause: error });
+      throw new Fault(errors.localFileUnusable, `the disk of ${path} cannot hold links`, { cause: error });
     });
     await lutimes(partial, new Date(systemClock.wall()), timeOf(mtimeOf(object)));
     return moveIntoPlace(partial, path, beforeReplacing);
@@ -244,7 +244,7 @@ async function moveIntoPlace(partial: Buffer, path: string, beforeReplacing: () 
     // If the partial file is gone, that was the cause.
     await rm(partial);
     throw new Fault(
-      errors['RN-OBJECT-006'],
+      errors.localFileUnusable,
       `the disk does not accept the name ${path}; download it by itself, under another name`,
       { cause: error },
     );

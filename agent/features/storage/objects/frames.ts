@@ -1,5 +1,6 @@
 /** Frames on a byte stream: the lengths of header and data (32 bits each, big-endian), a MessagePack header, and raw data. */
 import { pack, unpack } from '#agent/platform/codec/payload.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { lengthOf } from './engine/protocol.ts';
 import type { Pieces } from './public/sealed-record.ts';
@@ -59,7 +60,7 @@ export class FrameReader {
         const prefix = Buffer.concat(this.#take(PREFIX_BYTES));
         this.#lengths = [prefix.readUInt32BE(0), prefix.readUInt32BE(4)];
         if (this.#lengths[0] + this.#lengths[1] > FRAME_BYTES_MAX)
-          throw new Fault('RN-AGENT-008', 'a frame from another node is too large');
+          throw new Fault(ERROR_CODE.invalidRequest, 'a frame from another node is too large');
       } else {
         this.#lengths = undefined;
         yield { header: unpack(Buffer.concat(this.#take(lengths[0]))), data: this.#take(lengths[1]) };

@@ -3,6 +3,7 @@ import { lstat, rename, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -66,7 +67,7 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
   // /dev/stdout is a link, which a download would replace.
   if (typed === '-' || typed === '/dev/stdout') {
     if (object === undefined || output.json)
-      throw new Fault('RN-CLI-001', 'standard output takes one object, without --json', {
+      throw new Fault(ERROR_CODE.invalidCommandLine, 'standard output takes one object, without --json', {
         next: 'Name a file or folder instead of -.',
       });
     if (isDryRun) {
@@ -82,7 +83,7 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
 
   const isMirror = invocation.flag('mirror');
   if (object !== undefined && isMirror)
-    throw new Fault('RN-CLI-001', `--mirror needs a folder, and "${name}" is an object`);
+    throw new Fault(ERROR_CODE.invalidCommandLine, `--mirror needs a folder, and "${name}" is an object`);
   const session: Session = {
     client,
     context,
@@ -189,7 +190,7 @@ async function getFolder(
     const path = join(target, ...parts);
     if (folderNames.has(`${object.name}/`))
       throw new Fault(
-        errors['RN-OBJECT-006'],
+        errors.localFileUnusable,
         'the store also has a folder of that name; download the object by itself, under another name',
       );
     if (isCleared(parts)) return write(session, object, path, 'replaceable', advance);

@@ -45,7 +45,7 @@ export class KeyRotation {
     // A gateway does not know which other gateways had the key, so nobody relies on one.
     if (holders.some(({ id, isGateway }) => !isGateway && id < env.self)) return;
     const waiting = (text: string, next: string): Fault =>
-      new Fault(errors['RN-OBJECT-004'], `a removed node still has the key for new data; ${text}`, { next });
+      new Fault(errors.fileStoreKeyMissing, `a removed node still has the key for new data; ${text}`, { next });
     const trusted = env.members().filter(({ isTrusted }) => isTrusted);
     const isCurrent = (id: string): boolean =>
       cluster.peer(id).report?.keys !== undefined || (node.contacts.keyHolders().get(id)?.length ?? 0) > 0;

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { agentEnvironment } from './agent-environment.ts';
@@ -83,7 +84,7 @@ export class Lifecycle {
    */
   async serving(): Promise<Engine> {
     const engine = (await this.start()) ?? (await this.#record.get('').then(() => this.start()));
-    if (engine === undefined) throw new Fault(errors['RN-OBJECT-001'], 'nothing has been stored in this mesh');
+    if (engine === undefined) throw new Fault(errors.storedFileNotFound, 'nothing has been stored in this mesh');
     return engine;
   }
 
@@ -118,7 +119,7 @@ export class Lifecycle {
     }
     if (!node.isComplete)
       throw new Fault(
-        errors['RN-OBJECT-009'],
+        errors.fileStoreIndexIncomplete,
         `${this.#platform.members.self().name} is rebuilding its index of the store`,
       );
     await node.replicator.refresh();
@@ -152,7 +153,8 @@ export class Lifecycle {
     const keys = secrets.map((secret) => new StoreKey(Buffer.from(secret, 'hex')));
     const isOurs = ({ id }: StoreKey, index: number): boolean =>
       index === 0 ? id === engine.keys.id : engine.keys.published.includes(id);
-    if (!keys.every(isOurs)) throw new Fault(errors['RN-OBJECT-008'], "this is not the key of this mesh's store");
+    if (!keys.every(isOurs))
+      throw new Fault(errors.fileStoreBackupUnusable, "this is not the key of this mesh's store");
     for (const key of keys) engine.keys.save(key);
     await this.#useKeys(engine);
   }
@@ -221,7 +223,7 @@ export class Lifecycle {
   async #create(): Promise<void> {
     const { members, rpc, node, directory } = this.#platform;
     if (node.ownStatus().mesh === null)
-      throw new Fault('RN-MESH-005', 'this node belongs to no mesh', {
+      throw new Fault(ERROR_CODE.notInMesh, 'this node belongs to no mesh', {
         next: 'Run `robonet init`; a mesh of one node is enough.',
       });
     if (members.list().find(({ self }) => self)?.access?.rights.work !== true) throw this.#locked();
@@ -276,16 +278,20 @@ export class Lifecycle {
     const self = this.#platform.members.list().find((member) => member.self);
     const name = self?.name ?? 'this node';
     if (isRemote(self))
-      return new Fault(errors['RN-OBJECT-004'], `${name} is a remote device, and cannot use the store`, {
+      return new Fault(errors.fileStoreKeyMissing, `${name} is a remote device, and cannot use the store`, {
         next: 'Use a node at the main site.',
       });
     if (self?.access?.rights.work !== true)
       return new Fault(
-        errors['RN-OBJECT-004'],
+        errors.fileStoreKeyMissing,
         `${name} holds only encrypted data: ${self?.access?.remedy ?? 'it may not start work'}`,
       );
-    return new Fault(errors['RN-OBJECT-004'], `${name} does not have the store's key, and no reachable node has it`, {
-      next: 'Start a node that has it, or run `robonet store key --import FILE` with the recovery key.',
-    });
+    return new Fault(
+      errors.fileStoreKeyMissing,
+      `${name} does not have the store's key, and no reachable node has it`,
+      {
+        next: 'Start a node that has it, or run `robonet store key --import FILE` with the recovery key.',
+      },
+    );
   }
 }

@@ -18,9 +18,13 @@ export function refuseIfEmptied(source: string, sourceFiles: number, targetFiles
   const lost = targetFiles - sourceFiles;
   if (lost <= 0 || (sourceFiles > 0 && (lost <= SMALL_LOSS || lost <= sourceFiles))) return;
   const state = sourceFiles === 0 ? 'is empty' : `has only ${counted(sourceFiles, 'file')}`;
-  throw new Fault(errors['RN-OBJECT-005'], `${source} ${state}, and its mirror has ${counted(targetFiles, 'file')}`, {
-    next: 'Check the path, and that its disk is mounted. If the files were deleted on purpose, add --force.',
-  });
+  throw new Fault(
+    errors.invalidFileStoreRequest,
+    `${source} ${state}, and its mirror has ${counted(targetFiles, 'file')}`,
+    {
+      next: 'Check the path, and that its disk is mounted. If the files were deleted on purpose, add --force.',
+    },
+  );
 }
 
 /** The stored objects that the local folder no longer has. None if a part of it could not be read. Conflict copies stay. */

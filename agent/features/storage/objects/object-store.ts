@@ -60,7 +60,7 @@ export class ObjectStore {
   ): AsyncGenerator<Uint8Array> {
     const { reader } = this.#node;
     const entry = this.#require(name, version);
-    if (offset > entry.size) throw new Fault(errors['RN-OBJECT-005'], `"${name}" has only ${entry.size} bytes`);
+    if (offset > entry.size) throw new Fault(errors.invalidFileStoreRequest, `"${name}" has only ${entry.size} bytes`);
     yield* reader.read(await reader.load(entry), offset, Math.min(entry.size, offset + (length ?? entry.size)));
   }
 
@@ -191,7 +191,7 @@ export class ObjectStore {
     if (entry === undefined)
       throw live.length === 0 || version !== undefined
         ? notFound(name, version)
-        : new Fault(errors['RN-OBJECT-001'], `"${name}" has no earlier version`);
+        : new Fault(errors.storedFileNotFound, `"${name}" has no earlier version`);
     if (!live.includes(entry)) mayRestorePurged();
     const from = this.#describe([entry])[0] as ObjectInfo;
     if (dryRun) return { from, object: null };
@@ -300,7 +300,10 @@ export class ObjectStore {
     const sources = parts.map(({ number, etag }) => {
       const entry = this.#find(partOf(id, number));
       if (entry?.etag !== etag)
-        throw new Fault(errors['RN-OBJECT-005'], `part ${number} of "${id.name}" is missing or has other content`);
+        throw new Fault(
+          errors.invalidFileStoreRequest,
+          `part ${number} of "${id.name}" is missing or has other content`,
+        );
       digest.update(etag, 'hex');
       return entry;
     });
@@ -335,7 +338,7 @@ export class ObjectStore {
   #head(id: UploadId): Entry {
     const head = this.#find(headOf(id));
     if (head === undefined)
-      throw new Fault(errors['RN-OBJECT-001'], `the upload of "${id.name}" was finished, cancelled or has expired`);
+      throw new Fault(errors.storedFileNotFound, `the upload of "${id.name}" was finished, cancelled or has expired`);
     return head;
   }
 

@@ -8,6 +8,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { type LocalPlan, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -93,7 +94,9 @@ export async function put(invocation: Invocation, context: VerbContext): Promise
   };
   const isNamed = typed !== '' && !typed.endsWith('/');
   if (typedPath === '-' && !isNamed)
-    throw new Fault('RN-CLI-001', 'standard input needs a name', { next: 'Run `robonet store put - NAME`.' });
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'standard input needs a name', {
+      next: 'Run `robonet store put - NAME`.',
+    });
   const path = encodePath(typedPath);
   const name = isNamed ? typed : asFolder(typed) + encodePath(basename(resolve(typedPath)));
   validate(contract.api['objects.stat'].input, { name });
@@ -105,7 +108,8 @@ export async function put(invocation: Invocation, context: VerbContext): Promise
     const run = async (): Promise<number> => putFolder(await read(), context, session);
     return runLocalChange({ method: 'objects.put', plan, run }, invocation, context);
   }
-  if (invocation.flag('mirror')) throw new Fault('RN-CLI-001', `--mirror needs a folder, and ${path} is not one`);
+  if (invocation.flag('mirror'))
+    throw new Fault(ERROR_CODE.invalidCommandLine, `--mirror needs a folder, and ${path} is not one`);
   const plan = async (): Promise<LocalPlan> => {
     if (stats !== undefined) await checkStorable({ path, name, stats }).catch(rethrowLocal);
     return { steps: [`store ${path} as ${name}`] };
@@ -179,7 +183,7 @@ async function sendChanged(
     if (same !== undefined && same.copies > 0 && describesFile(same, file.stats)) return undefined;
     if (filledFolders.has(`${file.name}/`))
       throw new Fault(
-        errors['RN-OBJECT-005'],
+        errors.invalidFileStoreRequest,
         'the store has a folder of that name; delete it with `robonet store rm -r`, or add --mirror',
       );
     return send(file, advance, same);
@@ -260,7 +264,7 @@ async function checkStorable({ path, name, stats }: Pick<LocalEntry, 'path' | 'n
 function checkSize(path: string, size: number): void {
   if (size > LIMITS.objectBytesMax)
     throw new Fault(
-      errors['RN-OBJECT-005'],
+      errors.invalidFileStoreRequest,
       `${path} has ${formatBytes(size)}; the limit is ${formatBytes(LIMITS.objectBytesMax)}`,
       {
         next: 'Split the file.',
@@ -394,7 +398,7 @@ async function* readUnchanged(
     yield buffer.subarray(0, bytesRead);
   }
   if (position < end || hasChanged(stats, await file.stat()))
-    throw new Fault(errors['RN-OBJECT-006'], `${path} changed while it was being read`, {
+    throw new Fault(errors.localFileUnusable, `${path} changed while it was being read`, {
       next: 'Run the command again when nothing writes to the file.',
     });
 }

@@ -176,7 +176,7 @@ export function start(platform: Platform): Service<'objects'> {
       'objects.free-unreferenced': async () => {
         const node = await serving();
         if (!node.isComplete)
-          throw new Fault(errors['RN-OBJECT-009'], 'this node is rebuilding its index of the store');
+          throw new Fault(errors.fileStoreIndexIncomplete, 'this node is rebuilding its index of the store');
         return `freed ${formatBytes(await node.freeUnreferenced())}`;
       },
     },
@@ -184,7 +184,7 @@ export function start(platform: Platform): Service<'objects'> {
       'objects.put': async ({ name, attributes, ...options }, { body, hasBody, principal }) => {
         const objects = await forWriting(principal);
         if (!hasBody && (objects.stat(name)?.size ?? 0) > 0)
-          throw new Fault(errors['RN-OBJECT-005'], `the request has no upload, and would empty "${name}"`, {
+          throw new Fault(errors.invalidFileStoreRequest, `the request has no upload, and would empty "${name}"`, {
             next: 'Send the content as the body, and the input in the header `robonet-input`. The body may be empty.',
           });
         return objects.put(name, body, { ...options, ...(attributes && { attributes: () => attributes }) });

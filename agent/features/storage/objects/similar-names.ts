@@ -31,7 +31,7 @@ export class SimilarNames {
     return this.#lock.run(folded(name), async () => {
       if ((await statIfExists(join(root, ...parts))) === undefined || (await isListed(root, parts))) return write();
       throw new Fault(
-        errors['RN-OBJECT-006'],
+        errors.localFileUnusable,
         `this disk cannot tell its name from "${other}"; download it by itself, under another name`,
       );
     });

@@ -4,6 +4,7 @@ import { runChange, runLocalChange } from '#agent/features/cluster/changes/publi
 import { clientFor } from '#agent/cli/connection.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -24,7 +25,7 @@ export async function prune(invocation: Invocation, context: VerbContext): Promi
   const name = invocation.argument(0) ?? '';
   const kinds = KINDS.flatMap(([flag, kind]) => (invocation.flag(flag) ? [kind] : []));
   if (kinds.length === 0)
-    throw new Fault('RN-CLI-001', 'say what to free', {
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'say what to free', {
       next: 'Add --old-versions, --purged, --uploads or --unreferenced. `robonet store status` shows their sizes.',
     });
   const input = { kinds, name: name === '/' ? '' : name, reason: invocation.text('reason') };
@@ -37,7 +38,9 @@ export async function prune(invocation: Invocation, context: VerbContext): Promi
  */
 async function pruneUnreferenced(invocation: Invocation, context: VerbContext): Promise<number> {
   if (invocation.argument(0) !== undefined)
-    throw new Fault('RN-CLI-001', 'unreferenced data belongs to no folder', { next: 'Leave the folder out.' });
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'unreferenced data belongs to no folder', {
+      next: 'Leave the folder out.',
+    });
   const client = clientFor(invocation);
   const { nodes } = await client.call('objects.status', {}, patient(context));
   const holders = nodes.filter(({ state, unreferencedBytes }) => state !== 'offline' && unreferencedBytes > 0);
@@ -68,17 +71,17 @@ export async function retention(invocation: Invocation, context: VerbContext): P
   const duration = invocation.argument(1);
   const folder = typed?.replace(/\/$/, '');
   if (folder === '' || folder?.includes('/') === true)
-    throw new Fault('RN-CLI-001', `"${typed ?? ''}" is not a top-level folder`, {
+    throw new Fault(ERROR_CODE.invalidCommandLine, `"${typed ?? ''}" is not a top-level folder`, {
       next: 'For the whole store, run `robonet config set objects.keep DURATION`.',
     });
   if (folder !== undefined && duration !== undefined) {
     // Somebody who means days or months would lose the old versions at once.
     if (/^[\d.]+m?$/i.test(duration.trim()) && Number.parseFloat(duration) !== 0)
-      throw new Fault('RN-CLI-001', `'${duration}' is ambiguous`, {
+      throw new Fault(ERROR_CODE.invalidCommandLine, `'${duration}' is ambiguous`, {
         next: 'Write days or weeks, such as 30d or 26w, or minutes as 5min.',
       });
     const keep = duration === 'default' ? undefined : parseDuration(duration);
-    if (keep?.kind === 'problem') throw new Fault('RN-CLI-001', keep.problem);
+    if (keep?.kind === 'problem') throw new Fault(ERROR_CODE.invalidCommandLine, keep.problem);
     const input = { folder, keepMs: keep?.value ?? null, reason: invocation.text('reason') };
     return runChange(setRetention, input, invocation, context, {
       document: 'store-retention',

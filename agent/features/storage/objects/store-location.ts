@@ -42,19 +42,19 @@ export class StoreLocation {
     const status = dataDisk.status();
     const base = dataDisk.folder('objects');
     if (status.kind === 'unknown')
-      throw new Fault(errors['RN-OBJECT-010'], "the record of this node's data disk is lost", {
+      throw new Fault(errors.fileStoreDiskMissing, "the record of this node's data disk is lost", {
         next: 'Run `sudo robonet store disk FOLDER` with the folder that you chose before, or `sudo robonet store disk --system --replace` if there was none.',
       });
     if (base === undefined)
       throw new Fault(
-        errors['RN-OBJECT-010'],
+        errors.fileStoreDiskMissing,
         `the data disk is missing: ${'path' in status ? status.path : ''} is not mounted`,
       );
     const folder = join(base, id);
     if (status.kind !== 'system') return folder;
     const isMounted = !dataDisk.isOnSystemDisk(folder);
     if (this.#record.mounted === folder && !isMounted)
-      throw new Fault(errors['RN-OBJECT-010'], `the store's disk is missing: ${folder} is not mounted`);
+      throw new Fault(errors.fileStoreDiskMissing, `the store's disk is missing: ${folder} is not mounted`);
     if (isMounted && this.#record.mounted !== folder) this.#save({ ...this.#record, mounted: folder });
     return folder;
   }
@@ -89,7 +89,7 @@ export class StoreLocation {
     const needed = isCopied ? bytes - (await sizeOfStore(to)) : 0;
     if (needed > bavail * bsize)
       throw new Fault(
-        errors['RN-OBJECT-011'],
+        errors.dataMoveRefused,
         `${path ?? 'the system disk'} has ${formatBytes(bavail * bsize)} free, and the store needs ${formatBytes(needed)}`,
       );
     return { from, to, bytes, isWritable: path === null || isWritable(join(path, 'robonet')) || isWritable(path) };
@@ -114,7 +114,7 @@ export class StoreLocation {
   }
 
   async #checkDisk(path: string): Promise<void> {
-    const refusal = (text: string, next: string): Fault => new Fault(errors['RN-OBJECT-011'], text, { next });
+    const refusal = (text: string, next: string): Fault => new Fault(errors.dataMoveRefused, text, { next });
     const remote = await networkMountOnTheWay(path);
     if (remote !== undefined)
       throw refusal(

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import type { StreamContext } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { releaseBlock } from '#core/node/block-pool.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -91,7 +92,8 @@ export async function* serveRequests(
   const slots = new Semaphore(SERVED_AT_ONCE);
   const handle = async (method: string, value: unknown, data: Message<unknown>['data']): Promise<Message<unknown>> => {
     const spec = Object.hasOwn(REQUESTS, method) ? REQUESTS[method as Method] : undefined;
-    if (spec?.access !== access) throw new Fault('RN-AGENT-008', `this stream does not serve ${method.slice(0, 40)}`);
+    if (spec?.access !== access)
+      throw new Fault(ERROR_CODE.invalidRequest, `this stream does not serve ${method.slice(0, 40)}`);
     return (await serving()).serve(from, method as Method, { value: validate(spec.input, value), data });
   };
   const receiving = (async () => {

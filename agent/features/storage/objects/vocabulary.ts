@@ -1,4 +1,5 @@
 /** Sentences about the object store. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import {
   counted,
   isWithin,
@@ -378,7 +379,7 @@ export const vocabulary: Vocabulary = {
         second, spare, more than one`,
       slots: { name },
       input: ({ name }) => ({ name }),
-      ifFault: { code: 'RN-OBJECT-001', answer: absentAnswer },
+      ifFault: { code: ERROR_CODE.storedFileNotFound, answer: absentAnswer },
       answer: whereAnswer,
     }),
     frame({
@@ -389,7 +390,7 @@ export const vocabulary: Vocabulary = {
       also: STORE,
       slots: { name: { type: STORED_FILE, isRequired: true } },
       input: ({ name }) => ({ name }),
-      ifFault: { code: 'RN-OBJECT-001', answer: absentAnswer },
+      ifFault: { code: ERROR_CODE.storedFileNotFound, answer: absentAnswer },
       answer: whereAnswer,
     }),
     frame({

@@ -36,7 +36,7 @@ const keys: StateKind<z.infer<typeof saved>> = {
   blobAccess: () => 'private',
   async *readBlob(platform, id) {
     const key = (await acceptedKeys(platform)).find(({ accessKeyId }) => accessKeyId === id);
-    if (key === undefined) throw new Fault(errors['RN-S3-001'], 'it was removed');
+    if (key === undefined) throw new Fault(errors.s3KeyRefused, 'it was removed');
     yield Buffer.from(key.secretAccessKey);
   },
   plan: async ({ name, value: { accessKeyId, buckets, readOnly } }, { api, readPrivate }) => {

@@ -7,7 +7,8 @@ import { defineErrors } from '#core/errors/fault.ts';
 import { S3_LIMITS } from './public/limits.ts';
 
 export const errors = defineErrors({
-  'RN-S3-001': {
+  s3KeyRefused: {
+    code: 'RN-S3-001',
     title: 'the S3 key cannot be added or removed',
     why: 'Its name is taken or unknown, or the mesh has too many keys.',
     effect: 'Nothing was changed.',

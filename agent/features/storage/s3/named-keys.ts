@@ -61,14 +61,14 @@ export class NamedKeys {
     isDryRun: boolean,
   ): Promise<(KeyView & { readonly secretAccessKey: string }) | null> {
     const { authority } = this.#platform;
-    const taken = new Fault(errors['RN-S3-001'], `there is already an S3 key '${name}'`, {
+    const taken = new Fault(errors.s3KeyRefused, `there is already an S3 key '${name}'`, {
       next: `Choose another name, or run \`${removal(name).command}\`.`,
     });
     if ((await this.#records.get(name)) !== undefined) throw taken;
     if (this.#all().length >= LIMITS.keysMax)
-      throw new Fault(errors['RN-S3-001'], `a mesh has at most ${LIMITS.keysMax} S3 keys`);
+      throw new Fault(errors.s3KeyRefused, `a mesh has at most ${LIMITS.keysMax} S3 keys`);
     const holder = this.#all().find(({ value }) => value.id === credentials?.accessKeyId);
-    if (holder !== undefined) throw new Fault(errors['RN-S3-001'], `the S3 key '${holder.key}' has that access key`);
+    if (holder !== undefined) throw new Fault(errors.s3KeyRefused, `the S3 key '${holder.key}' has that access key`);
     if (isDryRun) return null;
     const limits = {
       id: credentials?.accessKeyId ?? `RK${randomBytes(9).toString('hex').toUpperCase()}`,
@@ -88,7 +88,7 @@ export class NamedKeys {
 
   async remove(name: string, principal: Principal, isDryRun: boolean): Promise<KeyView> {
     const entry = await this.#records.get(name);
-    if (entry === undefined) throw new Fault(errors['RN-S3-001'], `there is no S3 key '${name}'`);
+    if (entry === undefined) throw new Fault(errors.s3KeyRefused, `there is no S3 key '${name}'`);
     if (!isDryRun) {
       await this.#records.as(principal).delete(name);
       this.#platform.authority.record(principal, { code: 'S3_KEY_CHANGED', text: `the S3 key ${name} was removed` });

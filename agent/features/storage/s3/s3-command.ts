@@ -2,6 +2,7 @@ import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { isLoopback, securityNotes } from '#agent/platform/http/settings.ts';
 import { listenSettings } from '#agent/cli/listen-settings.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -39,7 +40,7 @@ export function s3(invocation: Invocation, context: VerbContext): Promise<ExitCo
     async run(resolved, runner) {
       const outcome = await enableEndpoint.run(resolved, runner);
       if (invocation.flag('printCert') && outcome.result?.certificate === null)
-        throw new Fault('RN-CLI-001', 'the S3 endpoint does not use TLS, so it has no certificate', {
+        throw new Fault(ERROR_CODE.invalidCommandLine, 'the S3 endpoint does not use TLS, so it has no certificate', {
           effect: 'The endpoint is on.',
           next: `Add --tls or --listen :${S3_PORT}.`,
         });

@@ -6,6 +6,7 @@ import type { Machine as Ports } from '#agent/platform/machine/machine.ts';
 import { POWER } from '#agent/platform/system/power.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { stopsMesh } from '#mesh/approvals/rollout.ts';
 import { readWords } from '#mesh/approvals/word-args.ts';
@@ -75,7 +76,8 @@ export class Actions {
         : words === undefined
           ? 'its arguments cannot be decoded'
           : wordsFault(action, words);
-    if (action === undefined || words === undefined || fault !== undefined) throw new Fault('RN-ACT-003', fault ?? '');
+    if (action === undefined || words === undefined || fault !== undefined)
+      throw new Fault(ERROR_CODE.approvedCommandFailed, fault ?? '');
     return utf8(await this.perform(action.name, words, isAfter, from));
   }
 

@@ -1,6 +1,7 @@
 /** Delays an approved action while a program on this node keeps a hold. */
 import { overrideCommand } from '#agent/features/cluster/holds/public/describe-wait.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { ACTION_LIMITS as LIMITS } from './public/limits.ts';
@@ -28,7 +29,7 @@ export async function refuseHeldReboot({ use }: Platform, targets: readonly ActT
   const refuseIfHeld = async ({ aid, name }: ActTarget): Promise<void> => {
     const postponement = await holds.check(aid, { what: REBOOT, isPreview: true }).catch(ignoreFault);
     if (postponement == null) return;
-    throw new Fault('RN-ACT-006', `the reboot of ${name} would have to wait for ${postponement.text}`, {
+    throw new Fault(ERROR_CODE.holdKept, `the reboot of ${name} would have to wait for ${postponement.text}`, {
       next: `Run the command again when the hold has ended, or first run \`robonet ${overrideCommand(name, undefined)}\`.`,
     });
   };
@@ -59,10 +60,11 @@ export async function awaitHolds(platform: Platform, { name, operation }: OwnAct
     if (clock.mono() > deadline) {
       const cause = `it gave up after ${formatDuration(LIMITS.holdMsMax)} of ${postponement.text}`;
       const override = overrideCommand(members.self().name, undefined);
-      throw new Fault('RN-ACT-003', `${cause}; \`robonet ${override}\` ends a hold`);
+      throw new Fault(ERROR_CODE.approvedCommandFailed, `${cause}; \`robonet ${override}\` ends a hold`);
     }
     await clock.sleep(postponement.retryMs, { signal: platform.signal });
     const isCancelled = !openRequests().some((id) => requests.includes(id));
-    if (isCancelled) throw new Fault('RN-ACT-003', `${what} was cancelled while it waited for a hold`);
+    if (isCancelled)
+      throw new Fault(ERROR_CODE.approvedCommandFailed, `${what} was cancelled while it waited for a hold`);
   }
 }

@@ -7,6 +7,7 @@ import { dirname } from 'node:path';
 import type { StagingArea, Transfers } from '#agent/features/work/files/contract.ts';
 import { FILE_LIMITS as LIMITS } from '#agent/features/work/files/public/limits.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
@@ -32,7 +33,7 @@ export function copyFolder({ mesh, folders, transfers, staging, placer }: Copyin
     const path = folders[folder];
     if (path === undefined)
       throw new Fault(
-        'RN-ACT-003',
+        ERROR_CODE.approvedCommandFailed,
         `it has no folder named ${folder}: add \`folders: { ${folder}: /ABSOLUTE/PATH }\` to its configuration`,
       );
     return path;
@@ -57,17 +58,20 @@ export function copyFolder({ mesh, folders, transfers, staging, placer }: Copyin
   const copyOne = async (from: string, path: string, to: string, { size }: Listed, deadline: number): Promise<void> => {
     const { bavail, blocks, bsize } = statfsSync(dirname(to));
     if ((bavail - blocks * LIMITS.freeShareMin) * bsize < size)
-      throw new Fault('RN-FILE-002', `not enough disk space for ${formatBytes(size)}`);
+      throw new Fault(ERROR_CODE.noSpaceForFile, `not enough disk space for ${formatBytes(size)}`);
     const self = mesh.status().self.aid;
     const { digest, version } = await transfers.digest(from, path);
     // Resumes from the bytes an interrupted copy left.
     let offset = staging.take({ digest, size, offset: 0, data: new Uint8Array(0) }, self);
     for await (const data of transfers.download(from, { path, offset, version })) {
       if (systemClock.mono() > deadline)
-        throw new Fault('RN-FILE-003', `timed out after ${formatBytes(offset)}; the next copy resumes there`);
+        throw new Fault(
+          ERROR_CODE.fileTransferFailed,
+          `timed out after ${formatBytes(offset)}; the next copy resumes there`,
+        );
       offset = staging.take({ digest, size, offset, data }, self);
     }
-    if (offset < size) throw new Fault('RN-FILE-003', 'it was truncated during the copy');
+    if (offset < size) throw new Fault(ERROR_CODE.fileTransferFailed, 'it was truncated during the copy');
     try {
       await placer.act([to, digest, '0644', 'new'], self);
     } finally {
@@ -121,7 +125,7 @@ export function copyFolder({ mesh, folders, transfers, staging, placer }: Copyin
         });
       if (isWell) return counts;
       throw new Fault(
-        'RN-ACT-003',
+        ERROR_CODE.approvedCommandFailed,
         [counts, ...(left > 0 ? [`${String(left)} not copied before the timeout`] : []), ...failed].join('; '),
       );
     },
@@ -139,7 +143,7 @@ function namesIn(folder: string): readonly string[] {
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? String(error.code) : '';
     throw new Fault(
-      'RN-ACT-003',
+      ERROR_CODE.approvedCommandFailed,
       code === 'ENOENT' ? `there is no folder ${folder}` : `${folder} cannot be read: ${code}`,
       { cause: error },
     );

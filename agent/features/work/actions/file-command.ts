@@ -5,6 +5,7 @@ import { basename, join } from 'node:path';
 import { placeOf, unusable } from '#agent/features/work/files/public/command-support.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -16,18 +17,25 @@ import { showPlan } from './public/run-action.ts';
 export async function putFile(invocation: Invocation, context: VerbContext): Promise<number> {
   const { node, path } = placeOf(invocation.arguments.at(-1));
   if (node !== null && invocation.flag('all'))
-    throw new Fault('RN-CLI-001', `both a node (${node}) and a selection of nodes were given; use one or the other`);
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      `both a node (${node}) and a selection of nodes were given; use one or the other`,
+    );
   const on = [...(node === null ? [] : [node]), ...invocation.texts('on')];
   const needs = invocation.texts('needs').join(',');
   if (on.length === 0 && needs === '' && !invocation.flag('all'))
-    throw new Fault('RN-CLI-001', 'no target node: use NODE:/ABSOLUTE/PATH, --on NODE, --needs LIST or --all');
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      'no target node: use NODE:/ABSOLUTE/PATH, --on NODE, --needs LIST or --all',
+    );
   const push = { needs, on, reason: invocation.text('reason') ?? '' };
   const paths = invocation.arguments.slice(0, -1);
   const [from = ''] = paths;
   let isBundle = paths.length > 1;
   for (const source of paths) {
     if (!(await stat(source).catch(unusable)).isDirectory()) continue;
-    if (!invocation.flag('recursive')) throw new Fault('RN-FILE-004', `${source} is a folder; add -r to copy it`);
+    if (!invocation.flag('recursive'))
+      throw new Fault(ERROR_CODE.localFileInaccessible, `${source} is a folder; add -r to copy it`);
     isBundle = true;
   }
   if (!isBundle) return put({ ...push, from, path }, invocation, context);

@@ -1,6 +1,7 @@
 /** Plans and requests an action: selects the targets, previews it on each, and orders them. */
 import { select } from '#agent/platform/peers/selection.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { operationOf } from '#mesh/approvals/catalogue.ts';
@@ -26,7 +27,7 @@ export async function order(
 ): Promise<ActAnswer> {
   const action = actionOf(typed) ?? unknownAction(typed);
   const fault = wordsFault(action, words);
-  if (fault !== undefined) throw new Fault('RN-TASK-003', fault);
+  if (fault !== undefined) throw new Fault(ERROR_CODE.invalidTask, fault);
   const status = mesh.status();
   const policy = mesh.policy();
   const looks = await Promise.all(
@@ -39,10 +40,10 @@ export async function order(
   const left = looks.filter(({ can }) => !can).map(({ node, text }) => ({ name: node.name, why: text }));
   // Every named node must be able to run the action. With a selector, nodes that cannot run it are skipped.
   if (left.length > 0 && (on.length > 0 || able.length === 0))
-    throw new Fault('RN-ACT-001', left.map(({ name, why }) => `${name}: ${why}`).join('; '));
+    throw new Fault(ERROR_CODE.commandUnsupportedByNode, left.map(({ name, why }) => `${name}: ${why}`).join('; '));
   if (able.length > APPROVAL_LIMITS.targetsMax)
     throw new Fault(
-      'RN-ACT-001',
+      ERROR_CODE.commandUnsupportedByNode,
       `${String(able.length)} nodes are selected; the limit for one request is ${String(APPROVAL_LIMITS.targetsMax)}`,
       {
         next: 'Select fewer nodes at a time, for example by label: --needs room=attic.',
@@ -106,7 +107,7 @@ function unknownAction(typed: string): Action & { readonly name: ActionName } {
   const names = ACTIONS.map(({ name }) => name);
   const near = nearest(typed, names);
   throw new Fault(
-    'RN-TASK-003',
+    ERROR_CODE.invalidTask,
     `unknown action '${typed}'${near === undefined ? `; the actions are ${names.join(', ')}` : ` (did you mean ${near}?)`}`,
   );
 }

@@ -4,6 +4,7 @@
  * creates a new file and uses only that open file.
  */
 import { systemdRun } from '#agent/platform/sandbox/systemd-run.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { StagingArea } from '#agent/features/work/files/contract.ts';
@@ -78,12 +79,12 @@ export function placeFile({ run, hasSystemd }: Machine, staging: StagingArea): P
     },
     act: async (words, from) => {
       const fault = faultOf(words);
-      if (fault !== undefined) throw new Fault('RN-ACT-003', fault);
+      if (fault !== undefined) throw new Fault(ERROR_CODE.approvedCommandFailed, fault);
       const [path = '', digest = '', mode = '', how = ''] = words;
       const { code, text } = await withRights([path, mode, staging.pathOf(digest, from), digest, how], PLACE_MS_MAX);
       // A damaged upload is removed too, because the next upload with this digest would resume it.
       if (code === 0 || lastLine(text) === 'the checksum does not match') staging.remove(digest, from);
-      if (code !== 0) throw new Fault('RN-ACT-003', lastLine(text));
+      if (code !== 0) throw new Fault(ERROR_CODE.approvedCommandFailed, lastLine(text));
       return BUNDLE_MODE.test(mode) ? lastLine(text) : `wrote ${path}`;
     },
   };

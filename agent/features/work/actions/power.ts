@@ -3,6 +3,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import type { Power, PowerAction } from '#agent/platform/system/power.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { replaceFile } from '#core/node/disk.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -44,7 +45,7 @@ async function quorumStays(mesh: Mesh): Promise<void> {
   for (;;) {
     const why = quorumFault(mesh.status());
     if (why === undefined) return;
-    if (systemClock.mono() > deadline) throw new Fault('RN-ACT-002', why);
+    if (systemClock.mono() > deadline) throw new Fault(ERROR_CODE.quorumWouldBeLost, why);
     await pause(POLL_MS);
   }
 }
@@ -75,7 +76,7 @@ export function reboot(power: Power, mesh: Mesh, note: string): Performer {
       if (refusal === undefined) await pause(LIMITS.downMsMax);
       rmSync(note, { force: true });
       throw new Fault(
-        'RN-ACT-003',
+        ERROR_CODE.approvedCommandFailed,
         refusal ?? `it is still running ${formatDuration(LIMITS.downMsMax)} after the reboot was requested`,
       );
     },
@@ -83,9 +84,13 @@ export function reboot(power: Power, mesh: Mesh, note: string): Performer {
       const before = existsSync(note) ? readFileSync(note, 'utf8') : null;
       rmSync(note, { force: true });
       if (before === null)
-        return Promise.reject(new Fault('RN-ACT-003', 'the agent stopped before it could request the reboot'));
+        return Promise.reject(
+          new Fault(ERROR_CODE.approvedCommandFailed, 'the agent stopped before it could request the reboot'),
+        );
       if (before === power.bootId())
-        return Promise.reject(new Fault('RN-ACT-003', 'the agent restarted, but the machine did not reboot'));
+        return Promise.reject(
+          new Fault(ERROR_CODE.approvedCommandFailed, 'the agent restarted, but the machine did not reboot'),
+        );
       return Promise.resolve('rebooted');
     },
   };
@@ -115,12 +120,12 @@ export function shutdown(power: Power, mesh: Mesh): Performer {
  */
 export function shutDownWithMesh(power: Power, mesh: Mesh & Pick<MeshNode, 'highRiskRequest'>): string {
   const id = unreportedShutdown(mesh);
-  if (id === undefined) throw new Fault('RN-ACT-003', 'the shutdown is no longer pending');
+  if (id === undefined) throw new Fault(ERROR_CODE.approvedCommandFailed, 'the shutdown is no longer pending');
   return powerOffAfter(power, mesh, async () => {
     const deadline = systemClock.mono() + LIMITS.patienceMs;
     while (mesh.highRiskRequest(id).phase === 'certified' && systemClock.mono() < deadline) await pause(POLL_MS);
     if (mesh.highRiskRequest(id).phase !== 'done')
-      throw new Fault('RN-ACT-003', 'the shutdown was cancelled, or another node did not report');
+      throw new Fault(ERROR_CODE.approvedCommandFailed, 'the shutdown was cancelled, or another node did not report');
     await pause(SETTLE_MS);
   });
 }

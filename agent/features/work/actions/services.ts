@@ -1,6 +1,7 @@
 /** Restarts a running service and checks that it stays up. */
 import { existsSync } from 'node:fs';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { ACTION_LIMITS as LIMITS } from './public/limits.ts';
@@ -47,10 +48,13 @@ function bySystemd({ run }: Machine): Performer {
     act: async ([name]) => {
       const unit = unitOf(name);
       const { can, text: why } = await look(unit);
-      if (!can) throw new Fault('RN-ACT-003', why);
+      if (!can) throw new Fault(ERROR_CODE.approvedCommandFailed, why);
       const { code, text } = await run(['systemctl', 'restart', '--', unit], LIMITS.serviceMsMax);
       if (code !== 0)
-        throw new Fault('RN-ACT-003', text.split('\n')[0] ?? `systemctl exited with code ${String(code)}`);
+        throw new Fault(
+          ERROR_CODE.approvedCommandFailed,
+          text.split('\n')[0] ?? `systemctl exited with code ${String(code)}`,
+        );
       const restarts = (await stateOf(unit)).get('NRestarts');
       const until = systemClock.mono() + LIMITS.steadyMs;
       for (;;) {
@@ -60,7 +64,7 @@ function bySystemd({ run }: Machine): Performer {
           (state.get('ActiveState') === 'inactive' && state.get('Result') === 'success');
         if (!isWell || state.get('NRestarts') !== restarts)
           throw new Fault(
-            'RN-ACT-003',
+            ERROR_CODE.approvedCommandFailed,
             `${unit} started and then stopped: ${state.get('SubState') ?? '-'}, ${state.get('Result') ?? '-'}`,
           );
         if (systemClock.mono() > until) return `${unit} restarted`;
@@ -86,12 +90,12 @@ function byScript({ run }: Machine): Performer {
     act: async ([name]) => {
       const script = scriptOf(name);
       const { can, text: why } = await look(script);
-      if (!can) throw new Fault('RN-ACT-003', why);
+      if (!can) throw new Fault(ERROR_CODE.approvedCommandFailed, why);
       const { code, text } = await run([script, 'restart'], LIMITS.serviceMsMax);
-      if (code !== 0) throw new Fault('RN-ACT-003', lastLine(text));
+      if (code !== 0) throw new Fault(ERROR_CODE.approvedCommandFailed, lastLine(text));
       await pause(LIMITS.steadyMs);
       const now = await look(script);
-      if (!now.can) throw new Fault('RN-ACT-003', now.text);
+      if (!now.can) throw new Fault(ERROR_CODE.approvedCommandFailed, now.text);
       return 'restarted';
     },
   };

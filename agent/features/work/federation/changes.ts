@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { defineChange, type Outcome, type Plan, type RunContext } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -141,7 +142,7 @@ async function knownSite(api: ApiCaller, name: string): Promise<Site> {
   if (site !== undefined) return site;
   const suggestion = nearest(name, sites.map((known) => known.name)); // oxfmt-ignore
   throw new Fault(
-    'RN-MESH-082',
+    ERROR_CODE.unknownFederatedMesh,
     `no mesh is called "${printable(name)}" here${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
   );
 }

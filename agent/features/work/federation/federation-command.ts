@@ -2,6 +2,7 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -73,7 +74,7 @@ export function runJob(invocation: Invocation, context: VerbContext): Promise<nu
   const [site = '', job = '', ...command] = invocation.arguments;
   if ((job === 'command') !== command.length > 0)
     throw new Fault(
-      'RN-CLI-001',
+      ERROR_CODE.invalidCommandLine,
       job === 'command' ? 'no command given: put it after --' : `${printable(job)} takes no arguments`,
     );
   const plan = { steps: [`ask the mesh "${site}" for ${[job, ...command].join(' ')}`] };
@@ -98,7 +99,7 @@ async function followJob(id: string, invocation: Invocation, context: VerbContex
     if (signal.aborted) {
       const left = `the request continues; see its result with \`robonet federation result ${short(asked)}\``;
       output.note(left);
-      throw new Fault('RN-CLI-003', 'interrupted', { effect: `${left}.` });
+      throw new Fault(ERROR_CODE.interrupted, 'interrupted', { effect: `${left}.` });
     }
     if (!isTold && systemClock.mono() - beganAt > QUIET_MS) {
       isTold = true;
@@ -131,23 +132,27 @@ function refusalOf({ to, job, why }: AskedAnswer): Fault {
   const effect = 'The job did not run.';
   switch (why ?? '') {
     case 'not-exported':
-      return new Fault('RN-MESH-084', `${mesh} does not allow ${what}`, {
+      return new Fault(ERROR_CODE.federatedJobFailed, `${mesh} does not allow ${what}`, {
         effect,
         next: `Ask its owner to allow it with \`robonet federation allow MESH ${printable(job)}\`, listing any other rights too.`,
       });
     case 'no-way':
-      return new Fault('RN-MESH-084', `an intermediate mesh refused to forward the request to ${mesh}`, {
-        effect,
-        next: 'Ask the owner of the intermediate mesh to allow `transit` for both meshes.',
-      });
+      return new Fault(
+        ERROR_CODE.federatedJobFailed,
+        `an intermediate mesh refused to forward the request to ${mesh}`,
+        {
+          effect,
+          next: 'Ask the owner of the intermediate mesh to allow `transit` for both meshes.',
+        },
+      );
     case 'unknown-outcome':
-      return new Fault('RN-MESH-084', `${what} started in ${mesh}, but its outcome is unknown`, {
+      return new Fault(ERROR_CODE.federatedJobFailed, `${what} started in ${mesh}, but its outcome is unknown`, {
         effect: 'The job may have run. It is not retried.',
         next: 'Run it again if that is safe.',
       });
     default:
       return new Fault(
-        'RN-MESH-084',
+        ERROR_CODE.federatedJobFailed,
         why === 'failed'
           ? `no node of ${mesh} could run ${what}`
           : `${mesh} refused ${what}: ${printable(why ?? 'no reason given')}`,

@@ -1,5 +1,6 @@
 /** The rights of another mesh, as people type and read them. */
 import { SITE_LIMIT } from '#agent/features/work/tasks/public/sites.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -16,7 +17,7 @@ export function rightsOf(typed: string, rights: readonly string[]): readonly str
   if (wrong === undefined) return [...stored.values()].toSorted();
   const suggestion = nearest(wrong, rights);
   throw new Fault(
-    'RN-CLI-001',
+    ERROR_CODE.invalidCommandLine,
     `'${printable(wrong)}' is not one of ${rights.join(', ')}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
   );
 }

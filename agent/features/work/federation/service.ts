@@ -9,6 +9,7 @@ import {
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { hex, utf8 } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { AskedView, Federation } from '#mesh/driver/federation.ts';
@@ -48,7 +49,7 @@ function apiHandlers(federation: Federation): Service<'federation'>['api'] {
     },
     'federation-add': async ({ aid, ...site }) => {
       const identity = parseAid(aid);
-      if (identity === undefined) throw new Fault('RN-MESH-083', `${aid} is not a valid identity`);
+      if (identity === undefined) throw new Fault(ERROR_CODE.invalidFederationCard, `${aid} is not a valid identity`);
       return federation.add({ aid: identity, ...site });
     },
     'federation-remove': ({ site }) => federation.remove(site),
@@ -64,7 +65,7 @@ function argumentsOf(job: string, command: readonly string[]): Uint8Array {
   const body = encodeSiteCommand(command);
   if (body.length <= FEDERATION_LIMITS.messageBodyBytesMax) return body;
   throw new Fault(
-    'RN-MESH-025',
+    ERROR_CODE.messageTooLarge,
     `the command is ${String(body.length)} bytes; the limit for another mesh is ${String(FEDERATION_LIMITS.messageBodyBytesMax)}`,
   );
 }
@@ -86,7 +87,7 @@ function answerOf({ result, ...asked }: AskedView): AskedAnswer {
 function offerJobs(node: MeshNode, tasks: TasksInterface): void {
   node.federation.serve(async (aid, body) => {
     const site = node.federation.sites().find((known) => known.aid === aid);
-    if (site === undefined) throw new Fault('RN-MESH-082', 'the federation has ended');
+    if (site === undefined) throw new Fault(ERROR_CODE.unknownFederatedMesh, 'the federation has ended');
     return tasks.answerSite(site, body);
   });
   node.federation.offer(COMMAND, async (body, { id, mayHaveBegun, rights }) => {

@@ -21,7 +21,7 @@ const WILDCARD = /[*?][^/]*$/;
 
 export async function getFile(invocation: Invocation, context: VerbContext): Promise<number> {
   const { node, path } = placeOf(invocation.argument(0));
-  if (node === null) throw new Fault('RN-CLI-001', 'no source node: use NODE:/ABSOLUTE/PATH');
+  if (node === null) throw new Fault(ERROR_CODE.invalidCommandLine, 'no source node: use NODE:/ABSOLUTE/PATH');
   const { output, signal } = context;
   const client = clientFor(invocation);
   const typed = invocation.argument(1) ?? '.';
@@ -66,7 +66,7 @@ function notServed(node: string, message: string): Fault {
   if (/ is not world-(?:readable|accessible)$/.test(message))
     next = `Make it world-readable on ${node}: chmod o+r on the file, o+rx on its folders.`;
   else if (message.endsWith('add -r to copy it')) next = 'Add -r.';
-  return new Fault('RN-FILE-001', message, { next });
+  return new Fault(ERROR_CODE.fileNotServed, message, { next });
 }
 
 async function list(
@@ -94,7 +94,7 @@ async function list(
     const escapes = parts.some((part) => ['', '.', '..'].includes(part) || part.includes(sep));
     if (escapes || !matches(pattern, parts[0] ?? '') || (!recursive && parts.length > 1))
       throw new Fault(
-        'RN-FILE-001',
+        ERROR_CODE.fileNotServed,
         `${node} listed ${JSON.stringify(name)}, which is not a usable name under ${path}`,
       );
   }
@@ -107,12 +107,13 @@ async function list(
  */
 async function targets(typed: string, entries: readonly Entry[]): Promise<(entry: Entry) => string> {
   const hasFolder = entries.some(({ kind }) => kind === 'folder');
-  if (typed === '-' && hasFolder) throw new Fault('RN-CLI-001', 'a folder cannot be written to standard output');
+  if (typed === '-' && hasFolder)
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'a folder cannot be written to standard output');
   if (typed === '-') return () => typed;
   const found = await stat(typed).catch(() => null);
   if (found?.isDirectory() === true) return ({ name }) => join(typed, name);
   if (entries.filter(({ name }) => !name.includes('/')).length > 1 || (typed.endsWith('/') && !hasFolder))
-    throw new Fault('RN-FILE-004', `${typed} is not a folder`, { next: 'Create it first.' });
+    throw new Fault(ERROR_CODE.localFileInaccessible, `${typed} is not a folder`, { next: 'Create it first.' });
   if (found !== null && !found.isFile()) throw notRegular(typed);
   const isLink = found !== null && (await lstat(typed)).isSymbolicLink();
   const target = isLink ? await realpath(typed) : typed;

@@ -1,6 +1,7 @@
 /** Expands a path into world-readable files, following symbolic links as scp does. Each download checks the permissions again. */
 import { lstat, readdir, readlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path/posix';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { hostPath } from './host-path.ts';
 import { FILE_LIMITS as LIMITS } from './public/limits.ts';
@@ -28,7 +29,7 @@ export async function* listPublic({
   async function* visit(parent: string, name: string, ancestors: readonly string[]): AsyncGenerator<Entry> {
     count += 1;
     if (count > LIMITS.listedFilesMax)
-      throw new Fault('RN-FILE-001', `${path} has more than ${String(LIMITS.listedFilesMax)} entries`);
+      throw new Fault(ERROR_CODE.fileNotServed, `${path} has more than ${String(LIMITS.listedFilesMax)} entries`);
     const { children, ...entry } = await inspect(parent, basename(name), recursive, ancestors).catch(
       (error: unknown) => {
         if (!isFault(error)) throw error;
@@ -41,7 +42,7 @@ export async function* listPublic({
   const parent = await resolve('/', dirname(path));
   const pattern = basename(path);
   const names = /[*?]/.test(pattern) ? (await namesIn(parent)).filter((name) => matches(pattern, name)) : [pattern];
-  if (names.length === 0 || pattern === '') throw new Fault('RN-FILE-001', `no file matches ${path}`);
+  if (names.length === 0 || pattern === '') throw new Fault(ERROR_CODE.fileNotServed, `no file matches ${path}`);
   for (const name of names) yield* visit(parent, name, []);
 }
 
@@ -54,12 +55,12 @@ async function inspect(
   const path = await resolve(parent, name);
   const stats = await at(path, (real) => lstat(real));
   const entry = { detail: path, mode: stats.mode & 0o777 };
-  if ((stats.mode & EVERYBODY_READS) === 0) throw new Fault('RN-FILE-001', `${path} is not world-readable`);
+  if ((stats.mode & EVERYBODY_READS) === 0) throw new Fault(ERROR_CODE.fileNotServed, `${path} is not world-readable`);
   if (stats.isFile()) return { ...entry, kind: 'file', children: [] };
-  if (!stats.isDirectory()) throw new Fault('RN-FILE-001', `${path} is not a regular file`);
-  if (!recursive) throw new Fault('RN-FILE-001', `${path} is a folder; add -r to copy it`);
+  if (!stats.isDirectory()) throw new Fault(ERROR_CODE.fileNotServed, `${path} is not a regular file`);
+  if (!recursive) throw new Fault(ERROR_CODE.fileNotServed, `${path} is a folder; add -r to copy it`);
   if (ancestors.includes(path))
-    throw new Fault('RN-FILE-001', `${join(parent, name)} links to a folder that contains it`);
+    throw new Fault(ERROR_CODE.fileNotServed, `${join(parent, name)} links to a folder that contains it`);
   return { ...entry, kind: 'folder', children: await namesIn(path) };
 }
 
@@ -73,10 +74,10 @@ async function resolve(start: string, relative: string): Promise<string> {
   for (let links = 0; pending.length > 0;) {
     await requireMode(path, EVERYBODY_ENTERS);
     const next = join(path, pending.shift() ?? '');
-    if (KERNEL.has(next.slice(1))) throw new Fault('RN-FILE-001', `${next} is a virtual file system`);
+    if (KERNEL.has(next.slice(1))) throw new Fault(ERROR_CODE.fileNotServed, `${next} is a virtual file system`);
     if ((await at(next, (real) => lstat(real))).isSymbolicLink()) {
       links += 1;
-      if (links > LINKS_MAX) throw new Fault('RN-FILE-001', `${next} is a symbolic link loop`);
+      if (links > LINKS_MAX) throw new Fault(ERROR_CODE.fileNotServed, `${next} is a symbolic link loop`);
       const target = await at(next, (real) => readlink(real));
       pending.unshift(...target.split('/'));
       if (target.startsWith('/')) path = '/';
@@ -92,12 +93,12 @@ async function namesIn(folder: string): Promise<readonly string[]> {
 
 async function requireMode(folder: string, bits: number): Promise<void> {
   const { mode } = await at(folder, (real) => lstat(real));
-  if ((mode & bits) !== bits) throw new Fault('RN-FILE-001', `the folder ${folder} is not world-accessible`);
+  if ((mode & bits) !== bits) throw new Fault(ERROR_CODE.fileNotServed, `the folder ${folder} is not world-accessible`);
 }
 
 function at<Value>(path: string, read: (real: string) => Promise<Value>): Promise<Value> {
   return read(hostPath(path)).catch((error: unknown) => {
-    throw new Fault('RN-FILE-001', wordsFor(error, path));
+    throw new Fault(ERROR_CODE.fileNotServed, wordsFor(error, path));
   });
 }
 

@@ -1,6 +1,7 @@
 /** Lists a named folder: regular files only, without hidden files or subfolders. */
 import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { FILE_LIMITS as LIMITS } from './public/limits.ts';
 
@@ -41,7 +42,7 @@ function namesOf(path: string): readonly string[] {
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? String(error.code) : '';
     throw new Fault(
-      'RN-FILE-001',
+      ERROR_CODE.fileNotServed,
       code === 'ENOENT' ? `there is no folder ${path}` : `${path} cannot be read: ${code}`,
       { cause: error },
     );

@@ -4,6 +4,7 @@
  */
 import { closeSync, constants, fstatSync, openSync, read, readSync, type Stats } from 'node:fs';
 import { promisify } from 'node:util';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { BLOCK_BYTES, handOver, takeBlock } from '#core/node/block-pool.ts';
 import { hostPath } from './host-path.ts';
@@ -48,7 +49,7 @@ export async function* readPublicFile({ path, offset, version }: FileRange): Asy
 }
 
 export function fileChanged(path: string): Fault {
-  return new Fault('RN-FILE-003', `${path} was changed while it was read`);
+  return new Fault(ERROR_CODE.fileTransferFailed, `${path} was changed while it was read`);
 }
 
 /** Runs `work` on the open file. Throws a fault if the file cannot be served. */
@@ -85,7 +86,7 @@ function openPublic(path: string): number {
     [...names, last].some((name) => name === '' || name === '.' || name === '..') ||
     KERNEL.has(names[0] ?? '')
   )
-    throw new Fault('RN-FILE-001', `${path} is not an absolute path to a file on disk`);
+    throw new Fault(ERROR_CODE.fileNotServed, `${path} is not an absolute path to a file on disk`);
   let folder = openSync('/', O_RDONLY | O_DIRECTORY);
   let way = '';
   const enter = (name: string, flags: number): number => {
@@ -96,7 +97,7 @@ function openPublic(path: string): number {
         O_RDONLY | O_NOFOLLOW | flags,
       );
     } catch (error) {
-      throw new Fault('RN-FILE-001', wordsFor(error, way));
+      throw new Fault(ERROR_CODE.fileNotServed, wordsFor(error, way));
     } finally {
       closeSync(folder);
     }
@@ -114,7 +115,7 @@ function openPublic(path: string): number {
 
 function refuse(fd: number, why: string): never {
   closeSync(fd);
-  throw new Fault('RN-FILE-001', why);
+  throw new Fault(ERROR_CODE.fileNotServed, why);
 }
 
 export function wordsFor(error: unknown, way: string): string {

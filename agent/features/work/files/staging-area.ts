@@ -15,6 +15,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { openForAppend, writeAll } from '#core/node/disk.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -55,7 +56,7 @@ export class StagingArea {
     if (length > size) rmSync(path);
     if (length > size || offset !== length || data.length === 0) return length > size ? 0 : length;
     if (offset + data.length > size)
-      throw new Fault('RN-FILE-002', `received more than the announced ${formatBytes(size)}`);
+      throw new Fault(ERROR_CODE.noSpaceForFile, `received more than the announced ${formatBytes(size)}`);
     this.#makeRoom(size, length);
     const descriptor = openForAppend(path);
     try {
@@ -91,16 +92,19 @@ export class StagingArea {
     mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
     const files = this.#all();
     if (length === 0 && files.length >= LIMITS.waitingFilesMax)
-      throw new Fault('RN-FILE-002', `${String(files.length)} other uploads are awaiting approval on that node`);
+      throw new Fault(
+        ERROR_CODE.noSpaceForFile,
+        `${String(files.length)} other uploads are awaiting approval on that node`,
+      );
     const waiting = files.reduce((sum, { bytes }) => sum + bytes, 0) - length;
     if (size > LIMITS.fileBytesMax || waiting + size > LIMITS.waitingBytesMax)
       throw new Fault(
-        'RN-FILE-002',
+        ERROR_CODE.noSpaceForFile,
         `${formatBytes(size)} exceeds the upload limit, with ${formatBytes(waiting)} already awaiting approval on that node`,
       );
     const { bavail, blocks, bsize } = statfsSync(this.#folder);
     if ((bavail - blocks * LIMITS.freeShareMin) * bsize < size - length)
-      throw new Fault('RN-FILE-002', `not enough disk space for ${formatBytes(size)}`);
+      throw new Fault(ERROR_CODE.noSpaceForFile, `not enough disk space for ${formatBytes(size)}`);
   }
 
   #cleanUp(): void {

@@ -134,7 +134,7 @@ export class Transfers {
   /** Throws if the mesh has banned this node. A banned node has no links, so waiting for a link would not help. */
   #checkAdmitted(): void {
     const { state, stateReason } = this.#mesh.status();
-    if (state === 'refused') throw new Fault('RN-MESH-030', `the mesh refuses this node: ${stateReason}`);
+    if (state === 'refused') throw new Fault(ERROR_CODE.nodeNotPermitted, `the mesh refuses this node: ${stateReason}`);
   }
 
   async *#downloadByCalls(node: string, range: FileRange): AsyncGenerator<Uint8Array> {
@@ -191,7 +191,7 @@ export class Transfers {
       if (answer.isEnd) return { path: answer.path, files };
       if (answer.files.length === 0 || files.length > LIMITS.listedFilesMax)
         throw new Fault(
-          'RN-FILE-001',
+          ERROR_CODE.fileNotServed,
           `${member.name}: ${answer.path} has more files than can be listed (${String(LIMITS.listedFilesMax)})`,
         );
     }
@@ -265,7 +265,7 @@ export class Transfers {
         }),
       'folder.list': async ({ folder, after, bytesMax }) => {
         const place = this.#folders[folder];
-        if (place === undefined) throw new Fault('RN-FILE-001', `it has no folder named ${folder}`);
+        if (place === undefined) throw new Fault(ERROR_CODE.fileNotServed, `it has no folder named ${folder}`);
         return { path: place, ...listFolder(place, after, bytesMax) };
       },
       'file.bring': async (piece) => ({ there: this.#staging.take(piece, from) }),

@@ -82,7 +82,7 @@ export async function ask(invocation: Invocation, context: VerbContext): Promise
       holds ||= event.canContinue !== true;
     } else if (event.kind === 'failover') {
       if (event.restarts && hasWritten)
-        throw new Fault(errors['RN-FORGE-006'], `${event.why}, and no other striker can continue the answer`, {
+        throw new Fault(errors.modelServerFailed, `${event.why}, and no other striker can continue the answer`, {
           next: 'Ask again.',
         });
       note(`[${event.why}; the answer ${event.restarts ? 'starts again' : 'continues'}]`);
@@ -95,7 +95,7 @@ export async function ask(invocation: Invocation, context: VerbContext): Promise
       hasWritten = !output.interactive && !output.json;
     }
   }
-  throw new Fault(errors['RN-FORGE-006'], 'the answer broke off');
+  throw new Fault(errors.modelServerFailed, 'the answer broke off');
 }
 
 function finish(answer: Answer, { output }: VerbContext): number {
@@ -133,7 +133,7 @@ export async function batch(invocation: Invocation, { output, signal }: VerbCont
     .split(/\r\n?|\n/)
     .filter((line) => line.trim() !== '');
   if (prompts.length === 0)
-    throw new Fault(errors['RN-FORGE-007'], `${path} has no prompts`, { next: 'Write one prompt per line.' });
+    throw new Fault(errors.invalidModelRequest, `${path} has no prompts`, { next: 'Write one prompt per line.' });
   const id = invocation.text('resume') ?? randomBytes(4).toString('hex');
   output.note(
     printable(`Batch ${id} has ${String(prompts.length)} prompts. After an interruption, add --resume ${id}.`),

@@ -102,19 +102,19 @@ async function readPrompts(body: AsyncIterable<Uint8Array>): Promise<readonly st
   for await (const chunk of body) {
     bytes += chunk.length;
     if (bytes > LIMITS.batchBytesMax)
-      throw new Fault(errors['RN-FORGE-007'], `a batch has at most ${String(LIMITS.batchBytesMax)} bytes`, {
+      throw new Fault(errors.invalidModelRequest, `a batch has at most ${String(LIMITS.batchBytesMax)} bytes`, {
         next: 'Split it.',
       });
     chunks.push(chunk);
   }
   const lines = Buffer.concat(chunks).toString().split('\n').filter(Boolean);
   if (lines.length > LIMITS.batchItemsMax)
-    throw new Fault(errors['RN-FORGE-007'], `a batch has at most ${String(LIMITS.batchItemsMax)} prompts`, {
+    throw new Fault(errors.invalidModelRequest, `a batch has at most ${String(LIMITS.batchItemsMax)} prompts`, {
       next: 'Split it.',
     });
   try {
     return lines.map((line) => question.shape.prompt.parse(JSON.parse(line)));
   } catch (cause) {
-    throw new Fault(errors['RN-FORGE-007'], 'each line of the body must be a JSON string', { cause });
+    throw new Fault(errors.invalidModelRequest, 'each line of the body must be a JSON string', { cause });
   }
 }

@@ -7,7 +7,7 @@ import { errors } from './public/errors.ts';
 export function readText(path: string, bytesMax: number): string {
   const file = readTextFile(path, bytesMax);
   if (file.kind === 'problem')
-    throw new Fault(errors['RN-FORGE-007'], `cannot read ${path}: ${file.why}`, { next: 'Check the file.' });
+    throw new Fault(errors.invalidModelRequest, `cannot read ${path}: ${file.why}`, { next: 'Check the file.' });
   return file.text;
 }
 

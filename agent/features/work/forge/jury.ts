@@ -18,7 +18,7 @@ export async function askJury(router: Router, directory: Directory, { size, ...a
   const jurors = route(directory.list(), router.needsOf(request, asked)).slice(0, size);
   if (jurors.length < size)
     throw new Fault(
-      errors['RN-FORGE-001'],
+      errors.noStrikerAvailable,
       `a jury of ${String(size)} needs as many strikers, but ${String(jurors.length)} are suitable`,
     );
   const beganAt = systemClock.mono();

@@ -32,7 +32,7 @@ export class LocalStrikers {
   find(name: string): Striker {
     const striker = this.#strikers.get(name);
     if (striker === undefined)
-      throw new Fault(errors['RN-FORGE-002'], `${this.#platform.members.self().name} has no striker '${name}'`);
+      throw new Fault(errors.unknownModel, `${this.#platform.members.self().name} has no striker '${name}'`);
     return striker;
   }
 
@@ -47,21 +47,20 @@ export class LocalStrikers {
     const others = this.all.map((striker) => striker.config).filter(({ name }) => name !== config.name);
     const twin = others.find(({ url }) => url === config.url);
     if (twin !== undefined)
-      throw new Fault(errors['RN-FORGE-007'], `${config.url} is already registered as ${twin.name}`, {
+      throw new Fault(errors.invalidModelRequest, `${config.url} is already registered as ${twin.name}`, {
         next: 'Remove that first.',
       });
     if (others.length >= LIMITS.strikersMax)
-      throw new Fault(errors['RN-FORGE-007'], `a node has at most ${String(LIMITS.strikersMax)} strikers`);
+      throw new Fault(errors.invalidModelRequest, `a node has at most ${String(LIMITS.strikersMax)} strikers`);
     const trial = new Striker(config);
     if (config.file === undefined) await trial.check();
     for (const purpose of trial.report.state === 'ready' ? (['chat', 'embedding'] as const) : []) {
       const name = given.defaults?.[purpose];
       if (name === undefined) continue;
       const model = trial.report.models.find((each) => isNamed(each, name) && serves(each, purpose));
-      if (model === undefined)
-        throw new Fault(errors['RN-FORGE-002'], `${config.url} has no ${purpose} model '${name}'`);
+      if (model === undefined) throw new Fault(errors.unknownModel, `${config.url} has no ${purpose} model '${name}'`);
       if (model.isDefault !== true)
-        throw new Fault(errors['RN-FORGE-007'], `'${name}' stands for a remote model`, {
+        throw new Fault(errors.invalidModelRequest, `'${name}' stands for a remote model`, {
           next: 'To make it the default, give its name that ends in "cloud".',
         });
     }
@@ -73,7 +72,7 @@ export class LocalStrikers {
       return this.find(config.name).report;
     }
     const next = `Start the server, and give its URL as ${this.#platform.members.self().name} reaches it.`;
-    throw new Fault(errors['RN-FORGE-006'], trial.failure.message, {
+    throw new Fault(errors.modelServerFailed, trial.failure.message, {
       effect: 'Nothing was added.',
       changedNothing: true,
       next,

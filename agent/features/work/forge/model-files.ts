@@ -50,7 +50,7 @@ export async function fetchModelFile(version: string, size: number): Promise<und
     }
     if (sizeOf(part) !== size) throw new Error(`it has ${String(sizeOf(part))} bytes instead of ${String(size)}`);
   } catch (error) {
-    throw new Fault(errors['RN-FORGE-006'], `the model was not copied from the store: ${messageOf(error)}`, {
+    throw new Fault(errors.modelServerFailed, `the model was not copied from the store: ${messageOf(error)}`, {
       effect: 'The service tries again.',
     });
   }

@@ -49,7 +49,7 @@ export class Ollama {
     if (tags?.some(({ name }) => models.some(({ id }) => id === name)) !== true) {
       if (this.#isRecognised)
         throw new Fault(
-          errors['RN-FORGE-006'],
+          errors.modelServerFailed,
           `${this.#server.url}: Ollama does not say which of its models are remote`,
         );
       return undefined;
@@ -156,7 +156,7 @@ export class Ollama {
   #tooLong(model: string): Fault {
     const context = this.#contexts.get(model);
     return new Fault(
-      errors['RN-FORGE-003'],
+      errors.promptTooLong,
       `the input does not fit the context${context === undefined ? '' : ` of ${String(context)} tokens`} that Ollama has loaded for ${model}`,
       {
         effect: 'Disregard any text that was already shown.',
@@ -198,7 +198,7 @@ export class Ollama {
 const unlessAborted =
   (signal: AbortSignal) =>
   (error: unknown): undefined => {
-    if (signal.aborted) throw new Fault(errors['RN-FORGE-004'], 'the server is still describing its models');
+    if (signal.aborted) throw new Fault(errors.modelLoading, 'the server is still describing its models');
     if (!isFault(error)) throw error;
     return undefined;
   };

@@ -7,6 +7,7 @@ import type { EndpointApplication } from '#agent/platform/http/endpoint.ts';
 import { bearerOf } from '#agent/platform/http/guards.ts';
 import type { HttpEnv } from '#agent/platform/http/server.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { check } from '#core/node/validation.ts';
 import type { Answer, ChatEvent } from './contract.ts';
@@ -20,15 +21,15 @@ import type { Router, Routing } from './router.ts';
 
 type Status = 400 | 403 | 404 | 429 | 500 | 503;
 const STATUSES: Readonly<Record<string, readonly [Status, code: string]>> = {
-  'RN-FORGE-001': [503, 'no_striker'],
-  'RN-FORGE-002': [404, 'model_not_found'],
-  'RN-FORGE-003': [400, 'context_length_exceeded'],
-  'RN-FORGE-004': [503, 'model_loading'],
-  'RN-FORGE-005': [429, 'queue_full'],
-  'RN-FORGE-006': [503, 'striker_failed'],
-  'RN-FORGE-007': [400, 'invalid_request'],
-  'RN-FORGE-008': [403, 'private_prompt'],
-  'RN-FORGE-009': [429, 'insufficient_quota'],
+  [ERROR_CODE.noStrikerAvailable]: [503, 'no_striker'],
+  [ERROR_CODE.unknownModel]: [404, 'model_not_found'],
+  [ERROR_CODE.promptTooLong]: [400, 'context_length_exceeded'],
+  [ERROR_CODE.modelLoading]: [503, 'model_loading'],
+  [ERROR_CODE.modelQueueFull]: [429, 'queue_full'],
+  [ERROR_CODE.modelServerFailed]: [503, 'striker_failed'],
+  [ERROR_CODE.invalidModelRequest]: [400, 'invalid_request'],
+  [ERROR_CODE.noPrivateStriker]: [403, 'private_prompt'],
+  [ERROR_CODE.tokenLimitReached]: [429, 'insufficient_quota'],
 };
 
 /**
@@ -64,7 +65,7 @@ export function application(
   app.get('/v1/models', async (c) => c.json({ object: 'list', data: await models() }));
   app.get('/v1/models/:id{.+}', async (c) => {
     const model = (await models()).find((each) => isNamed(each, c.req.param('id')));
-    if (model === undefined) throw new Fault(errors['RN-FORGE-002'], `no striker has the model '${c.req.param('id')}'`);
+    if (model === undefined) throw new Fault(errors.unknownModel, `no striker has the model '${c.req.param('id')}'`);
     return c.json(model);
   });
   app.post('/v1/embeddings', async (c) => c.json(await router.embed(await bodyOf(c, embeddingRequest), routingOf(c))));
@@ -227,13 +228,13 @@ function usageOf({ promptTokens, completionTokens }: Answer): object {
 
 async function bodyOf<Body>({ req, env }: Context<HttpEnv>, schema: z.ZodType<Body>): Promise<Body> {
   const json: unknown = await req.json().catch((error: unknown) => {
-    throw error instanceof SyntaxError ? new Fault(errors['RN-FORGE-007'], 'the body is not JSON') : error;
+    throw error instanceof SyntaxError ? new Fault(errors.invalidModelRequest, 'the body is not JSON') : error;
   });
   // The idle timeout is turned off, because the client sends nothing more while the model works.
   env.incoming.socket.setTimeout(0);
   const checked = check(schema, json, 'body');
   if (checked.kind === 'valid') return checked.value;
-  throw new Fault(errors['RN-FORGE-007'], checked.problem);
+  throw new Fault(errors.invalidModelRequest, checked.problem);
 }
 
 function failureOf(error: unknown): { readonly status: Status; readonly body: ErrorBody } {

@@ -50,7 +50,8 @@ export interface ServerFacts {
 export async function probe(config: StrikerConfig, ollama: Ollama): Promise<ServerFacts> {
   const signal = AbortSignal.timeout(LIMITS.probeMs);
   const { data } = modelList.safeParse(await fetchJson(config, 'models', undefined, signal)).data ?? {};
-  if (data === undefined || data.length === 0) throw new Fault(errors['RN-FORGE-006'], `${config.url} lists no models`);
+  if (data === undefined || data.length === 0)
+    throw new Fault(errors.modelServerFailed, `${config.url} lists no models`);
   const isLlamaCpp = data.every((model) => model.owned_by === 'llamacpp');
   const properties = isLlamaCpp
     ? llamaProperties.safeParse(await fetchJson(config, '../props', undefined, signal).catch(ignoreFault)).data
@@ -80,7 +81,7 @@ async function isOnLocalNetwork(url: string): Promise<boolean> {
     local.addSubnet(address, Number(bits), familyOf(address));
   const addresses = await lookup(new URL(url).hostname.replaceAll(/[[\]]/g, ''), { all: true }).catch(
     (cause: unknown) => {
-      throw new Fault(errors['RN-FORGE-006'], `${url}: its name cannot be resolved`, { cause });
+      throw new Fault(errors.modelServerFailed, `${url}: its name cannot be resolved`, { cause });
     },
   );
   return addresses.every(({ address }) => local.check(address, familyOf(address)));

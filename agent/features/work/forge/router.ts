@@ -137,7 +137,7 @@ export class Router {
   async answer(request: ChatRequest, routing: Omit<Routing, 'mayRestart'>): Promise<Answer> {
     for await (const event of this.chat(request, { ...routing, mayRestart: true }))
       if (event.kind === 'done') return event.answer;
-    throw new Fault(errors['RN-FORGE-006'], 'the answer has no end');
+    throw new Fault(errors.modelServerFailed, 'the answer has no end');
   }
 
   /** Sends a large batch in slices, all to the same model, because the vectors of two models cannot be compared. */
@@ -146,7 +146,7 @@ export class Router {
     const { input } = request;
     const inputs = typeof input === 'string' || typeof input[0] === 'number' ? [input] : input;
     if (inputs.length > LIMITS.embeddingInputsMax)
-      throw new Fault(errors['RN-FORGE-007'], `a request has at most ${String(LIMITS.embeddingInputsMax)} inputs`);
+      throw new Fault(errors.invalidModelRequest, `a request has at most ${String(LIMITS.embeddingInputsMax)} inputs`);
     const data: unknown[] = [];
     let model = request.model;
     let promptTokens = 0;
@@ -187,7 +187,7 @@ export class Router {
         for await (const event of this.#open(chosen, work, routing.signal))
           if (event.kind === 'embeddings' && event.response.data.length === request.input.length)
             return { response: event.response, chosen };
-        throw new Fault(errors['RN-FORGE-006'], 'the striker did not return one embedding for each input');
+        throw new Fault(errors.modelServerFailed, 'the striker did not return one embedding for each input');
       } catch (error) {
         chosen = await this.#choose(attempts, routing, this.#note(error, chosen, attempts, routing));
       }
@@ -197,7 +197,7 @@ export class Router {
   needsOf(request: ChatRequest | EmbeddingRequest, options: RequestOptions): Needs {
     const characters = textLength(request);
     if (characters > LIMITS.requestBytesMax)
-      throw new Fault(errors['RN-FORGE-003'], `a request has at most ${String(LIMITS.requestBytesMax)} bytes of text`);
+      throw new Fault(errors.promptTooLong, `a request has at most ${String(LIMITS.requestBytesMax)} bytes of text`);
     return {
       model: request.model,
       characters,
@@ -252,7 +252,7 @@ export class Router {
           };
         }
       }
-      throw new Fault(errors['RN-FORGE-006'], 'the striker stopped before the end of the answer');
+      throw new Fault(errors.modelServerFailed, 'the striker stopped before the end of the answer');
     } catch (error) {
       if (limit.signal.aborted)
         return { kind: 'end', finishReason: String(limit.signal.reason), toolCalls: [], usage: null };
@@ -306,7 +306,7 @@ export class Router {
     const fault =
       error.code.startsWith('RN-FORGE') || error.retry === 'never'
         ? error
-        : new Fault(errors['RN-FORGE-006'], error.message);
+        : new Fault(errors.modelServerFailed, error.message);
     if (fault.code === ERROR_CODE.promptTooLong)
       attempts.needs = { ...attempts.needs, refusedContext: model.contextTokens };
     if (attempts.failed.push(keyOf(striker)) >= LIMITS.attemptsMax) throw fault;

@@ -55,12 +55,12 @@ export function route({ strikers, unreachable }: StrikerList, needs: Needs): rea
   );
   keep(
     ({ striker }) => needs.isPrivate !== true || striker.receivesPrivate,
-    () => new Fault(errors['RN-FORGE-008'], `the prompt is private, and ${nodes()} may not receive private prompts`),
+    () => new Fault(errors.noPrivateStriker, `the prompt is private, and ${nodes()} may not receive private prompts`),
   );
   keep(
     ({ striker }) => needs.needsWatts !== true || striker.watts !== null,
     () =>
-      new Fault(errors['RN-FORGE-007'], `the power of ${nodes()} is unknown`, {
+      new Fault(errors.invalidModelRequest, `the power of ${nodes()} is unknown`, {
         next: 'For an energy limit, add the striker with --watts.',
       }),
   );
@@ -69,7 +69,7 @@ export function route({ strikers, unreachable }: StrikerList, needs: Needs): rea
     () => {
       const largest = Math.max(...left.map(({ model }) => model.contextTokens));
       return new Fault(
-        errors['RN-FORGE-003'],
+        errors.promptTooLong,
         `a prompt of ${String(needs.characters)} characters does not fit the largest context, ${String(largest)} tokens`,
       );
     },
@@ -78,7 +78,7 @@ export function route({ strikers, unreachable }: StrikerList, needs: Needs): rea
     ({ striker }) => striker.load < striker.slots + LIMITS.queueMax,
     () =>
       new Fault(
-        errors['RN-FORGE-005'],
+        errors.modelQueueFull,
         `all slots on ${nodes()} are in use, and ${String(LIMITS.queueMax)} requests wait for each striker`,
       ),
   );
@@ -89,7 +89,7 @@ export function route({ strikers, unreachable }: StrikerList, needs: Needs): rea
 
 export function remoteFault(model: string): Fault {
   return new Fault(
-    errors['RN-FORGE-008'],
+    errors.noPrivateStriker,
     printable(`the prompt is private, and the model ${model} runs outside the local network`),
     {
       next: 'Choose a model that `robonet forge list` does not show as remote.',
@@ -146,7 +146,7 @@ function whyNone(
   );
   const loading = relevant.find(({ state }) => state === 'loading');
   if (loading !== undefined)
-    return new Fault(errors['RN-FORGE-004'], `${loading.name} on ${loading.node} is still loading its model`);
+    return new Fault(errors.modelLoading, `${loading.name} on ${loading.node} is still loading its model`);
   const known = [...new Set(strikers.flatMap(({ models }) => models.map(({ id }) => id)))];
   const outages = [
     ...relevant.map(({ name, node }) => `${name} on ${node} is down`),
@@ -155,22 +155,26 @@ function whyNone(
   if (wanted !== undefined && known.length > 0 && outages.length === 0) {
     const near = nearest(wanted, known);
     return new Fault(
-      errors['RN-FORGE-002'],
+      errors.unknownModel,
       printable(
         `no striker has the model '${wanted}'; ${near === undefined ? `there are ${known.join(', ')}` : `did you mean ${near}?`}`,
       ),
     );
   }
   if (wanted === undefined && isEmbedding && outages.length === 0)
-    return new Fault(errors['RN-FORGE-001'], 'no local model is known to embed, and no model has "embed" in its name', {
-      next: 'Name an embedding model instead of "auto".',
-    });
+    return new Fault(
+      errors.noStrikerAvailable,
+      'no local model is known to embed, and no model has "embed" in its name',
+      {
+        next: 'Name an embedding model instead of "auto".',
+      },
+    );
   if (wanted === undefined && outages.length === 0 && strikers.some(({ models }) => models.some(isRemote)))
-    return new Fault(errors['RN-FORGE-001'], 'no local model can chat', {
+    return new Fault(errors.noStrikerAvailable, 'no local model can chat', {
       next: 'Pull one. A remote model answers only if you name it with --model.',
     });
   const missing = wanted === undefined ? 'a suitable model (capability ai-inference)' : `the model '${wanted}'`;
-  return new Fault(errors['RN-FORGE-001'], printable([`no node serves ${missing}`, ...outages].join('; ')));
+  return new Fault(errors.noStrikerAvailable, printable([`no node serves ${missing}`, ...outages].join('; ')));
 }
 
 export function rankAfter(rank: number, hasAgreed: boolean): number {

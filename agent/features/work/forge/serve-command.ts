@@ -51,7 +51,7 @@ export async function serve(invocation: Invocation, context: VerbContext): Promi
     { signal },
   );
   if (node.access?.rights.work === false && !node.self)
-    throw new Fault(errors['RN-FORGE-007'], `${node.name} may not read the store`, {
+    throw new Fault(errors.invalidModelRequest, `${node.name} may not read the store`, {
       next: `Run \`robonet node verify ${node.name}\`.`,
     });
   const steps = [
@@ -114,7 +114,7 @@ async function inspect(
     return { size, mtime: String(Math.floor(mtimeMs)) };
   } catch (error) {
     if (isInStore && (error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw new Fault(errors['RN-FORGE-007'], `cannot use ${path}: ${fileTrouble(error)}`, {
+    throw new Fault(errors.invalidModelRequest, `cannot use ${path}: ${fileTrouble(error)}`, {
       effect: 'Nothing was changed.',
       changedNothing: true,
       next: 'Give the path of a .gguf model.',
@@ -154,7 +154,7 @@ async function awaitReady(
       for await (const { text } of client.stream('services.logs', { name: serviceOf(name), lines: 10 }, { signal }))
         output.note(printable(text));
       throw new Fault(
-        errors['RN-FORGE-006'],
+        errors.modelServerFailed,
         printable(`llama-server does not run on ${replica.node}: ${replica.detail ?? replica.state}`),
         {
           effect: 'The model is stored, and its service keeps retrying.',

@@ -47,7 +47,10 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
   });
   const refuseIfClosed = (from: string): void => {
     if (!settings.tasks && from !== members.self().aid)
-      throw new Fault('RN-TASK-002', `${members.self().name} accepts no work from other nodes (\`tasks: false\`)`);
+      throw new Fault(
+        ERROR_CODE.noNodeAcceptsTask,
+        `${members.self().name} accepts no work from other nodes (\`tasks: false\`)`,
+      );
   };
   offerModelFiles();
   await endpoint.restore();
@@ -122,12 +125,12 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
         for await (const piece of upload) {
           bytes += piece.length;
           if (bytes > LIMITS.bodyBytesMax + LIMITS.requestBytesMax)
-            throw new Fault(errors['RN-FORGE-007'], 'the request is too large');
+            throw new Fault(errors.invalidModelRequest, 'the request is too large');
           pieces.push(piece);
           yield { kind: 'receiving' };
         }
         const { data: work } = workSchema.safeParse(jsonOf(Buffer.concat(pieces.splice(0)).toString()));
-        if (work === undefined) throw new Fault(errors['RN-FORGE-007'], 'the uploaded request is malformed');
+        if (work === undefined) throw new Fault(errors.invalidModelRequest, 'the uploaded request is malformed');
         yield* local.find(work.striker).serve(work, signal);
       },
     },

@@ -1,6 +1,7 @@
 /** `robonet forge add`, `list` and `usage`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -34,9 +35,13 @@ export function add(invocation: Invocation, context: VerbContext): Promise<numbe
 function serverUrl(typed: string): string {
   const url = URL.parse(typed.includes('://') ? typed : `http://${typed}`);
   if (url === null || !/^https?:$/.test(url.protocol) || url.username !== '' || url.password !== '')
-    throw new Fault('RN-CLI-001', 'expected a URL such as http://localhost:11434, without a password', {
-      next: 'Give a key with --key-file.',
-    });
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      'expected a URL such as http://localhost:11434, without a password',
+      {
+        next: 'Give a key with --key-file.',
+      },
+    );
   return url.origin + (url.pathname.replace(/(?:\/chat\/completions)?\/*$/, '') || '/v1');
 }
 

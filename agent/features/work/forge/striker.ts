@@ -112,7 +112,7 @@ export class Striker {
   async *serve(work: Work, signal: AbortSignal): AsyncGenerator<WorkerEvent> {
     if (this.#slots.load >= this.#slots.size + LIMITS.queueMax)
       throw new Fault(
-        errors['RN-FORGE-005'],
+        errors.modelQueueFull,
         `${String(LIMITS.queueMax)} requests already wait for ${this.config.name}`,
       );
     const ticket = this.#slots.take();
@@ -147,7 +147,7 @@ export class Striker {
     if (work.isPrivate === true && model?.isRemote !== false) throw remoteFault(name);
     const mustBeLocal = work.isPrivate === true || work.expectsLocal === true;
     if (mustBeLocal && (model?.isRemote === true || (isOllama && !(await this.#ollama.isLocal(name, deadline)))))
-      throw new Fault(errors['RN-FORGE-006'], `${this.config.url} no longer has ${name} as a local model`);
+      throw new Fault(errors.modelServerFailed, `${this.config.url} no longer has ${name} as a local model`);
     const ollama =
       isOllama && !isRemote(this.#facts?.models.find(({ id }) => id === name) ?? { id: name })
         ? this.#ollama
@@ -189,7 +189,7 @@ export class Striker {
 
   async #embed(request: EmbeddingRequest, signal: AbortSignal): Promise<EmbeddingResponse> {
     const { data: response } = embeddingResponse.safeParse(await fetchJson(this.config, 'embeddings', request, signal));
-    if (response === undefined) throw new Fault(errors['RN-FORGE-006'], `${this.config.url} returned no embeddings`);
+    if (response === undefined) throw new Fault(errors.modelServerFailed, `${this.config.url} returned no embeddings`);
     return response;
   }
 

@@ -87,7 +87,7 @@ export class Usage {
     const rows = (await this.meshWide(1)).rows.filter((row) => row.user === user);
     const used = rows.reduce((total, row) => total + row.promptTokens + row.completionTokens, 0);
     if (used >= limit)
-      throw new Fault(errors['RN-FORGE-009'], `${user} has used ${String(used)} of ${String(limit)} tokens today`);
+      throw new Fault(errors.tokenLimitReached, `${user} has used ${String(used)} of ${String(limit)} tokens today`);
     return limit - used;
   }
 

@@ -5,6 +5,7 @@ import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatPublicKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -22,7 +23,7 @@ import { SCRIPT_SKILL } from './model/tiers.ts';
 
 type Input<Method extends keyof Api> = ParsedInputOf<Api[Method]>;
 
-const conflict = (text: string, next: string): Fault => new Fault(errors['RN-PLUGIN-002'], text, { next });
+const conflict = (text: string, next: string): Fault => new Fault(errors.invalidPlugin, text, { next });
 
 export class Registry {
   readonly #platform: Platform;
@@ -142,7 +143,7 @@ export class Registry {
     const installed = this.#targets(before, []);
     const removed = on.length === 0 ? installed : on.map((each) => members.find(each));
     const absent = removed.find(({ aid }) => !before.value.nodes.includes(aid));
-    if (absent !== undefined) throw new Fault(errors['RN-PLUGIN-001'], `${name} is not installed on ${absent.name}`);
+    if (absent !== undefined) throw new Fault(errors.pluginNotInstalled, `${name} is not installed on ${absent.name}`);
     const nodes = installed.map(({ aid }) => aid).filter((aid) => !removed.some((node) => node.aid === aid));
     const key = KEYS.installations + name;
     const everything: Write<unknown>[] = [
@@ -200,7 +201,7 @@ export class Registry {
     for (const node of targets.filter(({ aid }) => before?.value.nodes.includes(aid) !== true)) {
       const why = prohibitionOf(node);
       if (why !== undefined)
-        throw new Fault(errors['RN-PLUGIN-004'], `${node.name} ${why}`, {
+        throw new Fault(errors.pluginsUnsupported, `${node.name} ${why}`, {
           next: 'Give it that right, or choose another node.',
         });
     }
@@ -228,7 +229,7 @@ export class Registry {
     const { name, version, tier } = release.manifest;
     const installed = before?.value.releases[0].manifest;
     if (targets.length === 0)
-      throw new Fault('RN-CLI-001', `${name} is not installed on any node yet`, {
+      throw new Fault(ERROR_CODE.invalidCommandLine, `${name} is not installed on any node yet`, {
         next: 'Run `robonet plugin install` with --on NODE or --all.',
       });
     if (installed !== undefined && compareVersions(version, installed.version) < 0)

@@ -76,7 +76,8 @@ export async function start(platform: Platform): Promise<Service<'plugins'>> {
     streams: {
       async *'plugins.package'({ digest }) {
         const found = cache.load(digest);
-        if (typeof found === 'string') throw new Fault(errors['RN-PLUGIN-001'], `the package is ${found} on this node`);
+        if (typeof found === 'string')
+          throw new Fault(errors.pluginNotInstalled, `the package is ${found} on this node`);
         yield await Promise.resolve(encodePackage(found));
       },
       async *'plugins.query'({ name }) {

@@ -70,7 +70,7 @@ export function checkReplacements(words: readonly string[]): readonly string[] {
     if (found === undefined) return [];
     if (!IN_PATH.test(word) && /^\{-?\d+\}$/.test(found))
       return /[\])]\{|\\\w\{/.test(word) ? [] : `${found} is passed on as it is; GNU parallel would replace it`;
-    throw new Fault(errors['RN-POOL-002'], `the replacement string ${found} of GNU parallel is not supported`, {
+    throw new Fault(errors.poolRequestRefused, `the replacement string ${found} of GNU parallel is not supported`, {
       next: 'Use {}, {.}, {/}, {//}, {/.} or {#}. To pass the text itself, put it in a script and send that with --file.',
     });
   });
@@ -81,14 +81,22 @@ export function checkTemplate(template: readonly string[]): void {
   const command = withPlaceholder(template);
   const next = `Pass it as an argument: -- sh -c 'wc -l "$1" | sort' sh {}`;
   if (hasPlaceholder(command[0] ?? ''))
-    throw new Fault(errors['RN-POOL-002'], 'the first word must be a program, without {}; no shell reads the command', {
-      next,
-    });
+    throw new Fault(
+      errors.poolRequestRefused,
+      'the first word must be a program, without {}; no shell reads the command',
+      {
+        next,
+      },
+    );
   for (const [index, word] of command.entries())
     if (SHELL.test(word) && hasPlaceholder(scriptOf(command.slice(index + 1)) ?? ''))
-      throw new Fault(errors['RN-POOL-002'], `{} inside the script of \`${word} -c\` would run items as shell text`, {
-        next,
-      });
+      throw new Fault(
+        errors.poolRequestRefused,
+        `{} inside the script of \`${word} -c\` would run items as shell text`,
+        {
+          next,
+        },
+      );
 }
 
 /** Returns the script from a shell's arguments: the first operand if the option -c precedes it, otherwise undefined. */

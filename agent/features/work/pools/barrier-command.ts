@@ -1,6 +1,7 @@
 /** `robonet barrier wait` and `list`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -14,7 +15,10 @@ export function wait(invocation: Invocation, context: VerbContext): Promise<numb
   const parties = Number(count);
   const timeoutMs = invocation.number('timeout') ?? 0;
   if (!/^\d+$/.test(count) || parties < 1 || parties > LIMITS.partiesMax)
-    throw new Fault('RN-CLI-001', `'${count}' is not a number of parties from 1 to ${String(LIMITS.partiesMax)}`);
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      `'${count}' is not a number of parties from 1 to ${String(LIMITS.partiesMax)}`,
+    );
   const run = async (): Promise<undefined> => {
     output.note(printable(`waiting at barrier ${name} for ${count} parties`));
     await clientFor(invocation).call(

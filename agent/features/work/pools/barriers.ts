@@ -37,7 +37,7 @@ export async function passBarrier(
       if (arrived === parties) return null;
       if (arrived !== undefined)
         throw new Fault(
-          errors['RN-POOL-006'],
+          errors.poolWaitFailed,
           `barrier ${name} failed: ${String(arrived)} of ${String(parties)} parties arrived in time`,
           {
             effect: 'Every waiting party was told.',
@@ -47,7 +47,7 @@ export async function passBarrier(
       const undecided = all.filter(({ value }) => value.arrived === undefined);
       const expected = undecided[0]?.value.parties;
       if (expected !== parties)
-        throw new Fault(errors['RN-POOL-002'], `barrier ${name} waits for ${String(expected)} parties`, {
+        throw new Fault(errors.poolRequestRefused, `barrier ${name} waits for ${String(expected)} parties`, {
           next: 'Give the same number of parties on every node that waits at this barrier.',
         });
       const round = undecided.filter(({ value }) => value.parties === parties).slice(0, parties);

@@ -47,7 +47,7 @@ export const changes = [stopWorkers, drainWorkers, retryJobs, cancelJobs];
 function jobChange({ method, summary, verb, done, states }: JobChange): Change<Selection, Selection, unknown, object> {
   const jobsOf = (count: number, { pool, ids }: Selection): string => {
     if (count === 0 && ids !== undefined)
-      throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no ${states} job ${ids.join(', ')}`, {
+      throw new Fault(errors.poolNotFound, `pool ${pool} has no ${states} job ${ids.join(', ')}`, {
         next: `Run \`robonet pool jobs ${pool}\`.`,
       });
     return countOf(count, 'job');

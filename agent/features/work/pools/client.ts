@@ -182,12 +182,16 @@ export function viewOf(status: JobStatus): JobView {
 function encodeJob({ id, input = null }: JobRequest): [string, string] {
   const checked = jobId.safeParse(id);
   if (!checked.success)
-    throw new Fault(errors['RN-POOL-002'], `invalid job id: ${checked.error.issues[0]?.message ?? ''}`);
+    throw new Fault(errors.poolRequestRefused, `invalid job id: ${checked.error.issues[0]?.message ?? ''}`);
   const text = JSON.stringify(input);
   if (Buffer.byteLength(text) <= LIMITS.inputBytesMax) return [id, text];
-  throw new Fault(errors['RN-POOL-002'], `the input of job ${id} is larger than ${formatBytes(LIMITS.inputBytesMax)}`, {
-    next: 'Put large data into `robonet store` and pass its name.',
-  });
+  throw new Fault(
+    errors.poolRequestRefused,
+    `the input of job ${id} is larger than ${formatBytes(LIMITS.inputBytesMax)}`,
+    {
+      next: 'Put large data into `robonet store` and pass its name.',
+    },
+  );
 }
 
 function abortable<Value>(promise: Promise<Value>, signal: AbortSignal | undefined): Promise<Value> {

@@ -31,7 +31,7 @@ export async function deploymentOf(
   const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
   if (bytes > LIMITS.filesBytesMax)
     throw new Fault(
-      errors['RN-POOL-002'],
+      errors.poolRequestRefused,
       `the files have ${formatBytes(bytes)}, and at most ${formatBytes(LIMITS.filesBytesMax)} go with a worker`,
       {
         next: 'Copy larger files to the nodes with `robonet file put`.',
@@ -68,15 +68,19 @@ export async function* inputLines(separator?: '\0'): AsyncGenerator<readonly Lin
     const bad = lines.find(({ text }) => problemOf(text) !== undefined);
     yield bad === undefined ? lines : lines.slice(0, lines.indexOf(bad));
     if (bad !== undefined)
-      throw new Fault(errors['RN-POOL-002'], `line ${String(bad.number)} of the input ${problemOf(bad.text) ?? ''}`, {
-        effect: 'This line and those after it were not run.',
-      });
+      throw new Fault(
+        errors.poolRequestRefused,
+        `line ${String(bad.number)} of the input ${problemOf(bad.text) ?? ''}`,
+        {
+          effect: 'This line and those after it were not run.',
+        },
+      );
   }
 }
 
 export function requirePipedInput(example: string): void {
   if (process.stdin.isTTY)
-    throw new Fault(errors['RN-POOL-002'], 'there is no input', {
+    throw new Fault(errors.poolRequestRefused, 'there is no input', {
       next: `Pipe in one item on each line, as in \`${example}\`.`,
     });
 }

@@ -46,8 +46,8 @@ export class CoordinatorLink {
       return { node, signal: this.#term.signal };
     }
     if (this.#platform.node.ownStatus().mesh !== null)
-      throw new Fault(errors['RN-POOL-003'], 'no coordinator is elected');
-    throw new Fault(errors['RN-POOL-003'], 'this node is not in a mesh', {
+      throw new Fault(errors.noPoolCoordinator, 'no coordinator is elected');
+    throw new Fault(errors.noPoolCoordinator, 'this node is not in a mesh', {
       retry: 'never',
       effect: 'Nothing was changed.',
       changedNothing: true,
@@ -68,11 +68,11 @@ export class CoordinatorLink {
         term = this.term();
         return await request(term);
       } catch (error) {
-        if (this.#platform.signal.aborted) throw new Fault(errors['RN-POOL-003'], 'the agent is stopping');
+        if (this.#platform.signal.aborted) throw new Fault(errors.noPoolCoordinator, 'the agent is stopping');
         if (term?.signal.aborted !== true && !isTransient(error)) throw error;
         if (systemClock.mono() > deadline)
           throw new Fault(
-            errors['RN-POOL-003'],
+            errors.noPoolCoordinator,
             `no coordinator has answered for ${formatDuration(LIMITS.unavailableMsMax)}`,
             { cause: error },
           );

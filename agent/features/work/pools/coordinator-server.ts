@@ -39,7 +39,8 @@ export function serveCoordinator(platform: Platform): CoordinatorServer {
     members.onChange(() => queueMicrotask(() => deposeIfDown(platform))),
   );
   const current = (): Coordinator => {
-    if (active === undefined) throw new Fault(errors['RN-POOL-003'], `${members.self().name} is not the coordinator`);
+    if (active === undefined)
+      throw new Fault(errors.noPoolCoordinator, `${members.self().name} is not the coordinator`);
     return active;
   };
   return {
@@ -56,7 +57,7 @@ export function serveCoordinator(platform: Platform): CoordinatorServer {
       async *'pools.worker'(hello, { from, upload }) {
         const node = members.find(from);
         if (node.access?.rights.host === false)
-          throw new Fault(errors['RN-POOL-002'], `${node.name} may not run work`, {
+          throw new Fault(errors.poolRequestRefused, `${node.name} may not run work`, {
             next: `See \`robonet node ${node.name}\`.`,
           });
         const events = new Channel<WorkerEvent>((event) =>

@@ -90,7 +90,7 @@ export class Coordinator {
     this.#leadership.signal.throwIfAborted();
     if (jobs.some(({ ticket }) => ticket !== undefined)) this.#dispatchFrom = now() + LIMITS.reconnectMs;
     const timer = systemClock.every(TICK_MS, () => this.#tick()).unref();
-    const lost = new Fault(errors['RN-POOL-003'], 'the coordinator has changed');
+    const lost = new Fault(errors.noPoolCoordinator, 'the coordinator has changed');
     this.#leadership.signal.addEventListener('abort', () => this.#stopped.abort(lost));
     this.signal.addEventListener('abort', () => {
       clearInterval(timer);
@@ -165,7 +165,7 @@ export class Coordinator {
       ({ name }) => wanted === undefined || name === wanted || name.startsWith(`${wanted}/`),
     );
     if (wanted !== undefined && workers.length === 0)
-      throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no worker called '${wanted}'`);
+      throw new Fault(errors.poolNotFound, `pool ${pool} has no worker called '${wanted}'`);
     for (const worker of dryRun ? [] : workers) {
       worker.isDraining = true;
       worker.connection?.push('heartbeat');
@@ -232,7 +232,7 @@ export class Coordinator {
     const bytesMax = Math.floor((this.#budget / LIMITS.retainedBytesMax) * LIMITS.unfinishedBytesMax);
     if (bytes > 0 && !this.#retention.hasRoomFor(sizes.length, bytes, bytesMax))
       throw new Fault(
-        errors['RN-POOL-004'],
+        errors.poolsFull,
         `the pools hold at most ${String(LIMITS.unfinishedMax)} unfinished jobs, of ${formatBytes(bytesMax)} together${bytesMax < LIMITS.unfinishedBytesMax ? ' while other data fills the replicated store' : ''}`,
       );
   }
@@ -240,7 +240,7 @@ export class Coordinator {
   #find(name: string): Pool {
     const pool = this.#pools.get(name);
     if (pool !== undefined) return pool;
-    throw new Fault(errors['RN-POOL-001'], `no pool is called '${name}'${didYouMean(name, this.#pools.keys())}`);
+    throw new Fault(errors.poolNotFound, `no pool is called '${name}'${didYouMean(name, this.#pools.keys())}`);
   }
 
   #open(name: string): Pool {

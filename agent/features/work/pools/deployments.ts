@@ -74,7 +74,7 @@ export class Deployments {
     const { members, rpc } = this.#platform;
     if (!wanted.jsonLines) checkTemplate(wanted.command);
     if (termsOf(wanted.needs, members.list().map(factsOf)).some(({ what }) => what === 'trust'))
-      throw new Fault(errors['RN-POOL-002'], 'pools cannot need trust, because every member can read their jobs', {
+      throw new Fault(errors.poolRequestRefused, 'pools cannot need trust, because every member can read their jobs', {
         next: 'Use `robonet run --needs trust=…`.',
       });
     const deployment = { ...wanted, on: wanted.on.map((node) => members.find(node).aid) };
@@ -93,7 +93,7 @@ export class Deployments {
     const nodes = selected.filter((_, index) => reasons[index] === null).map(({ name }) => name);
     if (nodes.length > 0) return { deployment, nodes: nodes.sort() };
     const told = selected.slice(0, REASONS_MAX).map(({ name }, index) => `${name}: ${reasons[index] ?? ''}`);
-    throw new Fault(errors['RN-POOL-005'], `no node can run the workers. ${told.join('; ')}`);
+    throw new Fault(errors.noNodeForWorkers, `no node can run the workers. ${told.join('; ')}`);
   }
 
   problems(): readonly Problem[] {

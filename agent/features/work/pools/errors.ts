@@ -1,8 +1,10 @@
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors, Fault } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-POOL-001': {
+  poolNotFound: {
+    code: 'RN-POOL-001',
     title: 'the pool, job or worker does not exist',
     why: 'The name is misspelled, or the result was deleted by the retention limits.',
     effect: 'Nothing was changed.',
@@ -11,7 +13,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-POOL-002': {
+  poolRequestRefused: {
+    code: ERROR_CODE.poolRequestRefused,
     title: 'the request was refused',
     why: 'A job, a command or a file is invalid or exceeds a limit.',
     effect: 'It was not started.',
@@ -19,7 +22,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-POOL-003': {
+  noPoolCoordinator: {
+    code: ERROR_CODE.noPoolCoordinator,
     title: 'the pools have no coordinator',
     why: 'Pools need a majority of the voters, and a member that may start work.',
     effect: 'Accepted jobs are kept. This request may or may not have applied.',
@@ -27,7 +31,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.tryAgain,
   },
-  'RN-POOL-004': {
+  poolsFull: {
+    code: ERROR_CODE.poolsFull,
     title: 'the pools are full',
     why: 'Unfinished jobs are kept in the replicated store, whose size is limited.',
     effect: 'Earlier jobs are kept.',
@@ -35,7 +40,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.tryAgain,
   },
-  'RN-POOL-005': {
+  noNodeForWorkers: {
+    code: 'RN-POOL-005',
     title: 'no node can run the workers',
     why: 'Each selected node is offline, lacks the program or what is needed, or does not run tasks.',
     effect: 'Nothing was started.',
@@ -44,7 +50,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.unavailable,
   },
-  'RN-POOL-006': {
+  poolWaitFailed: {
+    code: ERROR_CODE.poolWaitFailed,
     title: 'the wait failed',
     why: 'No slot became free or too few parties arrived in time, or this node lost its lease.',
     effect: 'A command that held a slot was killed.',
@@ -55,7 +62,7 @@ export const errors = defineErrors({
 });
 
 export function reusedIdFault(pool: string, id: string, effect = 'The job with this id was not submitted.'): Fault {
-  return new Fault(errors['RN-POOL-002'], `pool ${pool} already has a job ${id} with other input`, {
+  return new Fault(errors.poolRequestRefused, `pool ${pool} already has a job ${id} with other input`, {
     effect,
     next: 'Use a new id, such as one with the date.',
   });

@@ -10,6 +10,7 @@ import { TASK_LIMITS } from '#agent/features/work/tasks/public/limits.ts';
 import { type ResultFile, ResultFiles, type ResultSink } from '#agent/features/work/tasks/public/result-files.ts';
 import { filesAt, given, type LocalFile, sendInput } from '#agent/features/work/tasks/public/task-input.ts';
 import { TranscriptReader } from '#agent/features/work/tasks/public/transcript.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { bytesOf, encodePath } from '#core/node/local-path.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
@@ -157,7 +158,7 @@ export async function runFileJob(
       last = piece.task;
       // A queued task would wait for its node however long that node is offline.
       if (last.state === 'waiting' && !(await isOnline(client, node, signal)))
-        throw new Fault('RN-TASK-002', `${node} is offline`);
+        throw new Fault(ERROR_CODE.noNodeAcceptsTask, `${node} is offline`);
       reader.push(Buffer.from(piece.output, 'base64'));
     }
     const { rest, isComplete } = results.end();

@@ -181,7 +181,7 @@ export class Journal {
     for (const { succeeded, revision } of await Promise.all(
       transactions.map((writes) => this.#store.transact({ checks: this.#fence, writes })),
     )) {
-      if (!succeeded) throw new Fault(errors['RN-POOL-003'], 'the coordinator has lost its lease');
+      if (!succeeded) throw new Fault(errors.noPoolCoordinator, 'the coordinator has lost its lease');
       this.revision = revision;
     }
     for (const { segment } of written) this.#append(segment);

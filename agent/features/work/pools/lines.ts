@@ -21,7 +21,7 @@ export async function* readLines(
     partial = lines.pop() ?? '';
     if (lines.length > 0) yield lines.map(trim);
     if (partial.length > LINE_CHARACTERS_MAX)
-      throw new Fault(errors['RN-POOL-002'], `a line is longer than ${String(LINE_CHARACTERS_MAX)} characters`);
+      throw new Fault(errors.poolRequestRefused, `a line is longer than ${String(LINE_CHARACTERS_MAX)} characters`);
   }
   partial += decoder.decode();
   if (partial !== '') yield [trim(partial)];

@@ -6,6 +6,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { TASK_LIMITS } from '#agent/features/work/tasks/public/limits.ts';
 import { filesAt } from '#agent/features/work/tasks/public/task-input.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -143,11 +144,12 @@ async function fileJobOf(invocation: Invocation, { command, env }: Deployment): 
   if (transfers.length + returns.length === 0) return undefined;
   const fixed = returns.find((file) => expand(file, 'a/a.a', '1') === expand(file, 'b/b.b', '2'));
   if (fixed !== undefined)
-    throw new Fault(errors['RN-POOL-002'], `every item would overwrite ${fixed}`, {
+    throw new Fault(errors.poolRequestRefused, `every item would overwrite ${fixed}`, {
       next: 'Name the result after its item, as in --return {.}.out.',
     });
   const timeoutMs = invocation.number('timeout') ?? LIMITS.timeoutMsDefault;
-  if (timeoutMs > TASK_LIMITS.timeoutMsMax) throw new Fault('RN-CLI-001', 'with files, --timeout is at most 24h');
+  if (timeoutMs > TASK_LIMITS.timeoutMsMax)
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'with files, --timeout is at most 24h');
   return { command, env, transfers, returns, timeoutMs, files: await filesAt(invocation.texts('file')) };
 }
 
@@ -167,10 +169,14 @@ function resultClaims(returns: readonly string[]): (item: FileItem) => void {
     for (const path of pathsOf(own, { id, input: item })) {
       const other = owners.get(resolve(path)) ?? item;
       if (other !== item)
-        throw new Fault(errors['RN-POOL-002'], `${quote(other)} and ${quote(item)} would both return ${quote(path)}`, {
-          effect: 'The second item and those after it were not run.',
-          next: 'Keep the whole name in the result, as in --return {}.png.',
-        });
+        throw new Fault(
+          errors.poolRequestRefused,
+          `${quote(other)} and ${quote(item)} would both return ${quote(path)}`,
+          {
+            effect: 'The second item and those after it were not run.',
+            next: 'Keep the whole name in the result, as in --return {}.png.',
+          },
+        );
       owners.set(resolve(path), item);
     }
   };

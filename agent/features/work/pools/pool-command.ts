@@ -2,6 +2,7 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { Output } from '#core/node/command-line/output.ts';
@@ -88,7 +89,7 @@ export async function jobs(invocation: Invocation, { output, signal }: VerbConte
         );
     }
   if (missing.size > 0)
-    throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no job ${[...missing].join(', ')}`, {
+    throw new Fault(errors.poolNotFound, `pool ${pool} has no job ${[...missing].join(', ')}`, {
       next: `Run \`robonet pool jobs ${pool}\`.`,
     });
   if (rows.length > 0) output.table(['JOB', 'STATE', 'WORKER', 'INPUT', 'RESULT'], rows);
@@ -142,7 +143,7 @@ export function retry(invocation: Invocation, context: VerbContext): Promise<num
 
 export function cancel(invocation: Invocation, context: VerbContext): Promise<number> {
   if (invocation.flag('all') === invocation.arguments.length > 1)
-    throw new Fault('RN-CLI-001', 'name the jobs to cancel, or give --all');
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'name the jobs to cancel, or give --all');
   return changeJobs(cancelJobs, invocation, context);
 }
 

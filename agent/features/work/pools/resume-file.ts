@@ -49,7 +49,7 @@ export class ResumeFile {
     const earlier = header.safeParse(jsonOf(first.trim())).data?.command;
     if (JSON.stringify(earlier) !== JSON.stringify(command))
       throw new Fault(
-        errors['RN-POOL-002'],
+        errors.poolRequestRefused,
         earlier === undefined
           ? `${path} was not written by \`robonet map --resume\``
           : `${path} belongs to another command: ${earlier.join(' ')}`,
@@ -93,7 +93,7 @@ export class ResumeFile {
     try {
       return action();
     } catch (error) {
-      throw new Fault(errors['RN-POOL-002'], `${this.#path} cannot be used: ${fileTrouble(error)}`, {
+      throw new Fault(errors.poolRequestRefused, `${this.#path} cannot be used: ${fileTrouble(error)}`, {
         cause: error,
         ...(effect !== undefined && { effect }),
         next: 'Check the path, its permissions and the free space.',

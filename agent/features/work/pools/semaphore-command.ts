@@ -67,7 +67,7 @@ async function holdSlot(
       running.kill('SIGKILL');
       if (isFault(error, ERROR_CODE.poolWaitFailed)) throw error;
       throw new Fault(
-        errors['RN-POOL-006'],
+        errors.poolWaitFailed,
         `the slot of ${name} was lost: ${cutOff.signal.aborted ? 'the agent stopped answering' : messageOf(error)}`,
       );
     }

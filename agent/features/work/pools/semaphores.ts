@@ -46,7 +46,7 @@ export async function* acquire(
       const other = ahead.find(({ value }) => value.limit !== limit);
       if (other !== undefined)
         throw new Fault(
-          errors['RN-POOL-002'],
+          errors.poolRequestRefused,
           `semaphore ${name} is in use with a limit of ${String(other.value.limit)}`,
           {
             next: 'Give the same --limit everywhere.',
@@ -54,7 +54,7 @@ export async function* acquire(
         );
       isHeld = ahead.length < limit;
       if (!isHeld && systemClock.mono() > deadline)
-        throw new Fault(errors['RN-POOL-006'], `no slot of ${name} became free within ${formatDuration(timeoutMs)}`, {
+        throw new Fault(errors.poolWaitFailed, `no slot of ${name} became free within ${formatDuration(timeoutMs)}`, {
           effect: 'The command did not run.',
         });
       const changed = list.changed(ended);

@@ -59,7 +59,7 @@ export function start(platform: Platform): Service<'pools'> {
         client.runAll(pool, readJson(body, jobRequest), { ...options, owner: fixedName(principal) ?? '', signal }),
       async *'pools.map'({ workers, ...options }, { body, principal, signal }) {
         if (workers.grantToken !== undefined)
-          throw new Fault(errors['RN-POOL-002'], 'only the workers of `pools.deploy` take a grant');
+          throw new Fault(errors.poolRequestRefused, 'only the workers of `pools.deploy` take a grant');
         const { deployment } = await deployments.place(workers);
         const pool = TEMPORARY_PREFIX + randomBytes(4).toString('hex');
         const lease = await store.lease(MAP_LEASE_MS);
@@ -124,7 +124,7 @@ export function start(platform: Platform): Service<'pools'> {
         const before = await deployed.get(pool);
         if (before === undefined)
           throw new Fault(
-            errors['RN-POOL-001'],
+            errors.poolNotFound,
             `pool ${pool} has no workers that were started with --all, --on or --needs`,
             {
               next: `Use \`robonet pool drain ${pool}\` for other workers.`,

@@ -126,7 +126,7 @@ async function readInput(pool: string): Promise<readonly Line[]> {
         all.push(line);
         bytes += LIMITS.jobOverheadBytes * 4 + line.text.length;
         if (bytes > INPUT_BYTES_MAX)
-          throw new Fault(errors['RN-POOL-002'], 'the input is too long for one submission', {
+          throw new Fault(errors.poolRequestRefused, 'the input is too long for one submission', {
             next: 'Split it, or use `robonet map`.',
           });
       }
@@ -134,7 +134,7 @@ async function readInput(pool: string): Promise<readonly Line[]> {
     throw isFault(error) ? new Fault(error, error.message, UNCHANGED) : error;
   }
   if (all.length === 0)
-    throw new Fault(errors['RN-POOL-002'], 'the input is empty', {
+    throw new Fault(errors.poolRequestRefused, 'the input is empty', {
       ...UNCHANGED,
       next: 'Give inputs as arguments, or one on each line of standard input.',
     });
@@ -144,7 +144,7 @@ async function readInput(pool: string): Promise<readonly Line[]> {
 function inputOf({ number, text }: Line, isJson: boolean): unknown {
   const input = isJson ? jsonOf(text) : text;
   if (input === undefined)
-    throw new Fault(errors['RN-POOL-002'], `input ${String(number)} is not JSON: ${preview(text)}`, UNCHANGED);
+    throw new Fault(errors.poolRequestRefused, `input ${String(number)} is not JSON: ${preview(text)}`, UNCHANGED);
   const rounded = isJson
     ? text
         .replaceAll(/"(?:\\.|[^"\\])*"/g, '')
@@ -153,13 +153,13 @@ function inputOf({ number, text }: Line, isJson: boolean): unknown {
     : undefined;
   if (rounded !== undefined)
     throw new Fault(
-      errors['RN-POOL-002'],
+      errors.poolRequestRefused,
       `input ${String(number)}: the number ${rounded} would be rounded; put it in quotes`,
       UNCHANGED,
     );
   if (Buffer.byteLength(JSON.stringify(input)) <= LIMITS.inputBytesMax) return input;
   throw new Fault(
-    errors['RN-POOL-002'],
+    errors.poolRequestRefused,
     `input ${String(number)} is longer than ${formatBytes(LIMITS.inputBytesMax)}`,
     UNCHANGED,
   );

@@ -39,7 +39,7 @@ export class WaitList<Value> {
     const own = all.find(({ lease }) => lease === this.lease.id);
     if (own === undefined || this.lease.signal.aborted)
       throw new Fault(
-        errors['RN-POOL-006'],
+        errors.poolWaitFailed,
         `the lease on ${this.#name} was lost, because this node could not reach a majority of the voters`,
       );
     return { own, all };

@@ -12,6 +12,7 @@ import {
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { describeGrant } from '#agent/platform/sandbox/grant.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -92,12 +93,12 @@ async function workHere(invocation: Invocation, context: VerbContext): Promise<n
   const isLongLived = invocation.flag('jsonLines');
   if (invocation.texts('file').length > 0)
     throw new Fault(
-      'RN-CLI-001',
+      ERROR_CODE.invalidCommandLine,
       '--file needs --all, --on or --needs; a worker on this computer reads its files directly',
     );
   if (asksForGrant(invocation))
     throw new Fault(
-      'RN-CLI-001',
+      ERROR_CODE.invalidCommandLine,
       'grants and --secret need --all, --on or --needs; a worker on this computer has your own rights',
     );
   if (!isLongLived) checkTemplate(command);
@@ -124,7 +125,7 @@ async function workHere(invocation: Invocation, context: VerbContext): Promise<n
             output.note(printable(`ignored a line that is not the reply to a job: ${line.slice(0, 200)}`)),
           failedAtStart: (reason) =>
             failed.abort(
-              new Fault(errors['RN-POOL-002'], `the program ${reason}`, {
+              new Fault(errors.poolRequestRefused, `the program ${reason}`, {
                 next: 'With --json-lines it must keep reading standard input.',
               }),
             ),
@@ -157,7 +158,7 @@ function requireProgram(program: string, env: NodeJS.ProcessEnv): void {
       stdio: 'ignore',
     }).status !== 0
   )
-    throw new Fault(errors['RN-POOL-002'], `'${program}' is not a program on this computer`, {
+    throw new Fault(errors.poolRequestRefused, `'${program}' is not a program on this computer`, {
       next: 'Check its path and that it is executable. Give each argument as a separate word.',
     });
 }

@@ -6,6 +6,7 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import * as z from 'zod';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { QUESTION_LIMITS as LIMITS } from './public/limits.ts';
 import type { AnswerRows } from './public/answer-rows.ts';
@@ -34,7 +35,7 @@ export function unpackAnswer(question: Question, packed: Uint8Array): AnswerRows
   const read = schema.safeParse(unpacked(packed));
   if (!read.success)
     throw new Fault(
-      'RN-TASK-003',
+      ERROR_CODE.invalidTask,
       `its response to "${question.name}" cannot be decoded; check that both nodes run the same version`,
     );
   const rows = read.data.rows.map((row) =>

@@ -9,6 +9,7 @@ import type { Outcome } from './public/outcome.ts';
 import { questionOf, QUESTIONS } from './public/registry.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { reportMissing } from '#agent/cli/gathered.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -41,7 +42,7 @@ async function installedQuestion(name: string, client: AgentClient, signal: Abor
   const found = installed.find((question) => question.name === name);
   if (found !== undefined) return found;
   const names = [...QUESTIONS, ...installed].map((question) => question.name);
-  throw new Fault('RN-CLI-001', `unknown query '${name}'${didYouMean(name, names)}`, {
+  throw new Fault(ERROR_CODE.invalidCommandLine, `unknown query '${name}'${didYouMean(name, names)}`, {
     next: `Choose from ${names.join(', ')}.`,
   });
 }

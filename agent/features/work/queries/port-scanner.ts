@@ -9,6 +9,7 @@ import * as z from 'zod';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -69,7 +70,8 @@ export class PortScanner {
    */
   async answer(body: Uint8Array, from: string): Promise<Uint8Array> {
     const question = decodeMessage(wanted, body);
-    if (this.#served.has(from)) throw new Fault('RN-TASK-002', 'it has just scanned that node; try again in a moment');
+    if (this.#served.has(from))
+      throw new Fault(ERROR_CODE.noNodeAcceptsTask, 'it has just scanned that node; try again in a moment');
     this.#served.add(from);
     const beganAt = systemClock.mono();
     try {
@@ -83,7 +85,8 @@ export class PortScanner {
 
   async #probe(aid: string, tried: readonly number[]): Promise<Omit<Seen, 'by'>> {
     const host = this.#mesh.linkedHost(aid);
-    if (host === null) throw new Fault('RN-MESH-023', 'it has no link to that node, so the address is unknown');
+    if (host === null)
+      throw new Fault(ERROR_CODE.noLinkToPeer, 'it has no link to that node, so the address is unknown');
     const open = await Promise.all(
       tried.map((port) => this.#semaphore.run(async () => ((await answersAt(host, port)) ? [port] : []))),
     );
@@ -120,7 +123,7 @@ export class PortScanner {
         refusals.push(error.message.startsWith(`${name}: `) ? error.message : `${name}: ${error.message}`);
       }
     const why = refusals.length === 0 ? 'no other member is online' : refusals.join('; ');
-    throw new Fault('RN-TASK-010', `no node can scan its ports: ${why}`);
+    throw new Fault(ERROR_CODE.queryUnanswerable, `no node can scan its ports: ${why}`);
   }
 }
 

@@ -109,9 +109,10 @@ export class Questions {
     if (verb === PROBE_METHOD) return this.#scanner.answer(body, from);
     const { name, bytesMax, subject } = decodeMessage(asked, body);
     const question = questionOf(name);
-    if (question === undefined) throw new Fault('RN-TASK-003', `this node does not support the query "${name}"`);
+    if (question === undefined)
+      throw new Fault(ERROR_CODE.invalidTask, `this node does not support the query "${name}"`);
     if (question.isPrivate && verb === PUBLIC_VERB)
-      throw new Fault('RN-TASK-003', `"${name}" is available only to members that may start work`);
+      throw new Fault(ERROR_CODE.invalidTask, `"${name}" is available only to members that may start work`);
     return packAnswer(await this.#own(question, subject), bytesMax);
   }
 
@@ -165,7 +166,7 @@ export class Questions {
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_resolve, reject) => {
       timer = systemClock.after(deadlineMs, () => {
-        reject(new Fault('RN-MESH-021', 'late'));
+        reject(new Fault(ERROR_CODE.peerTimeout, 'late'));
       });
     });
     try {
@@ -223,7 +224,7 @@ function unknownQuestion(typed: string): never {
   const names = QUESTIONS.map(({ name }) => name);
   const near = nearest(typed, names);
   throw new Fault(
-    'RN-TASK-003',
+    ERROR_CODE.invalidTask,
     `unknown query '${typed}'${near === undefined ? `; the queries are ${names.join(', ')}` : ` (did you mean ${near}?)`}`,
   );
 }

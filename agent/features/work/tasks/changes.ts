@@ -4,6 +4,7 @@ import type { OperationRequest } from '#agent/platform/calls/operations.ts';
 import { defineChange, type Plan } from '#agent/platform/changes/change.ts';
 import { approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';
 import { describeGrant } from '#agent/platform/sandbox/grant.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { GRANTED } from './grants.ts';
 import { idsOf, namesOf, onlineNodes } from './online-nodes.ts';
@@ -26,7 +27,10 @@ export const grantSkill = defineChange({
   input: skillGrant,
   async plan(input, { api }): Promise<Plan<readonly Party[]>> {
     if (describeGrant(input.grant, input.secrets) === '')
-      throw new Fault('RN-CLI-001', 'nothing to grant: add --user, --device, --write, --workdir or --secret');
+      throw new Fault(
+        ERROR_CODE.invalidCommandLine,
+        'nothing to grant: add --user, --device, --write, --workdir or --secret',
+      );
     const nodes = await onlineNodes(api, `skill=${input.skill}`, input.on);
     return {
       steps: [`grant ${grantWords(input, nodes)}`],
@@ -56,7 +60,7 @@ export const revokeSkill = defineChange({
     const { grants, unreached } = await api.call('tasks.grants', { on: input.on });
     const nodes = grants.filter(({ skill }) => skill === input.skill).map(({ node }) => node);
     if (nodes.length === 0)
-      throw new Fault('RN-TASK-003', `no reachable node has a grant for skill '${input.skill}'`, {
+      throw new Fault(ERROR_CODE.invalidTask, `no reachable node has a grant for skill '${input.skill}'`, {
         next: 'Run `robonet task grants`.',
       });
     return {

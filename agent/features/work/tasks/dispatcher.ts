@@ -5,6 +5,7 @@
  */
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -276,7 +277,7 @@ export class Dispatcher {
       }
       if (!isFull)
         throw new Fault(
-          'RN-TASK-002',
+          ERROR_CODE.noNodeAcceptsTask,
           refusals.map(({ message }) => message).join('; '),
           refusals[0] && { next: refusals[0].next },
         );
@@ -419,7 +420,7 @@ export class Dispatcher {
 function fullQueue({ why, retryAfterMs }: Extract<QueueEvent, { kind: 'refused' }>, waiting: number): Fault {
   const retry = `retry after ${formatDuration(retryAfterMs)}`;
   return new Fault(
-    'RN-TASK-009',
+    ERROR_CODE.taskQueueFull,
     why === 'full'
       ? `${String(waiting)} tasks are queued on this node; ${retry}`
       : `too many of your tasks are queued on this node; ${retry}`,

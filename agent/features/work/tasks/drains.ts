@@ -6,6 +6,7 @@ import type { WireHandler } from '#agent/platform/feature.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -69,7 +70,10 @@ export class Drains {
       drain: async ({ node: who, isOver }) => {
         const { self, state } = node.ownStatus();
         if (state !== 'member')
-          throw new Fault('RN-MESH-005', 'this node belongs to no mesh, so no other node can take over its work');
+          throw new Fault(
+            ERROR_CODE.notInMesh,
+            'this node belongs to no mesh, so no other node can take over its work',
+          );
         if (who !== self.aid) return node.drain([who], isOver);
         await (isOver ? this.#end() : this.#begin());
         return { request: null, value: null };

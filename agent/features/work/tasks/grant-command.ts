@@ -4,6 +4,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
 import { describeGrant } from '#agent/platform/sandbox/grant.ts';
 import type { NeededOperation } from '#agent/features/cluster/changes/public/operation.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -25,7 +26,7 @@ export async function grantOfRun(
   on: readonly string[],
 ): Promise<RunGrant> {
   if (invocation.flag('repeatable'))
-    throw new Fault('RN-TASK-003', 'a grant covers one run, so it cannot be --repeatable', {
+    throw new Fault(ERROR_CODE.invalidTask, 'a grant covers one run, so it cannot be --repeatable', {
       next: 'Grant it to a skill with `robonet task grant`.',
     });
   const nodes = await onlineNodes(clientFor(invocation), order.needs, on);

@@ -6,6 +6,7 @@ import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { findAccount, unwritableFolder } from '#agent/platform/sandbox/accounts.ts';
 import type { SandboxCommand } from '#agent/platform/sandbox/sandbox.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type RunIdentity, identifyRun, QUOTING_VERSION } from './public/run-identity.ts';
 import { TASK_LIMITS as LIMITS } from './public/limits.ts';
@@ -102,7 +103,7 @@ export class Grants {
     const isGranted = run?.from === from && [command, unquoted].includes(run.command);
     if (isGranted) run.usedBy ??= attempt;
     if (!isGranted || run.usedBy !== attempt)
-      throw new Fault('RN-TASK-003', 'this node has no unused grant for this command', {
+      throw new Fault(ERROR_CODE.invalidTask, 'this node has no unused grant for this command', {
         next: 'Run the command again to request a new one.',
       });
     return run;
@@ -119,7 +120,7 @@ export class Grants {
     const granted = isSkill === true ? this.list().find(({ skill }) => skill === name) : undefined;
     if (granted === undefined) return undefined;
     if (!isDeepStrictEqual(granted.command, this.#commandOf(name)))
-      throw new Fault('RN-TASK-003', `the command of skill ${name} has changed since its grant`, {
+      throw new Fault(ERROR_CODE.invalidTask, `the command of skill ${name} has changed since its grant`, {
         next: `Run \`robonet task grant ${name}\` again, or revoke it.`,
       });
     // Each of these options would let a caller use the privileges for something other than the skill.
@@ -128,7 +129,7 @@ export class Grants {
       (outputs.length > 0 && granted.grant.workdir !== undefined)
     )
       throw new Fault(
-        'RN-TASK-003',
+        ERROR_CODE.invalidTask,
         `skill ${name} has a grant, so it accepts no --env or --file, and no --output from a granted working directory`,
         {
           next: 'Use arguments, standard input and standard output.',

@@ -5,6 +5,7 @@ import { PassThrough } from 'node:stream';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Spawned } from '#agent/platform/sandbox/execution.ts';
 import type { Launch } from '#agent/platform/workloads/workloads.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { TaskOrder } from './public/task.ts';
@@ -17,7 +18,7 @@ export function withImages(launch: Launch, platform: Platform): Launch {
     const { image, grant, files = [], outputs } = spec;
     if (image === undefined) return launch(spec);
     // An approval names the command, but not the image.
-    if (grant !== undefined) throw new Fault('RN-TASK-003', 'a task with an image takes no grant or secret');
+    if (grant !== undefined) throw new Fault(ERROR_CODE.invalidTask, 'a task with an image takes no grant or secret');
     const stdin = spec.hasInput ? new PassThrough() : null;
     const stdout = new PassThrough();
     const stderr = new PassThrough();

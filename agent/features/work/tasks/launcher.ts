@@ -61,7 +61,7 @@ export class Launcher {
   async start({ aid, name, self }: NodeFacts, order: TaskOrder, task: Task): Promise<boolean> {
     const node: Party = { aid, name };
     if (order.outputs !== undefined && !self && !this.#peers.streams.isSupportedBy(aid))
-      throw new Fault('RN-TASK-002', `the agent on ${name} is too old for --output`, {
+      throw new Fault(ERROR_CODE.noNodeAcceptsTask, `the agent on ${name} is too old for --output`, {
         next: 'Run `robonet update --everywhere`.',
       });
     if (self) {

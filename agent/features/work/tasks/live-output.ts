@@ -3,6 +3,7 @@
  * behind. Without a reader the command is stopped, so output is never dropped silently.
  */
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { Notifier } from '#mesh/driver/streams/notifier.ts';
 import { TASK_LIMITS as LIMITS } from './public/limits.ts';
@@ -59,7 +60,8 @@ export class LiveOutput {
 
   /** Yields the live output as transcript records, until it ends. Throws if another reader is attached. */
   async *read(signal: AbortSignal): AsyncGenerator<Uint8Array> {
-    if (this.#hasReader) throw new Fault('RN-TASK-006', 'another client is reading the live output of this task');
+    if (this.#hasReader)
+      throw new Fault(ERROR_CODE.taskNotFound, 'another client is reading the live output of this task');
     this.#hasReader = true;
     clearTimeout(this.#timer);
     signal.addEventListener('abort', this.#changed.notify);

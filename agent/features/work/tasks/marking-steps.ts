@@ -3,6 +3,7 @@ import { removeVoteStep, settles } from '#agent/features/cluster/voters/public/v
 import type { Next } from '#agent/platform/contract/operation.ts';
 import type { OperationSteps, StepContext } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { type Marking, marking } from './public/remote-marking.ts';
@@ -10,7 +11,8 @@ import { type Marking, marking } from './public/remote-marking.ts';
 type Step = 'drain' | 'remove-vote' | 'mark' | 'end-drain';
 
 function nextStep({ name, drains }: Marking, member: NodeView | undefined): Next<Step> {
-  if (member === undefined) return { kind: 'stop', fault: new Fault('RN-MESH-020', `${name} is no longer a member`) };
+  if (member === undefined)
+    return { kind: 'stop', fault: new Fault(ERROR_CODE.unknownMember, `${name} is no longer a member`) };
   const stage = member.capabilities?.drain;
   if (drains && (member.liveness !== 'up' || member.capabilities === null))
     return { kind: 'wait', text: `${name}, which is offline`, isBlocked: true };

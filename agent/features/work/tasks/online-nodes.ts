@@ -1,6 +1,7 @@
 /** Selects the online nodes to which a grant can be given. */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { select } from '#agent/platform/peers/selection.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Party } from './public/task.ts';
 
@@ -11,7 +12,7 @@ export async function onlineNodes(api: ApiCaller, needs: string, on: readonly st
   const selected = select(await api.call('status', {}), { needs, on });
   const online = selected.filter(({ self, liveness }) => self || liveness === 'up');
   if (online.length === 0)
-    throw new Fault('RN-TASK-002', `${namesOf(selected)}: offline`, {
+    throw new Fault(ERROR_CODE.noNodeAcceptsTask, `${namesOf(selected)}: offline`, {
       next: 'Bring the node online, or name another with --on.',
     });
   return online.map(({ aid, name }) => ({ aid, name }));

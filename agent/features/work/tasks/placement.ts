@@ -1,6 +1,7 @@
 /** Places a command: ranks the nodes with the routing engine, then asks the best ones for their load. */
 import { findMember, membersOf, nobodyFits, termsOf } from '#agent/platform/peers/selection.ts';
 import { factsFor } from '#agent/platform/workloads/eligibility.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type Choice, choose, chooseSet, DECIDED_BY_PREFERENCE, missesOf, type Request } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
@@ -73,7 +74,7 @@ export async function place(
   const willing = asked.filter(({ busyPercent }) => busyPercent !== null);
   if (willing.length === 0)
     throw new Fault(
-      'RN-TASK-002',
+      ERROR_CODE.noNodeAcceptsTask,
       `${asked.map(({ name }) => name).join(', ')}: not accepting work from this node now`,
     );
   const choice = { ...choose(willing, requestOf(constraints, membersOf(status), seed)), fitting: first.fitting };
@@ -97,9 +98,9 @@ export async function placeSet(
 ): Promise<Choice> {
   const nodes = membersOf(status).map(taskFacts);
   const request = requestOf(constraints, membersOf(status), command.join('\0'));
-  if (size.count === 0) throw new Fault('RN-TASK-003', 'the number of nodes must be at least 1');
+  if (size.count === 0) throw new Fault(ERROR_CODE.invalidTask, 'the number of nodes must be at least 1');
   if (spread !== null && !nodes.some(({ skills }) => skills.some((skill) => skill.startsWith(`${spread}=`))))
-    throw new Fault('RN-TASK-001', `no node has a label '${spread}' to spread by`);
+    throw new Fault(ERROR_CODE.noNodeMeetsRequirements, `no node has a label '${spread}' to spread by`);
   const able = nodes.filter((node) => missesOf(node, request.needs).length === 0);
   if (able.length === 0) throw nobodyFits(choose(nodes, request), nodes.length);
   const count = atLeastOne(size, able.length);
@@ -110,7 +111,7 @@ export async function placeSet(
     );
     const lacks = misses.slice(0, LIMITS.askedMax).map(({ node, misses: all }) => `${node.name}: ${all.join(', ')}`);
     throw new Fault(
-      'RN-TASK-001',
+      ERROR_CODE.noNodeMeetsRequirements,
       [`${String(count)} nodes were requested, but only ${String(able.length)} meet the requirements`, ...lacks].join(
         '; ',
       ),
@@ -120,7 +121,7 @@ export async function placeSet(
   const willing = asked.filter(({ busyPercent }) => busyPercent !== null && busyPercent < LIMITS.fullPercent);
   if (willing.length < count)
     throw new Fault(
-      'RN-TASK-002',
+      ERROR_CODE.noNodeAcceptsTask,
       `${String(count)} nodes were requested, but only ${String(willing.length)} accept work from this node now`,
     );
   return { ...chooseSet(willing, request, { count, spread }), fitting: able.length };
@@ -154,12 +155,16 @@ function chosenByPerson(members: readonly NodeView[], on: string, request: Reque
   const member = findMember(members, on);
   const node = taskFacts(member);
   if (member.access?.suspended === 'quarantine' && member.link === 'failing')
-    throw new Fault('RN-TASK-001', `${node.name} cannot run it: Sentinel has restricted it, and it is not connected`, {
-      next: `Run \`robonet sentinel explain ${node.name}\`.`,
-    });
+    throw new Fault(
+      ERROR_CODE.noNodeMeetsRequirements,
+      `${node.name} cannot run it: Sentinel has restricted it, and it is not connected`,
+      {
+        next: `Run \`robonet sentinel explain ${node.name}\`.`,
+      },
+    );
   const misses = missesOf({ ...node, trusted: true, troubles: [] }, request.needs);
   if (misses.length > 0)
-    throw new Fault('RN-TASK-001', `${node.name} cannot run it: ${misses.join(', ')}`, {
+    throw new Fault(ERROR_CODE.noNodeMeetsRequirements, `${node.name} cannot run it: ${misses.join(', ')}`, {
       next: node.online
         ? 'Name another node with --on, or omit --on to let the mesh choose.'
         : 'Bring it online, or name another node with --on.',

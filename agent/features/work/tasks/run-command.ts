@@ -81,7 +81,7 @@ async function prepareRun(
   const repeatable = invocation.flag('repeatable');
   const size = invocation.value('nodes') as Share | undefined; // made by parseShare
   const spread = invocation.text('spread') ?? null;
-  if (spread !== null && size === undefined) throw new Fault('RN-TASK-003', '--spread needs --nodes');
+  if (spread !== null && size === undefined) throw new Fault(ERROR_CODE.invalidTask, '--spread needs --nodes');
   const isMany = invocation.flag('all') || size !== undefined;
   // Input from a terminal is not forwarded to many nodes, because all their commands would wait for typing.
   const reads =
@@ -93,7 +93,7 @@ async function prepareRun(
   const script = invocation.text('script');
   const skill = invocation.text('skill');
   if (script === undefined && skill === undefined && invocation.arguments.length === 0)
-    throw new Fault('RN-CLI-001', 'no command given: use `robonet run -- COMMAND` or --script FILE');
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'no command given: use `robonet run -- COMMAND` or --script FILE');
   const files = await filesAt([...invocation.texts('file'), ...(script === undefined ? [] : [script])]);
   const { needs: imageNeeds = [], ...inImage } = await imageFields(invocation.text('image'), pinOf);
   const order = {
@@ -149,9 +149,12 @@ async function prepareRun(
     '--batch': 'batch',
     '--max-failed': 'maxFailed',
   } as const).filter(([, name]) => invocation.value(name) !== undefined);
-  if (careful !== undefined) throw new Fault('RN-TASK-003', `${careful[0]} needs --all`);
+  if (careful !== undefined) throw new Fault(ERROR_CODE.invalidTask, `${careful[0]} needs --all`);
   if (on.length > 1)
-    throw new Fault('RN-TASK-003', `${String(on.length)} nodes are named; add --all to run it on each of them`);
+    throw new Fault(
+      ERROR_CODE.invalidTask,
+      `${String(on.length)} nodes are named; add --all to run it on each of them`,
+    );
   let request: RunRequest = {
     ...order,
     prefers,
@@ -237,7 +240,10 @@ async function refuseOtherMeshes(client: AgentClient, on: readonly string[], sig
   const { nodes, federated = [] } = await client.call('status', {}, { signal });
   const site = federated.find(({ name }) => on.includes(name) && !nodes.some((node) => node.name === name));
   if (site !== undefined)
-    throw new Fault('RN-TASK-003', `${site.name} is another mesh, and secrets and grants do not leave this one`);
+    throw new Fault(
+      ERROR_CODE.invalidTask,
+      `${site.name} is another mesh, and secrets and grants do not leave this one`,
+    );
 }
 
 async function imageFields(
@@ -277,7 +283,7 @@ async function watched(
 }
 
 function agentLost({ id }: TaskView, cause: Fault): Fault {
-  return new Fault('RN-AGENT-001', cause.message, {
+  return new Fault(ERROR_CODE.agentNotRunning, cause.message, {
     effect: 'The task was submitted, and may still be running.',
     next: `When the agent is back, run \`robonet task ${id}\`.`,
     cause,
@@ -287,7 +293,7 @@ function agentLost({ id }: TaskView, cause: Fault): Fault {
 function timeoutOf(invocation: Invocation): number {
   const timeoutMs = invocation.number('timeout') ?? LIMITS.timeoutMsDefault;
   if (timeoutMs > LIMITS.timeoutMsMax)
-    throw new Fault('RN-AGENT-008', '--timeout is at most 24h', {
+    throw new Fault(ERROR_CODE.invalidRequest, '--timeout is at most 24h', {
       next: 'For longer work, use `robonet service run`.',
     });
   return timeoutMs;
@@ -326,7 +332,7 @@ export async function showTask(invocation: Invocation, context: VerbContext): Pr
     .call('task-read', { task: typed, offset: 0, waitMs: 0 }, { signal: context.signal })
     .catch((error: unknown) => {
       if (!isFault(error, ERROR_CODE.invalidRequest)) throw error;
-      throw new Fault('RN-AGENT-008', `'${typed}' is not a task ID`, {
+      throw new Fault(ERROR_CODE.invalidRequest, `'${typed}' is not a task ID`, {
         cause: error,
         next: '`robonet tasks` lists the tasks.',
       });

@@ -4,6 +4,7 @@ import type { Readable } from 'node:stream';
 import type { Execution } from '#agent/platform/sandbox/execution.ts';
 import type { Launch } from '#agent/platform/workloads/workloads.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -64,16 +65,20 @@ export class Runner {
     const launch = await this.#launcher();
     const store = usesStore(order) ? await this.#attachStore?.(order) : undefined;
     const given = { ...order, ...store?.order };
-    if (this.#running.has(order.id)) throw new Fault('RN-TASK-003', `task ${order.id} is already running on this node`);
+    if (this.#running.has(order.id))
+      throw new Fault(ERROR_CODE.invalidTask, `task ${order.id} is already running on this node`);
     if (this.#running.size >= this.slots)
-      throw new Fault('RN-TASK-005', `${String(this.slots)} tasks are already running on this node`);
+      throw new Fault(ERROR_CODE.taskLimitReached, `${String(this.slots)} tasks are already running on this node`);
     const provided =
       order.isSkill === true && !Object.hasOwn(this.#skills, order.command[0] ?? '')
         ? this.#provided(order)
         : undefined;
     if (provided !== undefined && store !== undefined) {
       provided.stop();
-      throw new Fault('RN-TASK-003', "a plugin's skill has no working directory for --from-store or --to-store");
+      throw new Fault(
+        ERROR_CODE.invalidTask,
+        "a plugin's skill has no working directory for --from-store or --to-store",
+      );
     }
     const started =
       provided ??
@@ -176,7 +181,7 @@ export class Runner {
 
   liveOutput(id: string, signal: AbortSignal): AsyncIterable<Uint8Array> {
     const running = this.#running.get(id);
-    if (running === undefined) throw new Fault('RN-TASK-006', `task ${id} is not running on this node`);
+    if (running === undefined) throw new Fault(ERROR_CODE.taskNotFound, `task ${id} is not running on this node`);
     return coalesce(running.live.read(signal));
   }
 

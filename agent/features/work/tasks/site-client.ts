@@ -201,7 +201,7 @@ export class SiteClient {
     const deadline = systemClock.mono() + LIMITS.siteSilentMsMax;
     while (!this.#peers.isClosed && (!task.isOver || call.kind === 'cancel') && systemClock.mono() < deadline) {
       if (this.named(node.aid) === undefined)
-        throw new Fault('RN-MESH-082', `the federation with ${node.name} has ended`);
+        throw new Fault(ERROR_CODE.unknownFederatedMesh, `the federation with ${node.name} has ended`);
       try {
         return await this.#call(node, call);
       } catch (error) {
@@ -209,13 +209,16 @@ export class SiteClient {
       }
       await systemClock.sleep(RETRY_MS);
     }
-    throw new Fault('RN-MESH-023', `${node.name} has not responded for ${formatDuration(LIMITS.siteSilentMsMax)}`);
+    throw new Fault(
+      ERROR_CODE.noLinkToPeer,
+      `${node.name} has not responded for ${formatDuration(LIMITS.siteSilentMsMax)}`,
+    );
   }
 
   async #call<Call extends SiteCall>(site: Party, call: Call): Promise<SiteResponse<Call['kind']>> {
     const result = await this.#federation.call(site.aid, encodeMessage(call));
     if (result === 'unreachable')
-      throw new Fault('RN-MESH-023', `the mesh ${site.name} is unreachable`, {
+      throw new Fault(ERROR_CODE.noLinkToPeer, `the mesh ${site.name} is unreachable`, {
         next: '`robonet federation` shows the state of its link.',
       });
     if (typeof result === 'string') throw refused(site, result);
@@ -225,7 +228,7 @@ export class SiteClient {
 
 function refused({ name }: Party, refusal: keyof typeof REFUSALS): Fault {
   const [cause, next] = REFUSALS[refusal];
-  return new Fault('RN-MESH-084', `the mesh ${name} ${cause}`, {
+  return new Fault(ERROR_CODE.federatedJobFailed, `the mesh ${name} ${cause}`, {
     effect: 'The task did not run.',
     changedNothing: true,
     next,
@@ -239,9 +242,13 @@ function refused({ name }: Party, refusal: keyof typeof REFUSALS): Fault {
 function siteOrderOf(order: TaskOrder): SiteTaskOrder {
   const { environment, timeoutMs, memoryBytes, input, files } = order;
   if (order.isSkill === true || (order.grantToken ?? order.image ?? order.fromStore ?? order.toStore) !== undefined)
-    throw new Fault('RN-TASK-003', 'secrets, grants, skills, images and the store are not available on another mesh', {
-      next: 'Send what the command needs with --file or on standard input.',
-    });
+    throw new Fault(
+      ERROR_CODE.invalidTask,
+      'secrets, grants, skills, images and the store are not available on another mesh',
+      {
+        next: 'Send what the command needs with --file or on standard input.',
+      },
+    );
   const sent = {
     command: withOutputs(order, order.command),
     environment,
@@ -253,7 +260,7 @@ function siteOrderOf(order: TaskOrder): SiteTaskOrder {
   const bytesMax = BORDER_LIMITS.callBytesMax - ENVELOPE_BYTES;
   if (encodeMessage(sent).length > bytesMax || !commandWords.safeParse(sent.command).success)
     throw new Fault(
-      'RN-TASK-003',
+      ERROR_CODE.invalidTask,
       `the command and its variables are too long for another mesh, which takes ${formatBytes(bytesMax)}`,
       { next: 'Use --script or --file.' },
     );

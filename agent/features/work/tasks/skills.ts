@@ -2,6 +2,7 @@
  * Resolves a skill to its command. The submitter of a task names the skill, and each node's owner configures its
  * program. Pure.
  */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { TaskOrder } from './public/task.ts';
 
@@ -17,8 +18,12 @@ export function commandFor(
   const [name = '', ...words] = command;
   const registered = Object.hasOwn(skills, name) ? skills[name] : undefined;
   if (registered === undefined)
-    throw new Fault('RN-TASK-002', `this node has no skill '${name}' (\`skills\` in its configuration)`, {
-      next: `Register it with \`robonet config set skills.${name} PROGRAM --node NODE\`.`,
-    });
+    throw new Fault(
+      ERROR_CODE.noNodeAcceptsTask,
+      `this node has no skill '${name}' (\`skills\` in its configuration)`,
+      {
+        next: `Register it with \`robonet config set skills.${name} PROGRAM --node NODE\`.`,
+      },
+    );
   return [...registered, ...words];
 }

@@ -6,6 +6,7 @@ import { objectName } from '#agent/features/storage/objects/contract.ts';
 import type { ObjectInfo } from '#agent/features/storage/objects/public/object-info.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -23,11 +24,11 @@ const fileNameOf = (name: string): string => name.slice(name.lastIndexOf('/') + 
 export async function locateInputs(api: ApiCaller, order: StoreOrder): Promise<LocatedInputs> {
   const { fromStore = [], toStore, outputs, files = [] } = order;
   if (toStore !== undefined && outputs === undefined)
-    throw new Fault('RN-TASK-003', '--to-store needs --output, which names the files to store');
+    throw new Fault(ERROR_CODE.invalidTask, '--to-store needs --output, which names the files to store');
   const names = [...files.map(({ name }) => name), ...fromStore.map(({ name }) => fileNameOf(name))];
   const twice = names.find((name, index) => names.indexOf(name) !== index);
   if (twice !== undefined)
-    throw new Fault('RN-TASK-003', `two inputs are called ${twice}, and both would be in the same folder`);
+    throw new Fault(ERROR_CODE.invalidTask, `two inputs are called ${twice}, and both would be in the same folder`);
   const locations = await Promise.all(fromStore.map((input) => api.call('objects.where', input)));
   const bytes = new Map<string, number>();
   for (const holder of locations.flatMap(({ holders }) => holders))
@@ -49,7 +50,7 @@ export async function attachStore(api: ApiCaller, order: TaskOrder): Promise<Sto
     (order.fromStore ?? []).map(
       async (input) =>
         (await api.call('objects.stat', input)) ??
-        Promise.reject(new Fault('RN-TASK-003', `the store has no "${input.name}"`)),
+        Promise.reject(new Fault(ERROR_CODE.invalidTask, `the store has no "${input.name}"`)),
     ),
   );
   const files = inputs.map(({ name, size, metadata }) => ({

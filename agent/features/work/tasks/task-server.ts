@@ -97,7 +97,10 @@ export class TaskServer {
       'task.cancel': ({ id }, from) => this.cancel(id, this.#party(from).name),
       'task.copy': async ({ id }, from) => {
         if (this.#copying.size >= LIMITS.copiesMax)
-          throw new Fault('RN-TASK-005', `${String(LIMITS.copiesMax)} results are already being copied to this node`);
+          throw new Fault(
+            ERROR_CODE.taskLimitReached,
+            `${String(LIMITS.copiesMax)} results are already being copied to this node`,
+          );
         if (results.has(id) || this.#copying.has(id)) return {};
         this.#copying.add(id);
         try {
@@ -182,7 +185,7 @@ export class TaskServer {
     const former = await results.get(id);
     if (former === undefined) return;
     if (former.view.by.aid !== by.aid || former.view.attempt >= attempt)
-      throw new Fault('RN-TASK-003', `task ID ${id} is already in use`);
+      throw new Fault(ERROR_CODE.invalidTask, `task ID ${id} is already in use`);
     if (runner.stop(id, 'cancelled', 'superseded by a new attempt')) await former.over;
     results.forget(id);
   }
@@ -216,15 +219,19 @@ export class TaskServer {
 
   #refuseWhereClosed(): void {
     if (!this.#parts.isOpen)
-      throw new Fault('RN-TASK-002', 'this node does not run tasks for others (`tasks: false` in its configuration)', {
-        next: 'Name another node with --on, or set `tasks` to true on that node.',
-      });
+      throw new Fault(
+        ERROR_CODE.noNodeAcceptsTask,
+        'this node does not run tasks for others (`tasks: false` in its configuration)',
+        {
+          next: 'Name another node with --on, or set `tasks` to true on that node.',
+        },
+      );
   }
 
   #refuseWhileDraining(): void {
     if (this.#parts.isDraining())
       throw new Fault(
-        'RN-TASK-002',
+        ERROR_CODE.noNodeAcceptsTask,
         'this node is out of service (`robonet node drain NODE --undo` returns it to service)',
         {
           next: 'Name another node with --on.',

@@ -182,7 +182,7 @@ export class Tasks {
     if (dryRun) return { placement: placementView(await this.#launcher.place(wish, order.command)), task: null };
     if (repeatable && order.input)
       throw new Fault(
-        'RN-TASK-003',
+        ERROR_CODE.invalidTask,
         'a --repeatable task cannot read standard input, because it could not be replayed',
       );
     const { choice, task } = await this.#dispatcher.submit({ order, wish, operator }, { owner, priority, repeatable });
@@ -246,7 +246,8 @@ export class Tasks {
    */
   async runAll({ needs, on, among, ...order }: RunAllRequest): Promise<RunAllAnswer> {
     const site = on.find((name) => this.#sites?.named(name) !== undefined);
-    if (site !== undefined) throw new Fault('RN-TASK-003', `${site} is another mesh, and --all runs only in this one`);
+    if (site !== undefined)
+      throw new Fault(ERROR_CODE.invalidTask, `${site} is another mesh, and --all runs only in this one`);
     const isTrustAsked = on.length > 0 || /(^|[\s,])trust>?=/.test(needs);
     const nodes = select(this.#peers.mesh.status(), { needs, on })
       .filter(({ aid }) => among === null || among.includes(aid))
@@ -285,7 +286,10 @@ export class Tasks {
       }
     }
     const isFull = refusals.some(({ code }) => code === ERROR_CODE.taskLimitReached);
-    throw new Fault(isFull ? 'RN-TASK-005' : 'RN-TASK-002', refusals.map(({ message }) => message).join('; '));
+    throw new Fault(
+      isFull ? ERROR_CODE.taskLimitReached : ERROR_CODE.noNodeAcceptsTask,
+      refusals.map(({ message }) => message).join('; '),
+    );
   }
 
   /** Long-polls for output beyond `offset`. */
@@ -340,9 +344,9 @@ export class Tasks {
     const [there, asker] = await Promise.all([told, by.aid === node.aid ? told : this.#cancelAt(by, id)]);
     const task = asker?.task ?? there?.task ?? null;
     if (task !== null) return { task, unreached: asker?.unreached ?? [] };
-    if (there !== null) throw new Fault('RN-TASK-006', `${node.name} no longer has task ${id}`);
+    if (there !== null) throw new Fault(ERROR_CODE.taskNotFound, `${node.name} no longer has task ${id}`);
     throw new Fault(
-      'RN-MESH-023',
+      ERROR_CODE.noLinkToPeer,
       `neither ${node.name}, which runs it, nor ${by.name}, which submitted it, can be reached: task ${id} was not cancelled`,
     );
   }
@@ -370,10 +374,10 @@ export class Tasks {
   }
 
   async #startOn(node: NodeFacts, order: TaskOrder): Promise<Task> {
-    if (this.#results.has(order.id)) throw new Fault('RN-TASK-003', `task ID ${order.id} is already in use`);
+    if (this.#results.has(order.id)) throw new Fault(ERROR_CODE.invalidTask, `task ID ${order.id} is already in use`);
     const task = newTask(order, this.#peers.self);
     if (!(await this.#launcher.start(node, order, task)))
-      throw new Fault('RN-TASK-005', `${node.name} has no free task slot`);
+      throw new Fault(ERROR_CODE.taskLimitReached, `${node.name} has no free task slot`);
     if (node.self) {
       this.#results.add(task);
       void task.over.then(() => this.#results.keep(task));
@@ -433,7 +437,7 @@ export class Tasks {
       const asked = online.filter(({ trust }) => (trust?.may.includes('receive-workloads') === true) === isAble);
       const questions = asked.map(async ({ aid }) => {
         const { task } = await this.#peers.read(aid, question);
-        if (task === null) throw new Fault('RN-TASK-006', '');
+        if (task === null) throw new Fault(ERROR_CODE.taskNotFound, '');
         return { aid, task };
       });
       try {
@@ -452,7 +456,7 @@ export class Tasks {
       }
     }
     throw new Fault(
-      'RN-TASK-006',
+      ERROR_CODE.taskNotFound,
       [`no node has task ${id} (${String(online.length)} queried)`, ...refusals.slice(0, 3)].join('; '),
     );
   }
@@ -461,13 +465,16 @@ export class Tasks {
   async find(number: string): Promise<Task> {
     const known = number.length === 16 ? [] : this.#results.list().filter(({ id }) => id.startsWith(number));
     if (known.length > 1)
-      throw new Fault('RN-TASK-006', `${String(known.length)} task IDs start with ${number}; give more digits`);
+      throw new Fault(
+        ERROR_CODE.taskNotFound,
+        `${String(known.length)} task IDs start with ${number}; give more digits`,
+      );
     const here = await this.#results.get(known[0]?.id ?? number);
     if (here !== undefined)
       return this.#unconfirmed.has(here) && this.#peers.isOnline(here.view.node.aid) ? this.#recover(here.view) : here;
     if (number.length !== 16)
       throw new Fault(
-        'RN-TASK-006',
+        ERROR_CODE.taskNotFound,
         `no task ID on this node starts with ${number}; give all 16 digits to search other nodes`,
       );
     const found = await this.#firstWith(number);

@@ -26,7 +26,8 @@ const shell = {
 };
 
 export const errors = defineErrors({
-  'RN-TERMINAL-001': {
+  terminalNotOpened: {
+    code: 'RN-TERMINAL-001',
     title: 'the shell or connection was not opened',
     why: 'The node runs no work or has too many open, the approval was used or has expired, or nothing listens on the port.',
     effect: 'Nothing was changed.',

@@ -41,7 +41,7 @@ export async function forward(invocation: Invocation, context: VerbContext): Pro
   const nodeNow = async (): Promise<string> => {
     const views = member === undefined ? await client.call('services.list', { name: service?.name }, { signal }) : [];
     const node = member?.aid ?? views[0]?.replicas.find(({ state }) => state === 'healthy')?.aid;
-    if (node === undefined) throw new Fault(errors['RN-TERMINAL-001'], `${target} has no healthy replica`);
+    if (node === undefined) throw new Fault(errors.terminalNotOpened, `${target} has no healthy replica`);
     return node;
   };
   const isListening = await client.call('terminal.probe', { node: await nodeNow(), port }, { signal });
@@ -83,7 +83,7 @@ async function listen(
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => void carry(socket));
   await once(server.listen(wanted, '127.0.0.1'), 'listening').catch((error: unknown) => {
     const next = `Choose another local port, as in \`robonet forward ${target} 0:${String(port)}\`.`;
-    throw new Fault(errors['RN-TERMINAL-001'], `cannot listen on this computer: ${messageOf(error)}`, { next });
+    throw new Fault(errors.terminalNotOpened, `cannot listen on this computer: ${messageOf(error)}`, { next });
   });
   const localPort = (server.address() as AddressInfo).port;
   output.document('forward', { localPort, target, port });
@@ -104,7 +104,10 @@ function findTarget(members: readonly NodeView[], services: readonly ServiceView
       [...members, ...services].map(({ name }) => name),
     );
     const text = printable(`no node or service is called '${target}'${hint}`);
-    throw new Fault('RN-AGENT-019', text, { next: 'Run `robonet nodes` or `robonet service list`.', cause: error });
+    throw new Fault(ERROR_CODE.unknownNode, text, {
+      next: 'Run `robonet nodes` or `robonet service list`.',
+      cause: error,
+    });
   }
 }
 
@@ -116,6 +119,6 @@ function portsOf(text: string | undefined, service: ServiceView | undefined): re
   const local = Number(first);
   const remote = Number(second);
   if (!(local <= 65_535 && remote >= 1 && remote <= 65_535))
-    throw new Fault('RN-CLI-001', 'give a port from 1 to 65535, as in 8080 or 8080:80');
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'give a port from 1 to 65535, as in 8080 or 8080:80');
   return [local, remote];
 }

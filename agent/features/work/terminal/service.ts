@@ -46,7 +46,7 @@ export function start(platform: Platform): Service<'terminal'> {
   const grants = new Map<string, { readonly user: string; readonly from: string; readonly until: number }>();
   const recordedAt = new Map<string, number>();
   const open = { shells: 0, connections: 0 };
-  const refused = (text: string): Fault => new Fault(errors['RN-TERMINAL-001'], text);
+  const refused = (text: string): Fault => new Fault(errors.terminalNotOpened, text);
   const admit = (kind: keyof typeof open, max: number): void => {
     const refusal = workloads.refusal();
     if (refusal !== null) throw refused(refusal);

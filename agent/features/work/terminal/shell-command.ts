@@ -9,6 +9,7 @@ import {
 } from '#agent/features/cluster/changes/public/operation.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -25,7 +26,7 @@ export async function openShell(invocation: Invocation, context: VerbContext): P
     liveness,
   } = findMember(membersOf(await client.call('status', {}, { signal })), invocation.argument(0) ?? '');
   if (!self && liveness !== 'up')
-    throw new Fault('RN-TASK-002', `${name} is offline`, { next: 'Check it with `robonet status`.' });
+    throw new Fault(ERROR_CODE.noNodeAcceptsTask, `${name} is offline`, { next: 'Check it with `robonet status`.' });
   const token = randomBytes(16).toString('hex');
   const grant = user === undefined ? undefined : grantOfShell(user, token, { aid: node, name });
   const plan = async () =>
@@ -34,7 +35,9 @@ export async function openShell(invocation: Invocation, context: VerbContext): P
       : planOperation(grant, invocation, context);
   const run = async (): Promise<number | undefined> => {
     if (output.json)
-      throw new Fault('RN-CLI-001', 'a terminal has no JSON output', { next: 'Use `robonet run --json`.' });
+      throw new Fault(ERROR_CODE.invalidCommandLine, 'a terminal has no JSON output', {
+        next: 'Use `robonet run --json`.',
+      });
     if (grant !== undefined) await approveOperation(grant, invocation, context);
     const term = invocation.env['TERM'] ?? 'xterm';
     const isPiped = command.length > 0 && !(process.stdin.isTTY && process.stdout.isTTY);

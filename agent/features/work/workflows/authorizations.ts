@@ -8,6 +8,7 @@ import type { Author } from '#agent/platform/authority/author.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { SESSION_MS } from '#agent/platform/authority/session.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { defaultsOf } from './public/check.ts';
 import type { AttemptRequest } from './contract.ts';
@@ -101,12 +102,18 @@ export class Authorizations {
     const { authority } = this.#platform;
     const principal = authority.ofAuthor(author, subjectOf(version), `workflow ${workflow.name}`);
     if (author !== undefined && authority.rightsOf(author, subjectOf(version)).role !== 'admin')
-      throw new Fault('RN-MESH-131', `this step needs the role admin, which ${author.name} no longer has`);
+      throw new Fault(
+        ERROR_CODE.operatorNotPermitted,
+        `this step needs the role admin, which ${author.name} no longer has`,
+      );
     const isApproved = (): boolean =>
       canStart(workflow, step, role === 'compensate', (gate) => this.#isApproved(run, gate, permit));
     // This node's copy of the store may not have the decision yet.
     if (!isApproved() && !(await this.#platform.store.get('trusted/decisions').then(isApproved)))
-      throw new Fault('RN-MESH-131', 'this step needs the role admin, and no admin has signed the approval before it');
+      throw new Fault(
+        ERROR_CODE.operatorNotPermitted,
+        'this step needs the role admin, and no admin has signed the approval before it',
+      );
     return { ...principal, role: 'admin' };
   }
 

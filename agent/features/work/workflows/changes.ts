@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { defineChange, methodChange, type Outcome, type Plan } from '#agent/platform/changes/change.ts';
 import type { Api, ApiCaller, OutputOf } from '#agent/platform/contract/contract.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { ApprovalView, RunView } from './contract.ts';
 import { isScheduledSentence } from './next-runs.ts';
@@ -106,7 +107,7 @@ export async function findSchedule(
   options: { readonly signal?: AbortSignal } = {},
 ): Promise<OutputOf<Api['schedule']>> {
   if (isScheduledSentence(name))
-    throw new Fault('RN-CLI-001', `${name} is a workflow`, {
+    throw new Fault(ERROR_CODE.invalidCommandLine, `${name} is a workflow`, {
       next: `Use \`robonet workflow show ${name}\` or \`robonet workflow remove ${name}\`.`,
     });
   return api.call('schedule', { schedule: name }, options);

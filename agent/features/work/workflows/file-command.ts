@@ -155,7 +155,7 @@ function inputsOf(invocation: Invocation): Record<string, string> {
     invocation.texts('input').map((text) => {
       const at = text.indexOf('=');
       if (at < 1)
-        throw new Fault(errors['RN-WORKFLOW-001'], `'${text}' is not an input`, { next: 'Write --input NAME=VALUE.' });
+        throw new Fault(errors.invalidWorkflow, `'${text}' is not an input`, { next: 'Write --input NAME=VALUE.' });
       return [text.slice(0, at), text.slice(at + 1)];
     }),
   );

@@ -29,7 +29,7 @@ export async function* readLogs(
   const chosen = steps.filter(({ name }) => wanted === undefined || name === wanted || name.startsWith(`${wanted}[`));
   const names = steps.map(({ name }) => name);
   if (chosen.length === 0)
-    throw new Fault(errors['RN-WORKFLOW-002'], `there is no step '${wanted ?? ''}'${suggest(wanted ?? '', names)}`);
+    throw new Fault(errors.workflowNotFound, `there is no step '${wanted ?? ''}'${suggest(wanted ?? '', names)}`);
   const records = [
     ...chosen.map((step): readonly [string, StepRecord] => [step.name, step]),
     ...chosen.flatMap(({ name, compensation }) =>

@@ -50,7 +50,7 @@ export class Registry {
       ...(inputs === undefined ? [] : checkInputs(workflow, inputs)),
     ];
     if (problems.length > 0)
-      throw new Fault(errors['RN-WORKFLOW-001'], problems.slice(0, 10).map(describeProblem).join('; '));
+      throw new Fault(errors.invalidWorkflow, problems.slice(0, 10).map(describeProblem).join('; '));
     await this.requireRole(workflow, caller);
   }
 
@@ -60,7 +60,7 @@ export class Registry {
    */
   async accept(workflow: Workflow, caller: Principal, inputs?: Readonly<Record<string, string>>): Promise<void> {
     if (isScheduleName(workflow.name))
-      throw new Fault(errors['RN-WORKFLOW-001'], 'name: this form of name is reserved for schedules');
+      throw new Fault(errors.invalidWorkflow, 'name: this form of name is reserved for schedules');
     await this.verify(workflow, caller, inputs);
   }
 
@@ -149,7 +149,7 @@ export class Registry {
     await this.#platform.store.get('trusted/saved');
     const previous = this.#history.previous(name);
     if (previous === undefined)
-      throw new Fault(errors['RN-WORKFLOW-002'], `this node has no earlier version of '${name}'`, {
+      throw new Fault(errors.workflowNotFound, `this node has no earlier version of '${name}'`, {
         next: 'Check the name in `robonet timeline`, or run the command on a node that was a member when it was saved.',
       });
     await this.requireRole(previous.workflow, caller);
@@ -176,7 +176,7 @@ export class Registry {
       const before = repository.saved.get(workflow.name);
       if (before !== undefined) await this.requireRole(repository.definition(before.version), caller);
       else if (repository.saved.keys().length >= LIMITS.savedMax)
-        throw new Fault(errors['RN-WORKFLOW-004'], `${String(LIMITS.savedMax)} workflows are saved already`);
+        throw new Fault(errors.workflowLimitReached, `${String(LIMITS.savedMax)} workflows are saved already`);
       isSaved = dryRun || (await repository.commit(repository.save(workflow, record, now), [unchanged]));
     }
     return this.#view(workflow, record);
@@ -218,7 +218,7 @@ export class Registry {
     const saved = this.#repository.saved.get(name);
     if (saved !== undefined) return saved;
     throw new Fault(
-      errors['RN-WORKFLOW-002'],
+      errors.workflowNotFound,
       `there is no saved workflow '${name}'${suggest(name, this.#repository.saved.keys())}`,
       {
         next: 'Give the path of a file, or save one with `robonet workflow apply FILE`.',

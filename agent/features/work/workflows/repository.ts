@@ -163,7 +163,7 @@ export class Repository {
   definition(version: string): Workflow {
     const workflow = this.#cache.get(version) ?? this.definitions.get(version);
     if (workflow === undefined)
-      throw new Fault(errors['RN-WORKFLOW-002'], `this agent cannot read version ${version} of the workflow`, {
+      throw new Fault(errors.workflowNotFound, `this agent cannot read version ${version} of the workflow`, {
         next: 'Run `robonet update --everywhere`.',
       });
     if (this.#cache.size >= CACHED_DEFINITIONS_MAX) this.#cache.clear();

@@ -4,6 +4,7 @@ import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { fixedName, type Principal } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { suggest } from './public/check.ts';
 import type { ApprovalView, RunView } from './contract.ts';
@@ -64,18 +65,18 @@ export class Runs {
     await this.#catchUp();
     const previous = await this.find(reference);
     if (previous.state === 'running')
-      throw new Fault(errors['RN-WORKFLOW-003'], `run ${previous.id} has not finished; wait for it, or cancel it`);
+      throw new Fault(errors.runInWrongState, `run ${previous.id} has not finished; wait for it, or cancel it`);
     const saved = this.#repository.saved.get(previous.workflow);
     const { version, origin, rules } = saved !== undefined && saved.savedAt >= previous.startedAt ? saved : previous;
     const workflow = (definition as Workflow | undefined) ?? this.#repository.definition(version);
     if (workflow.name !== previous.workflow)
       throw new Fault(
-        errors['RN-WORKFLOW-001'],
+        errors.invalidWorkflow,
         `the file defines ${workflow.name}, but the run is one of ${previous.workflow}`,
       );
     const steps = Object.keys(workflow.steps);
     if (from !== undefined && !steps.includes(from))
-      throw new Fault(errors['RN-WORKFLOW-002'], `there is no step '${from}'${suggest(from, steps)}`);
+      throw new Fault(errors.workflowNotFound, `there is no step '${from}'${suggest(from, steps)}`);
     const inputs = {
       ...Object.fromEntries(
         Object.entries(previous.inputs).filter(([name]) => Object.hasOwn(workflow.inputs ?? {}, name)),
@@ -104,7 +105,7 @@ export class Runs {
       const run = await this.find(reference);
       const record = active.get(run.id);
       if (record === undefined)
-        throw new Fault(errors['RN-WORKFLOW-003'], `run ${run.id} has ended already (${this.view(run).state})`);
+        throw new Fault(errors.runInWrongState, `run ${run.id} has ended already (${this.view(run).state})`);
       await this.#registry.requireAdminOf(run, caller, 'compensate');
       const cancelled = active.put(run.id, {
         ...record,
@@ -146,12 +147,12 @@ export class Runs {
       );
       if (found === undefined)
         throw new Fault(
-          errors['RN-WORKFLOW-003'],
+          errors.runInWrongState,
           `${step === undefined ? 'no step' : `step ${step}`} of run ${id} ${step === undefined ? 'waits' : 'does not wait'} for approval`,
         );
       if (others.length > 0)
         throw new Fault(
-          errors['RN-WORKFLOW-003'],
+          errors.runInWrongState,
           `several steps wait; name one: ${[found, ...others].map((one) => `${one.run} ${one.step}`).join(', ')}`,
         );
       await this.#registry.requireAdminOf(await this.find(found.run), caller);
@@ -190,9 +191,9 @@ export class Runs {
       all.find(({ workflow }) => workflow === reference) ?? (byPrefix.length === 1 ? byPrefix[0] : undefined);
     if (found !== undefined) return found;
     if (byPrefix.length > 1)
-      throw new Fault(errors['RN-WORKFLOW-002'], `several runs begin with ${reference}; type more of the id`);
+      throw new Fault(errors.workflowNotFound, `several runs begin with ${reference}; type more of the id`);
     throw new Fault(
-      errors['RN-WORKFLOW-002'],
+      errors.workflowNotFound,
       `there is no run of '${reference}'${suggest(reference, [...new Set(all.map(({ workflow }) => workflow))])}`,
     );
   }
@@ -220,13 +221,13 @@ export class Runs {
       for (;;) {
         const current = runs.get(run.id);
         if (current === undefined)
-          throw new Fault(errors['RN-WORKFLOW-002'], `run ${run.id} has ended and left the history`);
+          throw new Fault(errors.workflowNotFound, `run ${run.id} has ended and left the history`);
         if (!endOnly || current.state !== 'running') yield this.view(current);
         if (current.state !== 'running') return;
         if (!endOnly) await systemClock.sleep(WATCH_MS_MIN);
         await wakeup.sleep(WATCH_MS_MAX, signal);
         if (signal.aborted || this.#platform.signal.aborted)
-          throw new Fault('RN-AGENT-001', `the agent is stopping; run ${run.id} continues`);
+          throw new Fault(ERROR_CODE.agentNotRunning, `the agent is stopping; run ${run.id} continues`);
       }
     } finally {
       for (const unsubscribe of subscriptions) unsubscribe();
@@ -241,7 +242,7 @@ export class Runs {
   ): Promise<RunView> {
     const repository = this.#repository;
     if (repository.active.keys().length + this.#starting >= LIMITS.activeRunsMax)
-      throw new Fault(errors['RN-WORKFLOW-004'], `${String(LIMITS.activeRunsMax)} runs are unfinished`);
+      throw new Fault(errors.workflowLimitReached, `${String(LIMITS.activeRunsMax)} runs are unfinished`);
     const draft = newRun(workflow, {
       trigger: { kind: 'manual' },
       startedAt: Math.round(this.#platform.clock.now().wall),

@@ -5,6 +5,7 @@ import { timingWords } from './public/plans/timing.ts';
 import { graphFault } from './public/plans/type-check.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -51,7 +52,7 @@ export class Schedules {
 
   async draft(steps: Graph): Promise<Draft> {
     const fault = graphFault(steps, await installedVerbs(this.#platform.api, steps));
-    if (fault !== undefined) throw new Fault('RN-AGENT-008', `invalid steps: ${fault}`);
+    if (fault !== undefined) throw new Fault(ERROR_CODE.invalidRequest, `invalid steps: ${fault}`);
     return draftOf(steps, this.#platform.node, this.#now());
   }
 
@@ -63,7 +64,7 @@ export class Schedules {
     const all = this.#all();
     if (!all.some(({ schedule }) => schedule.id === id)) {
       if (all.length >= LIMITS.schedulesMax)
-        throw new Fault('RN-TASK-012', `there are ${String(all.length)} schedules`);
+        throw new Fault(ERROR_CODE.tooManySchedules, `there are ${String(all.length)} schedules`);
       const now = this.#now();
       const { mesh, nodes } = meantBy(steps, this.#platform.node.status());
       const entry = {
@@ -136,7 +137,7 @@ export class Schedules {
     const [found, ...others] = this.#all().filter(({ schedule }) => schedule.id.startsWith(prefix));
     if (found === undefined || others.length > 0)
       throw new Fault(
-        'RN-TASK-011',
+        ERROR_CODE.scheduleNotFound,
         `${found === undefined ? 'no schedule has' : 'several schedules have'} an ID that starts with "${prefix}"`,
       );
     return found;

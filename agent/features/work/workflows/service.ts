@@ -166,7 +166,7 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
         for await (const view of runs.watch(run, endOnly, signal)) {
           yield view;
           const progress = progressOf(view);
-          if (mustSucceed && typeof progress === 'object') throw new Fault(errors['RN-WORKFLOW-003'], progress.failure);
+          if (mustSucceed && typeof progress === 'object') throw new Fault(errors.runInWrongState, progress.failure);
         }
       },
       async *'workflows.logs'({ run, step }, { signal }) {

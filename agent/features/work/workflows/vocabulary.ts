@@ -1,4 +1,5 @@
 /** Sentences about workflows, schedules and what waits for approval. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import {
   counted,
   droppedBefore,
@@ -63,7 +64,7 @@ const TOPICS = {
   next: 'next, scheduled',
 };
 const NO_RUN = {
-  code: 'RN-WORKFLOW-002',
+  code: ERROR_CODE.workflowNotFound,
   answer: (asked: { readonly name: string }): Answer => ({ text: `No run of ${asked.name} is recorded.` }),
 };
 

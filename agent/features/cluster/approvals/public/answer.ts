@@ -1,6 +1,7 @@
 /** Approves, denies or cancels a waiting request as the user. The commands, the page and voice share it. */
 import type { AgentClient } from '#agent/api/client.ts';
 import type { ClientContext } from '#agent/platform/contract/work-context.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { requesterText } from '#mesh/approvals/requester.ts';
@@ -53,7 +54,7 @@ export async function planAnswer(
     if (cancels) return planCancellation(client, request, context);
   }
   const signs = approves && admin !== null && !before.operators.includes(admin.name);
-  const refusal = (why: string): Fault => new Fault('RN-MESH-074', `request ${shortId(before)} ${why}`);
+  const refusal = (why: string): Fault => new Fault(ERROR_CODE.nodeCannotApprove, `request ${shortId(before)} ${why}`);
   if (isRemote && !signs) {
     if (before.phase !== 'open') throw refusal('is not waiting for approval');
     throw refusal(
@@ -63,7 +64,8 @@ export async function planAnswer(
   return {
     async describe() {
       if (before.phase !== 'open') throw refusal('is not waiting for approval');
-      if (!signs && !(await isVoter())) throw new Fault('RN-MESH-074', 'this node is not a voter; run this on a voter');
+      if (!signs && !(await isVoter()))
+        throw new Fault(ERROR_CODE.nodeCannotApprove, 'this node is not a voter; run this on a voter');
       return `${approves ? 'approve' : 'deny'} the request from ${requesterText(before)}: ${before.what}`;
     },
     async submit() {
@@ -97,12 +99,12 @@ export async function planCancellation(
   const { signal } = context;
   const view = await client.call('request', { request }, { signal });
   if (!isPending(view))
-    throw new Fault('RN-MESH-074', `request ${shortId(view)} has already ended`, {
+    throw new Fault(ERROR_CODE.nodeCannotApprove, `request ${shortId(view)} has already ended`, {
       next: `See \`robonet audit ${shortId(view)}\`.`,
     });
   const admin = await currentAdmin(client, context);
   if (admin === null && (await client.call('status', {}, { signal })).self.aid !== view.by.aid)
-    throw new Fault('RN-MESH-074', 'only an admin or the node that issued a request can cancel it', {
+    throw new Fault(ERROR_CODE.nodeCannotApprove, 'only an admin or the node that issued a request can cancel it', {
       next: `Run this on ${printable(view.by.name)}.`,
     });
   return {

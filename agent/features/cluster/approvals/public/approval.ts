@@ -85,7 +85,9 @@ export async function approved<Value>(
   let stepAt = beganAt;
   for (;;) {
     if (signal.aborted)
-      throw new Fault('RN-CLI-003', 'interrupted', { effect: await withdraw(client, request, admin, context) });
+      throw new Fault(ERROR_CODE.interrupted, 'interrupted', {
+        effect: await withdraw(client, request, admin, context),
+      });
     const view = await client.call('request', { request });
     if (view.phase === 'done') {
       client.noteChange();
@@ -103,7 +105,7 @@ export async function approved<Value>(
       // A slow step may finish on its own. A blocked step is cancelled, because it must not start when nobody is
       // watching.
       throw new Fault(
-        'RN-ACT-004',
+        ERROR_CODE.nodeNotBackOnline,
         text,
         view.waitingFor == null ? {} : { effect: await withdraw(client, request, admin, context) },
       );
@@ -135,7 +137,9 @@ function noteMissingKey({ env, output }: ClientContext): void {
 }
 
 export function failureOf(view: CommandView): Fault {
-  const code = view.outcomes.some(({ result }) => result !== 'done') ? 'RN-ACT-003' : 'RN-MESH-072';
+  const code = view.outcomes.some(({ result }) => result !== 'done')
+    ? ERROR_CODE.approvedCommandFailed
+    : ERROR_CODE.approvalNotGranted;
   return new Fault(
     code,
     failureWords(view),

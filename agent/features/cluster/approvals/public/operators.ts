@@ -1,5 +1,6 @@
 /** Operators as commands name and register them. */
 import type { AgentClient } from '#agent/api/client.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { ClientContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -36,7 +37,7 @@ export async function recordOperator(client: AgentClient, operator: Operator, co
 
 export function checkedOperator(name: string, role: OperatorRole, key: string): Operator {
   if (OPERATOR_NAME.test(name)) return { name, role, key: formatPublicKey(parsePublicKey(key)) };
-  throw new Fault('RN-CLI-001', `'${printable(name)}' cannot be an operator's name`, {
+  throw new Fault(ERROR_CODE.invalidCommandLine, `'${printable(name)}' cannot be an operator's name`, {
     next: 'Give the name before the key: up to 48 letters, digits and . _ @ -',
   });
 }

@@ -1,10 +1,11 @@
 /** Asks a person at the terminal to confirm. */
 import { createInterface } from 'node:readline/promises';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 
 export async function confirm(signal: AbortSignal): Promise<void> {
   if (!process.stdin.isTTY)
-    throw new Fault('RN-CLI-001', 'this command needs confirmation, and there is no terminal to ask', {
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'this command needs confirmation, and there is no terminal to ask', {
       next: 'Add --yes.',
     });
   if (!(await agrees('Continue?', signal))) throw notConfirmed();
@@ -20,4 +21,4 @@ export async function agrees(question: string, signal: AbortSignal): Promise<boo
 }
 
 const notConfirmed = (): Fault =>
-  new Fault('RN-CLI-003', 'not confirmed', { effect: 'Nothing was requested.', changedNothing: true });
+  new Fault(ERROR_CODE.interrupted, 'not confirmed', { effect: 'Nothing was requested.', changedNothing: true });

@@ -1,4 +1,5 @@
 /** Explains why the voters cannot approve a request. Pure. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
@@ -36,5 +37,5 @@ export function quorumAdvice({ nodes }: Status): string {
  */
 export function requireQuorum(status: Status, next = quorumAdvice(status)): void {
   const missing = missingQuorum(status, status.mesh?.quorum ?? 0, isOffline);
-  if (missing !== undefined) throw new Fault('RN-MESH-019', `the mesh has no quorum: ${missing}`, { next });
+  if (missing !== undefined) throw new Fault(ERROR_CODE.noQuorum, `the mesh has no quorum: ${missing}`, { next });
 }

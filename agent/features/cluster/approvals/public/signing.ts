@@ -66,20 +66,25 @@ export async function sign(
   const { entry, transaction } = await client.call('approvals.entry', { request });
   const decoded = decodeRequestEntry(createNodeCrypto(), new Uint8Array(Buffer.from(entry, 'base64url')));
   if (decoded === undefined || hex(decoded.request.id) !== request)
-    throw new Fault('RN-MESH-134', 'the agent returned a different request to sign');
+    throw new Fault(ERROR_CODE.requestDiffersFromCommand, 'the agent returned a different request to sign');
   if (action === 'confirm' && hasEncryptedArgs(decoded.order))
-    throw new Fault('RN-MESH-134', 'this node cannot decrypt the request, so it cannot show what you would sign', {
-      next: 'Approve it on a node of the main site.',
-    });
+    throw new Fault(
+      ERROR_CODE.requestDiffersFromCommand,
+      'this node cannot decrypt the request, so it cannot show what you would sign',
+      {
+        next: 'Approve it on a node of the main site.',
+      },
+    );
   const { digest, meshId } = decoded.request;
   const expectedMesh = (await client.remote())?.meshId ?? (await client.call('status', {})).mesh?.id;
-  if (hex(meshId) !== expectedMesh) throw new Fault('RN-MESH-134', 'the request to sign belongs to another mesh');
+  if (hex(meshId) !== expectedMesh)
+    throw new Fault(ERROR_CODE.requestDiffersFromCommand, 'the request to sign belongs to another mesh');
   const text = describeOrder(
     decoded.order,
     transaction === undefined ? undefined : Buffer.from(transaction, 'base64url'),
   );
   if (!isIntended(decoded.order, text))
-    throw new Fault('RN-MESH-134', `the request to sign is not what you asked for: ${text}`);
+    throw new Fault(ERROR_CODE.requestDiffersFromCommand, `the request to sign is not what you asked for: ${text}`);
   const signer = await admin.unlock();
   const endorsement = encodeEndorsement({
     action,

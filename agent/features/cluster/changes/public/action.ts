@@ -11,6 +11,7 @@ import type {
   ActionSteps,
   Values,
 } from '#agent/platform/contract/panel.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { applyChange } from './apply.ts';
 import { idOf } from './plan-id.ts';
@@ -18,7 +19,7 @@ import { planChange, withoutTimeLimit } from './plan.ts';
 import { cautionsOf, outcomeText, shortfallsOf, stepSentences } from './wording.ts';
 
 /** The error code for a request that the page has stopped waiting for, and that stays open. */
-const STILL_PENDING = 'RN-ACT-004';
+const STILL_PENDING = ERROR_CODE.nodeNotBackOnline;
 
 interface Button<Result> extends ActionLook, Pick<ActionSteps, 'form'> {
   /** Further warnings, shown after the plan's own, from information that only the page has. */

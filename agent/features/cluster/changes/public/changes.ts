@@ -38,7 +38,7 @@ export const resumeOperation = defineChange({
   input: operationInput,
   async plan(input, { api }) {
     const { id, node, title, state } = await findOperation(api, input.id);
-    if (!isOpen({ state })) throw new Fault(errors['RN-OPERATION-002'], `${title} has ended`);
+    if (!isOpen({ state })) throw new Fault(errors.operationNotFound, `${title} has ended`);
     await api.call('operations.resume', { id, node, dryRun: true });
     return { steps: [`continue ${title}`], resolved: { id, node } };
   },

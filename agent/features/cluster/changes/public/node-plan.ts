@@ -5,10 +5,11 @@ import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { type Consequence, type NodeChange, unknownConsequence } from '#agent/platform/health/consequence.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
-const NO_SUCH_NODE = 'RN-AGENT-019';
+const NO_SUCH_NODE = ERROR_CODE.unknownNode;
 
 /** Returns the node with this name, ID or fingerprint. Throws if there is none. */
 export async function findMember(api: ApiCaller, reference: string): Promise<NodeView> {

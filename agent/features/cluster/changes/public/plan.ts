@@ -4,6 +4,7 @@ import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import type { Change, Plan } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 
 export type Client = ApiCaller<ClientOptions> & Partial<Pick<AgentClient, 'checkRole'>>;
@@ -19,7 +20,7 @@ export async function findChange(features: readonly Feature[], name: string): Pr
     if (found !== undefined) return found;
   }
   // A newer client recognizes this wording, and then computes the plan itself.
-  throw new Fault('RN-AGENT-008', `no method plans the change ${name}`, {
+  throw new Fault(ERROR_CODE.invalidRequest, `no method plans the change ${name}`, {
     next: 'The API reference lists the changes.',
   });
 }

@@ -3,6 +3,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { approvalText } from '#agent/features/cluster/approvals/public/approval.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/prompt.ts';
 import { subjectOf } from '#agent/platform/health/consequence.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { type DeclaredError, Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -68,7 +69,7 @@ export async function confirmPlan<Plan extends ShownPlan>(
   const isConfirmed = invocation.flag('yes');
   const asksAboutLosses = lossText !== undefined && !isConfirmed && typeof asks !== 'function';
   if (asksAboutLosses && !process.stdin.isTTY)
-    throw new Fault(lossError ?? 'RN-AGENT-043', printable(lossText), {
+    throw new Fault(lossError ?? ERROR_CODE.wouldLoseData, printable(lossText), {
       next: printable(`${plan.lossAdvice ?? ''} To go on without the data, add --yes.`.trim()),
       losses: plan.losses,
     });
@@ -95,9 +96,13 @@ export function refuseNewLosses(confirmed: ShownPlan, present: ShownPlan): void 
   const listed = lossesOf(confirmed);
   const texts = [...lossesOf(present)].filter(([id]) => !listed.has(id)).map(([, text]) => text);
   if (texts.length === 0) return;
-  throw new Fault('RN-ACT-005', printable(`the plan has changed meanwhile, and now loses more: ${texts.join('; ')}`), {
-    next: 'Run the command again, and read its new plan.',
-  });
+  throw new Fault(
+    ERROR_CODE.commandNotConfirmed,
+    printable(`the plan has changed meanwhile, and now loses more: ${texts.join('; ')}`),
+    {
+      next: 'Run the command again, and read its new plan.',
+    },
+  );
 }
 
 /** Returns the text of everything that a plan loses, by an id that is the same in every plan. */

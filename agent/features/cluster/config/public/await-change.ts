@@ -3,6 +3,7 @@ import type { ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Runner } from '#agent/platform/changes/change.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { errors } from './errors.ts';
@@ -33,7 +34,7 @@ export async function awaitChange(client: Client, planned: ChangeView, context: 
   if (state !== 'applied') {
     const why =
       state === 'cancelled' ? 'it was cancelled' : reverts.map((revert) => `${revert.node}: ${revert.why}`).join('; ');
-    throw new Fault(errors['RN-CONFIG-003'], printable(`version ${version} was reverted: ${why}`));
+    throw new Fault(errors.configRolloutReverted, printable(`version ${version} was reverted: ${why}`));
   }
   const delivery = await client.call('config.await', { version }, { signal: context.signal, timeoutMs: TIMEOUT_MS });
   await awaitNames(client, planned, delivery, context);
@@ -57,7 +58,7 @@ async function followRollout(
   for (let shown = ''; !signal.aborted; await systemClock.sleep(POLL_MS)) {
     const [change] = await client.call('config.history', { version });
     if (change?.id !== id)
-      throw new Fault(errors['RN-CONFIG-002'], 'the configuration changed while this change waited for approval');
+      throw new Fault(errors.configChangeConflicts, 'the configuration changed while this change waited for approval');
     if (change.state !== 'running') return change;
     const stage = change.stages.findIndex((names) => names.some((name) => change.waitingFor.includes(name)));
     const text = `Stage ${stage + 1} of ${change.stages.length}: waiting for ${change.waitingFor.join(', ')}.`;
@@ -66,7 +67,7 @@ async function followRollout(
   }
   const effect = `The rollout continues. To cancel it: \`robonet config rollback ${version - 1}\`.`;
   output.note(effect);
-  throw new Fault('RN-CLI-003', 'interrupted', { effect });
+  throw new Fault(ERROR_CODE.interrupted, 'interrupted', { effect });
 }
 
 /** Waits until the node list shows the change's new names, so that the next command can use them. */

@@ -21,7 +21,7 @@ export interface Setting {
 }
 
 export function invalid(text: string, next?: string): Fault {
-  return new Fault(errors['RN-CONFIG-001'], printable(text), next === undefined ? {} : { next });
+  return new Fault(errors.invalidSetting, printable(text), next === undefined ? {} : { next });
 }
 
 export async function loadCatalog(features: readonly Feature[]): Promise<readonly Setting[]> {

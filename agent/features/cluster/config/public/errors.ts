@@ -1,8 +1,10 @@
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-CONFIG-001': {
+  invalidSetting: {
+    code: 'RN-CONFIG-001',
     title: 'the change is not valid',
     why: 'A key is unknown, a value has the wrong form, or the setting cannot be made in that layer.',
     effect: 'No node was changed.',
@@ -11,7 +13,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-CONFIG-002': {
+  configChangeConflicts: {
+    code: 'RN-CONFIG-002',
     title: 'another change is in the way',
     why: 'A rollout is still running, or the configuration changed while this change waited for approval.',
     effect: 'No node was changed.',
@@ -20,7 +23,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.tryAgain,
   },
-  'RN-CONFIG-003': {
+  configRolloutReverted: {
+    code: ERROR_CODE.configRolloutReverted,
     title: 'the rollout was reverted',
     why: 'A node became unreachable or unhealthy with the new settings, or the rollout was cancelled.',
     effect: 'Nodes that had taken the change return to their previous settings. The others were not touched.',

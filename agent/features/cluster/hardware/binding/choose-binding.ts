@@ -2,6 +2,7 @@
  * Chooses the binding of a new identity, or computes that of an existing one. `auto` applies only to new identities. An existing identity names its kind;
  * otherwise a TPM that appears late after boot would make a good node look like a copy.
  */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { BindingKind, HardwareBinding } from '#mesh/hcth/hardware-binding.ts';
@@ -66,7 +67,10 @@ export async function chooseBinding(policy: BindingPolicy, sources: BindingSourc
 async function named(kind: BindingKind, sources: BindingSources): Promise<BindingChoice> {
   const answer = await compute(kind, sources);
   if ('unavailable' in answer)
-    throw new Fault('RN-AGENT-060', `hardware binding "${kind}" is not possible: ${answer.unavailable}`);
+    throw new Fault(
+      ERROR_CODE.hardwareBindingUnavailable,
+      `hardware binding "${kind}" is not possible: ${answer.unavailable}`,
+    );
   return {
     binding: answer,
     reason: kind === 'none' ? 'not bound, as configured' : `bound by "${kind}", as configured`,

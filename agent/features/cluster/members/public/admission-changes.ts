@@ -87,7 +87,7 @@ export const admitSuccessor = defineChange({
   name: 'members.admit-successor',
   summary: 'Admit a waiting machine, and close the identity of the member that it replaces.',
   method: 'approve',
-  lossError: errors['RN-MEMBER-001'],
+  lossError: errors.nodeHasOnlyCopies,
   input: z.strictObject({ fingerprint, replaces: nodeReference, ifCopied }),
   async plan(input, { api }) {
     const former = findNode(await api.call('status', {}), input.replaces);

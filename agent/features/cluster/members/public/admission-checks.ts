@@ -3,6 +3,7 @@
  * leader.
  */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
@@ -13,10 +14,10 @@ const INVITATION_PREFIX_MIN = 4;
 export async function checkWritable(api: ApiCaller): Promise<StatusView> {
   const status = await api.call('status', {});
   const { mesh, nodes } = status;
-  if (mesh === null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
+  if (mesh === null) throw new Fault(ERROR_CODE.notInMesh, 'this node belongs to no mesh');
   const online = nodes.filter(({ voter, liveness }) => voter && liveness === 'up').length;
   if (online < mesh.quorum)
-    throw new Fault('RN-MESH-019', `read-only: ${online} of ${mesh.voters}, need ${mesh.quorum}`);
+    throw new Fault(ERROR_CODE.noQuorum, `read-only: ${online} of ${mesh.voters}, need ${mesh.quorum}`);
   return status;
 }
 
@@ -25,7 +26,7 @@ export async function checkInvitation(api: ApiCaller, typed: string): Promise<vo
   const prefix = typed.trim().toLowerCase();
   const matches = (await api.call('invitations', {})).filter(({ tokenId }) => tokenId.startsWith(prefix));
   if (prefix.length < INVITATION_PREFIX_MIN || matches.length !== 1)
-    throw new Fault('RN-MESH-033', `"${printable(typed)}" matches no invitation, or more than one`);
+    throw new Fault(ERROR_CODE.invitationNotFound, `"${printable(typed)}" matches no invitation, or more than one`);
 }
 
 /**
@@ -35,5 +36,8 @@ export async function checkInvitation(api: ApiCaller, typed: string): Promise<vo
 export function checkWaiting({ requests, nodes }: StatusView, typed: string, approves: boolean): void {
   const waiting = [...requests, ...nodes.filter(({ role }) => approves && role === 'quarantine')];
   if (!waiting.some(({ fingerprint }) => fingerprint === parseFingerprint(typed)))
-    throw new Fault('RN-MESH-018', `no machine with the fingerprint ${printable(typed)} is waiting for approval`);
+    throw new Fault(
+      ERROR_CODE.noMachineWithFingerprint,
+      `no machine with the fingerprint ${printable(typed)} is waiting for approval`,
+    );
 }

@@ -38,7 +38,7 @@ export async function planDeparture(
   const lossText = describeOnlyCopies(node.name, losses);
   const lossAdvice = `If the node still works, first run \`robonet node drain ${node.name}\`, and back up what cannot move.`;
   if (ifCopied && losses.length > 0)
-    throw new Fault(errors['RN-MEMBER-001'], lossText, {
+    throw new Fault(errors.nodeHasOnlyCopies, lossText, {
       next: `${lossAdvice} To go on without the data, run the command without --if-copied.`,
       losses,
     });

@@ -1,8 +1,10 @@
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-MEMBER-001': {
+  nodeHasOnlyCopies: {
+    code: ERROR_CODE.nodeHasOnlyCopies,
     title: 'the node has data that may exist nowhere else',
     why: 'No other node is known to have a complete copy of the volumes or files that the message names.',
     effect: 'Nothing was changed.',
@@ -11,7 +13,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
-  'RN-MEMBER-002': {
+  cannotBeRemoteDevice: {
+    code: 'RN-MEMBER-002',
     title: 'the node cannot be a remote device',
     why: 'A remote device needs a member at the main site, and agents newer than release 0.4 on all members.',
     effect: 'Nothing was changed.',
@@ -23,4 +26,4 @@ export const errors = defineErrors({
 });
 
 /** The `loses` declaration of every method that ends a membership. */
-export const LOSES_ONLY_COPIES = { what: 'the data that only the node has', error: errors['RN-MEMBER-001'] };
+export const LOSES_ONLY_COPIES = { what: 'the data that only the node has', error: errors.nodeHasOnlyCopies };

@@ -10,6 +10,7 @@ import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import { defineChange, type RunContext } from '#agent/platform/changes/change.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { ClosedView, NodeView } from '#mesh/node/state/views.ts';
 import { planDeparture } from './departure-plan.ts';
@@ -29,7 +30,7 @@ export const forgetNode = defineChange({
   name: 'members.forget',
   summary: 'Remove a member that will not come back.',
   method: 'forget',
-  lossError: errors['RN-MEMBER-001'],
+  lossError: errors.nodeHasOnlyCopies,
   input: z.strictObject({
     node: nodeReference,
     ifCopied,
@@ -75,7 +76,7 @@ export const closeNode = defineChange({
   name: 'members.close',
   summary: 'Close the identity of a member that has lost its keys.',
   method: 'close',
-  lossError: errors['RN-MEMBER-001'],
+  lossError: errors.nodeHasOnlyCopies,
   input: z.strictObject({ node: nodeReference, replacedBy: nodeReference.optional(), ifCopied }),
   async plan(input, { api }) {
     const status = await api.call('status', {});
@@ -145,7 +146,7 @@ async function closedView(node: NodeView, { api, signal }: RunContext<unknown>):
     if (closed !== undefined) return closed;
     await systemClock.sleep(POLL_MS, { signal });
   } while (systemClock.mono() < deadline);
-  throw new Fault('RN-MESH-023', `${node.name} was removed, but this node does not list it as closed`, {
+  throw new Fault(ERROR_CODE.noLinkToPeer, `${node.name} was removed, but this node does not list it as closed`, {
     effect: 'It is no longer a member.',
     next: 'Check `robonet nodes`.',
   });

@@ -5,6 +5,7 @@ import * as z from 'zod';
 import { REPORTS_SHOWN } from '#agent/features/cluster/onboarding/public/limits.ts';
 import { UNIT_NAME } from '#agent/platform/host/paths.ts';
 import { hasSystemd } from '#agent/service/service.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { APPLIANCE_OPTIONS_PATH, APPLIANCE_UNIT_NAME, PACKAGED_APPLIANCE } from '#provisioner/watch/unit.ts';
@@ -79,7 +80,7 @@ export async function tryOptions(
   const line = said.split('\n').findLast((each) => /^\{.*\}$/.test(each));
   const failure = failureSchema.safeParse(JSON.parse(line ?? 'null')).data?.error;
   throw new Fault(
-    'RN-AGENT-042',
+    ERROR_CODE.colonizeRoleRefused,
     `provision --watch failed with these options: ${failure?.message ?? said}`,
     failure === undefined ? {} : { next: failure.next },
   );

@@ -9,6 +9,7 @@ import * as z from 'zod';
 import { AGENT_BYTES_MAX } from '#agent/features/cluster/onboarding/public/limits.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
@@ -69,7 +70,7 @@ export class Materials {
   }
 
   async *read(arch: Architecture): AsyncGenerator<Uint8Array> {
-    if (!this.has(arch)) throw new Fault('RN-PROV-026', `this node has no agent for ${arch}`);
+    if (!this.has(arch)) throw new Fault(ERROR_CODE.noAgentForArchitecture, `this node has no agent for ${arch}`);
     await this.packIfOwn(arch);
     yield* createReadStream(this.#pathOf(arch));
   }
@@ -118,7 +119,8 @@ async function* limited(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
   let bytes = 0;
   for await (const chunk of chunks) {
     bytes += chunk.length;
-    if (bytes > AGENT_BYTES_MAX) throw new Fault('RN-PROV-026', 'the file is too large for a compressed agent');
+    if (bytes > AGENT_BYTES_MAX)
+      throw new Fault(ERROR_CODE.noAgentForArchitecture, 'the file is too large for a compressed agent');
     yield chunk;
   }
 }

@@ -7,6 +7,7 @@ import type { Problem } from '#agent/platform/health/health.ts';
 import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { COLONIZE } from '#agent/platform/peers/colonize-skill.ts';
 import { type RootUnit, startRootUnit } from '#agent/platform/workloads/root-unit.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -220,7 +221,7 @@ export class MeshRole {
       const key = await this.#platform.rpc.call(aid, 'onboarding.key', {}).catch(ignoreFault);
       if (key?.public === publicKey) return this.materials.saveKey(key);
     }
-    throw new Fault('RN-AGENT-042', 'no reachable node has the SSH key of the colonize role', {
+    throw new Fault(ERROR_CODE.colonizeRoleRefused, 'no reachable node has the SSH key of the colonize role', {
       next: 'For a new key, run `robonet colonize off` and then `robonet colonize on`.',
     });
   }

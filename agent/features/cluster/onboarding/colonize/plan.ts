@@ -1,5 +1,6 @@
 /** Plans the steps that switch the role on or off. The list is empty if nothing needs to change. Pure. */
 import { type ServiceStep, systemctl } from '#agent/service/plan.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import {
   APPLIANCE_OPTIONS_PATH,
@@ -60,7 +61,7 @@ function unitSteps({ ownUnit }: ApplianceFacts, text: string | null): readonly S
 function quoted(word: string): string {
   if (word === '' || /["'`$\\\p{Cc}]/u.test(word))
     throw new Fault(
-      'RN-AGENT-042',
+      ERROR_CODE.colonizeRoleRefused,
       `${JSON.stringify(word)} cannot be passed to a service: it is empty, or contains a quote, $, \\ or a control character`,
     );
   return word.includes(' ') ? `'${word}'` : word;

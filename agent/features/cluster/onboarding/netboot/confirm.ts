@@ -1,6 +1,7 @@
 /** The owner's confirmation to install a PC: one approved record, which names the disk. */
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { fitDisks } from '../public/pc-disks.ts';
 import { CONFIRMED_PCS, type PcConfirmation, type PcView } from '../public/pcs.ts';
@@ -26,7 +27,7 @@ export async function requestInstallation(
   const pc = pcs.find((each) => each.mac === mac);
   const [disk, twin] = fitDisks(pc?.disks ?? []).filter((each) => each.digest === digest);
   if (pc === undefined || disk === undefined || twin !== undefined)
-    throw new Fault('RN-MESH-018', `no PC ${mac} is listed with exactly one such disk`, {
+    throw new Fault(ERROR_CODE.noMachineWithFingerprint, `no PC ${mac} is listed with exactly one such disk`, {
       next: 'Start it from the network, and choose from its present disks.',
     });
   const value: PcConfirmation = { model: pc.model, disk, at: clock.wall(), holders };

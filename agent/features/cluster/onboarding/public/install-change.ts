@@ -1,6 +1,7 @@
 /** Confirms a PC that has started from the network. */
 import * as z from 'zod';
 import { defineChange } from '#agent/platform/changes/change.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { describeDisk, diskOfEmptyPc, type PcDisk, unfitness } from './pc-disks.ts';
@@ -18,9 +19,13 @@ export const installPc = defineChange({
   async plan({ mac, erase, cancel }, { api }) {
     const pc = (await api.call('onboarding.role', {}))?.pcs?.find((each) => each.mac === mac);
     if (pc === undefined)
-      throw new Fault('RN-MESH-018', `no PC with the MAC address ${printable(mac)} has started from the network`, {
-        next: '`robonet requests` lists them, once `robonet colonize on --netboot` has been run.',
-      });
+      throw new Fault(
+        ERROR_CODE.noMachineWithFingerprint,
+        `no PC with the MAC address ${printable(mac)} has started from the network`,
+        {
+          next: '`robonet requests` lists them, once `robonet colonize on --netboot` has been run.',
+        },
+      );
     const disk = cancel ? undefined : chosenDisk(pc, erase);
     const steps: readonly string[] = disk
       ? installationSteps(mac, { model: pc.model, disk })
@@ -48,11 +53,12 @@ function chosenDisk(pc: PcView, name: string | undefined): PcDisk {
   const next = printable(`Name one with --erase. It has: ${pc.disks.map(describeDisk).join('; ') || 'none'}.`);
   if (disk === undefined)
     throw new Fault(
-      'RN-CLI-001',
+      ERROR_CODE.invalidCommandLine,
       name === undefined ? 'this PC is not empty, or has no usable disk' : `this PC has no disk ${printable(name)}`,
       { next },
     );
   const unfit = unfitness(disk);
-  if (unfit !== undefined) throw new Fault('RN-CLI-001', `${disk.name} cannot be used: ${unfit}`, { next });
+  if (unfit !== undefined)
+    throw new Fault(ERROR_CODE.invalidCommandLine, `${disk.name} cannot be used: ${unfit}`, { next });
   return disk;
 }

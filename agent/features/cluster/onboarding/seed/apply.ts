@@ -19,6 +19,7 @@ import {
 import { dirname, join } from 'node:path';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { hasSystemd } from '#agent/service/service.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
@@ -152,7 +153,7 @@ function perform(step: SeedStep, places: SeedPlaces, timeoutMs: number): void {
       rmSync(step.path, { force: true });
       return;
     case 'link':
-      if (!existsSync(step.target)) throw new Fault('RN-AGENT-007', `${step.target} does not exist`);
+      if (!existsSync(step.target)) throw new Fault(ERROR_CODE.stateDirectoryUnusable, `${step.target} does not exist`);
       mkdirSync(dirname(step.path), { recursive: true });
       rmSync(step.path, { force: true });
       symlinkSync(step.target, step.path);
@@ -167,14 +168,14 @@ function perform(step: SeedStep, places: SeedPlaces, timeoutMs: number): void {
       });
       if (error !== undefined)
         throw new Fault(
-          'RN-AGENT-011',
+          ERROR_CODE.systemctlFailed,
           'code' in error && error.code === 'ETIMEDOUT'
             ? `it did not finish within ${timeoutMs / 1_000} s`
             : `it could not be run: ${error.message}`,
         );
       if (status !== 0)
         throw new Fault(
-          'RN-AGENT-011',
+          ERROR_CODE.systemctlFailed,
           `it exited with ${String(status ?? signal)}: ${stderr.trim().split('\n')[0] ?? ''}`,
         );
       return;

@@ -84,9 +84,9 @@ export function resultOf(
 ): unknown {
   if (state === 'done' && activity !== '') onOmission?.(activity);
   if (state === 'done') return result;
-  if (state === 'cancelled') throw new Fault(errors['RN-OPERATION-005'], `${title} was cancelled`);
+  if (state === 'cancelled') throw new Fault(errors.operationCancelled, `${title} was cancelled`);
   if (state === 'running')
-    throw new Fault(errors['RN-OPERATION-004'], `${title} has not finished: ${activity}`, {
+    throw new Fault(errors.operationUnfinished, `${title} has not finished: ${activity}`, {
       next: `Follow it with \`robonet operations follow ${id}\`, or end it with \`robonet operations cancel ${id}\`.`,
     });
   const fault = faultFromReport(error);
@@ -110,7 +110,7 @@ export async function findOperation(api: ApiCaller, typed: string, signal?: Abor
   const beginning = typed.toLowerCase();
   const all = await api.call('operations.list', {}, signal && { signal });
   const [first, second] = all.filter(({ id }) => beginning !== '' && id.startsWith(beginning));
-  if (second !== undefined) throw new Fault(errors['RN-OPERATION-002'], `several ids begin with ${beginning}`);
+  if (second !== undefined) throw new Fault(errors.operationNotFound, `several ids begin with ${beginning}`);
   if (first !== undefined) return first;
-  throw new Fault(errors['RN-OPERATION-002'], `no operation has the id ${beginning}`);
+  throw new Fault(errors.operationNotFound, `no operation has the id ${beginning}`);
 }

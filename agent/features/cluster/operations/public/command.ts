@@ -93,7 +93,7 @@ export async function waitFor(
     if (!signal.aborted) throw error;
     const effect = `The mesh goes on ${operation.title}. \`robonet operations cancel ${operation.id}\` ends that.`;
     output.note(printable(effect));
-    throw new Fault('RN-CLI-003', 'interrupted', { effect, cause: error });
+    throw new Fault(ERROR_CODE.interrupted, 'interrupted', { effect, cause: error });
   } finally {
     output.progress('');
   }

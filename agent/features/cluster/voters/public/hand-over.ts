@@ -3,6 +3,7 @@ import type { RunContext } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { classOf } from '#agent/platform/peers/node-class.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { ClientContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -20,7 +21,7 @@ export function planHandOver({ state, self, nodes }: StatusView): { readonly suc
     const offline = voters.filter(({ liveness }) => liveness !== 'up').map(({ name }) => printable(name));
     if (offline.length * 2 < voters.length) return { successor: null };
     throw new Fault(
-      'RN-MESH-027',
+      ERROR_CODE.membershipChangeImpossible,
       `this node has a vote, and the mesh would be read-only without it (offline: ${offline.join(', ')})`,
       {
         next: 'Bring those voters online, or remove them with `robonet node forget NODE`. If the quorum is lost for good, use `robonet leave --voters-lost`.',
@@ -31,9 +32,13 @@ export function planHandOver({ state, self, nodes }: StatusView): { readonly suc
     .filter(canTakeOver)
     .sort((a, b) => Number(classOf(a) !== 'server') - Number(classOf(b) !== 'server'));
   if (successor !== undefined) return { successor };
-  throw new Fault('RN-MESH-027', 'this node is the only voter, and no verified member is online to take over', {
-    next: 'Choose a successor with `robonet voters add NODE`, or remove the other members first with `robonet node forget NODE`.',
-  });
+  throw new Fault(
+    ERROR_CODE.membershipChangeImpossible,
+    'this node is the only voter, and no verified member is online to take over',
+    {
+      next: 'Choose a successor with `robonet voters add NODE`, or remove the other members first with `robonet node forget NODE`.',
+    },
+  );
 }
 
 function canTakeOver({ liveness, role, access, trust, capabilities }: NodeView): boolean {
@@ -83,8 +88,11 @@ async function until(
   const effect = 'The node is still a member. Votes may have moved.';
   while (!isDone(await client.call('status', {}, { signal }))) {
     if (systemClock.mono() > deadline)
-      throw new Fault('RN-MESH-027', failure, { effect, next: 'Check `robonet voters`, then try again.' });
+      throw new Fault(ERROR_CODE.membershipChangeImpossible, failure, {
+        effect,
+        next: 'Check `robonet voters`, then try again.',
+      });
     await systemClock.sleep(POLL_MS);
-    if (signal.aborted) throw new Fault('RN-CLI-003', 'interrupted', { effect });
+    if (signal.aborted) throw new Fault(ERROR_CODE.interrupted, 'interrupted', { effect });
   }
 }

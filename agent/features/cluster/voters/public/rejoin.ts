@@ -4,6 +4,7 @@ import type { ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { USE_ADMIN_KEY } from '#agent/platform/policy/touches.ts';
 import { concat, hex, utf8 } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Signer } from '#mesh/driver/operator/signer.ts';
 import { labelled } from '#mesh/hcth/labels.ts';
@@ -59,7 +60,10 @@ export async function planRejoin(
   const planned = await api.call('voters.plan-rejoin', { node: leader }, PATIENT);
   const [first, ...others] = planned.followers;
   if (first !== undefined) return { ...planned, followers: [first, ...others] };
-  throw new Fault('RN-MESH-055', planned.failures.join('; ') || `no online node has another log than ${leader}`);
+  throw new Fault(
+    ERROR_CODE.cannotAdoptLog,
+    planned.failures.join('; ') || `no online node has another log than ${leader}`,
+  );
 }
 
 /**
@@ -72,13 +76,15 @@ export async function rejoin(
   signer: Signer | undefined,
 ): Promise<void> {
   if (signer === undefined)
-    throw new Fault('RN-MESH-131', 'only an admin may let other nodes follow a log', { next: USE_ADMIN_KEY });
+    throw new Fault(ERROR_CODE.operatorNotPermitted, 'only an admin may let other nodes follow a log', {
+      next: USE_ADMIN_KEY,
+    });
   const followers = planned.map(({ aid, plan, challenge }) => ({ aid, plan: plan.id, challenge }));
   const signature = Buffer.from(await signer.sign(messageOf({ leader, followers }))).toString('base64url');
   const signed = { leader, followers, key: hex(signer.publicKey), signature };
   const { failures } = await api.call('voters.rejoin', signed, PATIENT);
   if (failures.length === 0) return;
-  throw new Fault('RN-MESH-055', failures.join('; '), {
+  throw new Fault(ERROR_CODE.cannotAdoptLog, failures.join('; '), {
     effect: 'Any other node in the plan has followed.',
     next: 'Try again, or run `robonet voters follow` on the node itself.',
   });

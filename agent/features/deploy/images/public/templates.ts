@@ -1,4 +1,5 @@
 /** balena's Dockerfile templates: which one applies to an architecture, and its `%%VARIABLES%%`. Pure. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 
 type Texts = Readonly<Record<string, string>>;
@@ -31,7 +32,7 @@ export function resolveTemplate(templates: Texts, architecture: string, args: Te
   const { arch, machine } = targetOf(architecture, args);
   const suffix = [machine, arch, 'template'].find((each) => Object.hasOwn(templates, each));
   if (suffix === undefined)
-    throw new Fault('RN-CLI-001', `there is neither a Dockerfile.${arch} nor a Dockerfile.template`, {
+    throw new Fault(ERROR_CODE.invalidCommandLine, `there is neither a Dockerfile.${arch} nor a Dockerfile.template`, {
       next: `Add one, or leave the ${architecture} nodes out with \`on\` or \`needs\`.`,
     });
   const variables: Texts = { ...args, BALENA_ARCH: arch, BALENA_MACHINE_NAME: machine };
@@ -39,7 +40,7 @@ export function resolveTemplate(templates: Texts, architecture: string, args: Te
     if (name === undefined) return comment;
     const value = variables[name] ?? variables[name.replace(/^RESIN_/, 'BALENA_')];
     if (value !== undefined) return value;
-    throw new Fault('RN-CLI-001', `Dockerfile.${suffix} uses %%${name}%%, which has no value`, {
+    throw new Fault(ERROR_CODE.invalidCommandLine, `Dockerfile.${suffix} uses %%${name}%%, which has no value`, {
       next: `Set ${name} under \`build.args\`.`,
     });
   });

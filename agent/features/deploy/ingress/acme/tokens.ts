@@ -1,4 +1,5 @@
 /** Reads the providers' credentials as people copy them. Errors never quote them. Pure. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 
 export interface TsigKey {
@@ -9,7 +10,7 @@ export interface TsigKey {
 }
 
 const invalid = (next: string): Fault =>
-  new Fault('RN-CLI-001', 'the token does not have the form that this provider needs', { next });
+  new Fault(ERROR_CODE.invalidCommandLine, 'the token does not have the form that this provider needs', { next });
 
 /**
  * Parses a TSIG key: `[ALGORITHM:]NAME:SECRET` as for `nsupdate -y` and in the output of `keymgr -t`, or the output of

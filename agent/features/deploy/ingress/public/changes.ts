@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import { defineChange, methodChange } from '#agent/platform/changes/change.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { AUTHORITY_SECRET, DNS_SECRET } from './https.ts';
 import { secretTitle } from '#mesh/approvals/secret-titles.ts';
@@ -29,7 +30,8 @@ export const renewCertificate = defineChange({
   input: z.strictObject({}),
   async plan(_, { api }) {
     const { domain } = await api.call('ingress.https', {});
-    if (domain === null) throw new Fault('RN-CLI-001', 'the mesh has no domain; run `robonet https domain DOMAIN`');
+    if (domain === null)
+      throw new Fault(ERROR_CODE.invalidCommandLine, 'the mesh has no domain; run `robonet https domain DOMAIN`');
     return { steps: [`get a new certificate for *.${domain.settings.domain}`], resolved: domain.settings };
   },
   async run(settings, { callApproved }) {

@@ -1,4 +1,5 @@
 /** The options that publish a service or an app. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { OptionSpec } from '#core/node/command-line/verb.ts';
@@ -57,6 +58,7 @@ export function publishOf(base: PublishSpec | undefined, invocation: Invocation)
 
 function forwardedPort(text: string): NonNullable<PublishSpec['ports']>[number] {
   const [, port, target = port, protocol] = /^(\d{1,5})(?::(\d{1,5}))?(?:\/(tcp|udp))?$/.exec(text.toLowerCase()) ?? [];
-  if (port === undefined) throw new Fault('RN-CLI-001', `'${text}' is not a port such as 1883, 53:5300/udp or 2222:22`);
+  if (port === undefined)
+    throw new Fault(ERROR_CODE.invalidCommandLine, `'${text}' is not a port such as 1883, 53:5300/udp or 2222:22`);
   return { port: Number(port), target: Number(target), protocol: protocol === 'udp' ? 'udp' : 'tcp' };
 }

@@ -2,6 +2,7 @@
 import { errors } from '../public/errors.ts';
 import { dataPathsOf } from '../public/host-data.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { Permissions } from '../cluster/permissions.ts';
@@ -53,9 +54,9 @@ function requireGrant(platform: Platform, name: string, path: string): void {
   const isApproved = new Permissions(platform, records).refusal(name, spec, author, 0) === null;
   const isHere = spec.on.length === 0 || spec.on.includes(platform.members.self().aid);
   if (!isApproved || !isHere || !dataPathsOf(spec).includes(path))
-    throw new Fault('RN-MESH-131', `${path} on this node is not an approved host path of ${name}`);
+    throw new Fault(ERROR_CODE.operatorNotPermitted, `${path} on this node is not an approved host path of ${name}`);
 }
 
 function faultOf(path: string, cause: unknown): Fault {
-  return isFault(cause) ? cause : new Fault(errors['RN-SERVICE-002'], `${path}: ${messageOf(cause)}`, { cause });
+  return isFault(cause) ? cause : new Fault(errors.serviceDefinitionRefused, `${path}: ${messageOf(cause)}`, { cause });
 }

@@ -3,6 +3,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { appOfScope, appScope } from '#agent/platform/store/audiences.ts';
 import { catchUp, keySourceOf } from '#agent/platform/remote/borrowed-keys.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { remoteNodeKey } from '#mesh/admission/remote.ts';
@@ -21,7 +22,8 @@ const FORMER_DIGESTS_MAX = 1_000;
 export async function appKeysFor(platform: Platform, from: string, request: AppKeysRequest): Promise<AppKeysResponse> {
   const revision = await catchUp(platform, request.revision);
   const device = platform.members.find(from);
-  if (device.capabilities === null) throw new Fault('RN-MESH-023', `the labels of ${device.name} are not known yet`);
+  if (device.capabilities === null)
+    throw new Fault(ERROR_CODE.noLinkToPeer, `the labels of ${device.name} are not known yet`);
   const records = new Records(platform.store);
   const isPlaced = (name: string): boolean => records.placementOf(name).replicas.some(({ node }) => node === from);
   // A label that the device gave itself can place a global app there. Any other app stays until it has moved.

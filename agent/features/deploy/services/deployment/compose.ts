@@ -63,7 +63,7 @@ export async function attachSource(draft: Draft, source: AppSource, spec: Servic
 export async function composeSpec(draft: Draft, source: AppSource, pull: boolean): Promise<ServiceSpec> {
   const { name, current } = draft;
   if (current !== undefined && current.containers === undefined)
-    throw new Fault(errors['RN-APP-001'], `${name} is the name of a service that is not an app`, {
+    throw new Fault(errors.invalidComposeFile, `${name} is the name of a service that is not an app`, {
       next: 'Choose another name with --name.',
     });
   const volumes = await volumesOf(draft);
@@ -141,7 +141,7 @@ function withUsableMode(draft: Draft, { app }: Translation): Translation['app'][
     ? `${name} or its volumes exist without it. Choose another name with --name.`
     : `each node's volume would start empty, but the folder of ${String(seeded)} has files. Mount it with :ro, or add \`volumes: {${String(seeded)}: {empty: true}}\` under x-robonet.`;
   const text = `\`deploy.mode: global\` is not applied: ${reason}`;
-  if (current?.mode === 'global') throw new Fault(errors['RN-APP-001'], text);
+  if (current?.mode === 'global') throw new Fault(errors.invalidComposeFile, text);
   effects.push({ kind: 'source', level: 'notice', subject: name, text });
   return { ...app.spec, mode: undefined };
 }

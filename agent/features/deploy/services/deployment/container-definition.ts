@@ -7,6 +7,7 @@ import {
   ulimitGrants,
 } from '#agent/platform/workloads/container-spec.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { effectiveContainers, imagesOf, secretValuesOf } from '../public/containers.ts';
@@ -106,7 +107,7 @@ function chooseNodes(parts: Parts, name: string, spec: ServiceSpec): readonly st
   const reasons = platform.members
     .list()
     .map((node) => `${node.name}: ${nodes.obstacles(node, name, spec).join(', ')}`);
-  throw new Fault('RN-TASK-001', `no node can run ${name}. ${reasons.slice(0, 8).join('; ')}`);
+  throw new Fault(ERROR_CODE.noNodeMeetsRequirements, `no node can run ${name}. ${reasons.slice(0, 8).join('; ')}`);
 }
 
 function check(spec: ServiceSpec): void {

@@ -189,7 +189,7 @@ function conflictFault(
     const both = isText && by.isManager !== true ? differenceOf(own.text, text) : [];
     return [`both you and ${name} have changed ${folder.path}/${path}`, ...both];
   });
-  return new Fault(errors['RN-APP-001'], lines.join('\n'), {
+  return new Fault(errors.invalidComposeFile, lines.join('\n'), {
     next: `Make both the same with \`robonet app cp ${name} CONTAINER:PATH FILE\`, or the reverse. Then run \`robonet app up\`.`,
   });
 }

@@ -26,7 +26,7 @@ export async function planImages(
       pins.set(image, draft.current?.containers?.[name]?.pin ?? UNBUILT);
       const text = `build: ${image}, which ${name} then runs`;
       draft.effects.push({ kind: 'pushed-image', level: 'change', subject: image, text });
-      draft.steps.push(() => Promise.reject(new Fault(errors['RN-SERVICE-002'], `${image} has not been built`)));
+      draft.steps.push(() => Promise.reject(new Fault(errors.serviceDefinitionRefused, `${image} has not been built`)));
     } else if (!pins.has(image)) {
       const query = { image, refresh: refreshed.some((other) => containers[other]?.image === image) };
       const pin = await acting.api.call('images.resolve', query, { signal });

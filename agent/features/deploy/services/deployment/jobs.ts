@@ -8,6 +8,7 @@ import type { DeploymentView } from '../public/deployment.ts';
 import { refused } from '../public/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import type { Parts } from '../cluster/parts.ts';
@@ -82,7 +83,7 @@ export class Jobs {
     const job = this.#jobs.get(id);
     if (job === undefined || job.isCommitting) return false;
     job.cancellation.abort(
-      new Fault('RN-CLI-003', 'the deployment was cancelled', { effect: 'The service was not changed.' }),
+      new Fault(ERROR_CODE.interrupted, 'the deployment was cancelled', { effect: 'The service was not changed.' }),
     );
     return true;
   }
@@ -102,7 +103,9 @@ export class Jobs {
     const { platform, records } = this.#parts;
     const { view, by, cancellation } = job;
     const signal = AbortSignal.any([platform.signal, cancellation.signal]);
-    const unwatch = platform.authority.watch(by, (reason) => cancellation.abort(new Fault('RN-MESH-131', reason)));
+    const unwatch = platform.authority.watch(by, (reason) =>
+      cancellation.abort(new Fault(ERROR_CODE.operatorNotPermitted, reason)),
+    );
     const context: StepContext = {
       signal,
       report: (text) => {

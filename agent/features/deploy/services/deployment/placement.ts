@@ -4,6 +4,7 @@ import { dataPathsOf } from '../public/host-data.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { isBoundToNode, nodePathsOf } from '#agent/platform/workloads/container-spec.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isUsbId } from '#agent/lib/facts/device-names.ts';
@@ -19,14 +20,16 @@ export function hostsFor({ acting, name }: Draft, on: readonly string[], isGloba
     .list()
     .filter((node) => (on.length === 0 ? isGlobal || !isRemote(node) : isNamed(node)));
   if (chosen.length === 0)
-    throw new Fault(errors['RN-APP-001'], `no node is called ${on.join(' or ')}`, { next: 'Run `robonet nodes`.' });
+    throw new Fault(errors.invalidComposeFile, `no node is called ${on.join(' or ')}`, {
+      next: 'Run `robonet nodes`.',
+    });
   const hosts = chosen.filter(
     ({ capabilities, access }) => capabilities?.skills.includes(CONTAINERS_SKILL) === true && mayRunOwn({ access }),
   );
   if (hosts.length > 0) return hosts;
   const names = chosen.map((node) => node.name).join(', ');
   const lack = on.length === 0 ? 'no node that may run work has' : `${names} may run no work or lacks`;
-  throw new Fault('RN-TASK-001', `no node can run ${name}: ${lack} Podman`, {
+  throw new Fault(ERROR_CODE.noNodeMeetsRequirements, `no node can run ${name}: ${lack} Podman`, {
     next: 'Run `robonet image setup --on NODE` for each node that should run apps.',
   });
 }
@@ -82,7 +85,7 @@ export async function nodesFor(
   const missing = best.missing.filter((path) => !path.endsWith('/docker.sock'));
   const where = isTied ? 'the nodes that were asked' : best.name;
   if (draft.fromDocker !== undefined && dataPathsOf(spec).some((path) => missing.includes(path)))
-    throw new Fault(errors['RN-APP-001'], `${name} would start without ${missing.join(', ')} on ${where}`, {
+    throw new Fault(errors.invalidComposeFile, `${name} would start without ${missing.join(', ')} on ${where}`, {
       next: 'Run `robonet image setup --on NODE` for the machine that has these files, or copy them to a node.',
     });
   if (missing.length > 0)

@@ -6,6 +6,7 @@ import type { AppSource } from '../public/source.ts';
 import { serviceSpec } from '../public/spec.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { Api, ApiContext, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
@@ -183,13 +184,13 @@ async function requestOf({ target, ...input }: Input | DeployRequest, { body }: 
   for await (const piece of body) {
     bytes += piece.length;
     if (bytes > APP_LIMITS.sourceBytesMax)
-      throw new Fault('RN-AGENT-008', `the target is larger than ${formatBytes(APP_LIMITS.sourceBytesMax)}`);
+      throw new Fault(ERROR_CODE.invalidRequest, `the target is larger than ${formatBytes(APP_LIMITS.sourceBytesMax)}`);
     pieces.push(piece);
   }
   try {
     return { ...input, target: validate(deployTarget, JSON.parse(Buffer.concat(pieces).toString())) };
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
-    throw new Fault('RN-AGENT-008', 'expected `target`, or a request body with it as JSON');
+    throw new Fault(ERROR_CODE.invalidRequest, 'expected `target`, or a request body with it as JSON');
   }
 }

@@ -8,6 +8,7 @@ import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
 import type { Check, Entry, Transaction, Write } from '#mesh/store/types.ts';
@@ -260,7 +261,7 @@ export class Registry {
     const removal = this.#removal(name, by, action);
     if (permissions.isClosedTo(name, by))
       throw new Fault(
-        errors['RN-SERVICE-004'],
+        errors.serviceProtected,
         `${name} is protected, so stopping it needs an admin's key or an approval`,
         {
           next: `Run \`robonet service stop ${name}\`, which requests the approval.`,
@@ -422,7 +423,7 @@ export class Registry {
         'Remove one with `robonet service stop`.',
       );
     const terms = parseTerms(spec.needs);
-    if (terms.kind === 'problem') throw new Fault('RN-TASK-003', terms.problem);
+    if (terms.kind === 'problem') throw new Fault(ERROR_CODE.invalidTask, terms.problem);
   }
 
   async #checkPlacement(name: string, spec: ServiceSpec): Promise<void> {
@@ -431,6 +432,6 @@ export class Registry {
     termsOf(spec.needs, members.map(factsOf));
     const why = spec.replicas === 0 ? null : await nodes.whyNone(members, name, spec, nodes.reports());
     const next = 'Remove the cause on one of these nodes, or change --on, --needs or --port.';
-    if (why !== null) throw new Fault('RN-TASK-001', `no node can run ${name}. ${why}`, { next });
+    if (why !== null) throw new Fault(ERROR_CODE.noNodeMeetsRequirements, `no node can run ${name}. ${why}`, { next });
   }
 }

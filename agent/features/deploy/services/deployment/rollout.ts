@@ -16,7 +16,7 @@ export const failed = (fault: Fault): Rollout => ({ phase: 'failed', progress: [
 
 export const superseded = (name: string): Rollout =>
   failed(
-    new Fault(errors['RN-SERVICE-002'], `another command changed ${name}`, {
+    new Fault(errors.serviceDefinitionRefused, `another command changed ${name}`, {
       effect: 'Its definition applies.',
       next: `Run \`robonet service list ${name}\`.`,
     }),
@@ -48,8 +48,8 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
   const failing = updated.find((replica) => replica.state === 'failing' && replica.runsInPart !== true);
   const culprit = view.replicas.find(({ failedVersion }) => failedVersion === version);
   const isHealthy = isComplete === true || isRolledOut(view);
-  const unhealthy = (text: string, effect: string = errors['RN-SERVICE-003'].effect): Fault =>
-    new Fault(errors['RN-SERVICE-003'], text, { effect, next: adviceFor(deployment, view, failing) });
+  const unhealthy = (text: string, effect: string = errors.serviceUnhealthy.effect): Fault =>
+    new Fault(errors.serviceUnhealthy, text, { effect, next: adviceFor(deployment, view, failing) });
 
   if (undo !== undefined) {
     const cause = `the new version (${version.slice(0, 7)}) of ${name} failed: ${undo.reason}`;

@@ -43,7 +43,7 @@ export async function deploymentOf(parts: Parts, name: string, id: string | unde
   }
   if (id === undefined) return null;
   const lost = new Fault(
-    errors['RN-SERVICE-002'],
+    errors.serviceDefinitionRefused,
     `the node that prepared this deployment of ${name} is offline, or no longer knows it`,
     {
       effect: 'No part of it is in effect. If it waits for approval, that still applies it as a whole.',

@@ -134,7 +134,7 @@ async function updated(
   const wasInterrupted = parts.records.wasInterrupted(name, versionOf(wanted));
   // A retry would stop the healthy version at every scheduled update.
   if (failed.includes(versionOf(wanted)) && !wasInterrupted)
-    throw new Fault(errors['RN-SERVICE-003'], `${name} has no newer images than those of the version that failed`, {
+    throw new Fault(errors.serviceUnhealthy, `${name} has no newer images than those of the version that failed`, {
       effect: 'Nothing was changed.',
       changedNothing: true,
       next: `Read \`robonet app logs ${name}\`. Then run \`robonet app up\` to correct or retry it.`,

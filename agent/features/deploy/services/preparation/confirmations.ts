@@ -11,6 +11,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { hasSystemd } from '#agent/service/service.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
@@ -95,7 +96,7 @@ export class Confirmations {
   async confirmInvitation(id: string, by: Principal): Promise<string> {
     const invitation = (await this.#parts.platform.node.invitations()).find(({ tokenId }) => tokenId === id);
     if (invitation?.standing !== 'open')
-      throw new Fault('RN-MESH-020', `no open invitation has the id ${id}`, {
+      throw new Fault(ERROR_CODE.unknownMember, `no open invitation has the id ${id}`, {
         next: '`robonet invite list` shows them.',
       });
     return this.#request(id, invitation.label ?? id, by);

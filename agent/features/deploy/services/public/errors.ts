@@ -1,9 +1,11 @@
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 import { defineErrors, Fault } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-SERVICE-001': {
+  serviceNotFound: {
+    code: ERROR_CODE.serviceNotFound,
     title: 'the service does not exist',
     why: 'No service has this name, or it was stopped.',
     ...NOTHING_CHANGED,
@@ -11,7 +13,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-SERVICE-002': {
+  serviceDefinitionRefused: {
+    code: ERROR_CODE.serviceDefinitionRefused,
     title: 'the service definition was refused',
     why: 'It is invalid, exceeds a limit, or conflicts with an existing service.',
     ...NOTHING_CHANGED,
@@ -19,7 +22,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-SERVICE-003': {
+  serviceUnhealthy: {
+    code: ERROR_CODE.serviceUnhealthy,
     title: 'the service is not healthy',
     why: 'A replica cannot start, has exited, or fails its health check.',
     effect:
@@ -28,7 +32,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
-  'RN-SERVICE-004': {
+  serviceProtected: {
+    code: ERROR_CODE.serviceProtected,
     title: 'the service is protected',
     why: "It has had a grant, a secret or an admin's volume, so stopping it needs an admin's key or an approval.",
     ...NOTHING_CHANGED,
@@ -39,4 +44,4 @@ export const errors = defineErrors({
 });
 
 export const refused = (text: string, next?: string): Fault =>
-  new Fault(errors['RN-SERVICE-002'], text, next === undefined ? {} : { next });
+  new Fault(errors.serviceDefinitionRefused, text, next === undefined ? {} : { next });

@@ -98,7 +98,7 @@ async function viewIfSettled(
     return view.unplaced !== null && (isSlow || isCurrent) ? view : undefined;
   }
   if (idleMs <= patienceFor(view)) return undefined;
-  throw new Fault(errors['RN-SERVICE-003'], `${name} makes no progress`, {
+  throw new Fault(errors.serviceUnhealthy, `${name} makes no progress`, {
     next: `Run \`robonet service list ${name}\` and \`robonet status\`.`,
   });
 }

@@ -1,5 +1,6 @@
 /** The operations that give a node what it lacks. Pure. */
 import type { Api, Declared, InputOf, OutputOf } from '#agent/platform/contract/contract.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { secretTitle, secretTitles } from '#mesh/approvals/secret-titles.ts';
 
@@ -24,9 +25,13 @@ interface PreparationRequest {
 export function requireReaders({ secrets }: Needs): void {
   const unreadable = secrets.find(({ from }) => from === null);
   if (unreadable !== undefined)
-    throw new Fault('RN-MESH-023', `no verified node that can read ${secretTitle(unreadable.name)} is online`, {
-      next: 'Start one, or set the secret again.',
-    });
+    throw new Fault(
+      ERROR_CODE.noLinkToPeer,
+      `no verified node that can read ${secretTitle(unreadable.name)} is online`,
+      {
+        next: 'Start one, or set the secret again.',
+      },
+    );
 }
 
 export function preparationRequests(needs: Needs): readonly PreparationRequest[] {

@@ -68,12 +68,12 @@ export async function awaitReplicas(client: AgentClient, name: string, context: 
     const view = await viewOf(client, name, context);
     const failing = view.replicas.find(({ state }) => state === 'failing');
     if (failing !== undefined)
-      throw new Fault(errors['RN-SERVICE-003'], `${name} is failing on ${failing.node}: ${failing.detail ?? ''}`);
+      throw new Fault(errors.serviceUnhealthy, `${name} is failing on ${failing.node}: ${failing.detail ?? ''}`);
     if (view.replicas.every(({ state }) => state !== 'starting')) return view;
     if (view.replicas.some(({ detail }) => !details.has(detail))) progressAt = systemClock.mono();
     for (const { detail } of view.replicas) details.add(detail);
     if (systemClock.mono() - progressAt > patienceFor(view))
-      throw new Fault(errors['RN-SERVICE-003'], `${name} makes no progress`);
+      throw new Fault(errors.serviceUnhealthy, `${name} makes no progress`);
     await systemClock.sleep(POLL_MS, { signal: context.signal });
   }
 }

@@ -23,7 +23,7 @@ export function parseVolume(text: string): VolumeOption {
   const windowText = /,window=([^,]+)/.exec(options)?.[1];
   const window = windowText === undefined ? undefined : parseDuration(windowText);
   if (name === undefined || window?.kind === 'problem')
-    throw new Fault('RN-CLI-001', printable(`'${text}' is not a volume`), {
+    throw new Fault(ERROR_CODE.invalidCommandLine, printable(`'${text}' is not a volume`), {
       next: 'Write NAME, or NAME:/path for a container, and optionally ,copies=1 to 3 and ,window=10s. For a folder of the node, use --write.',
     });
   return { name, target, copies: copies === undefined ? undefined : Number(copies), windowMs: window?.value };

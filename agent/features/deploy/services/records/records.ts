@@ -204,14 +204,14 @@ export class Records {
     const entry = this.definitions.local.get(name);
     if (entry !== undefined) return entry;
     if (this.historyOf(name).length > 0)
-      throw new Fault(errors['RN-SERVICE-001'], `there is no service '${name}'; it was stopped`, {
+      throw new Fault(errors.serviceNotFound, `there is no service '${name}'; it was stopped`, {
         next: `Run \`robonet service restore ${name}\`.`,
       });
     const hint = didYouMean(
       name,
       this.all().map(({ key }) => key),
     );
-    throw new Fault(errors['RN-SERVICE-001'], `there is no service '${name}'${hint}`);
+    throw new Fault(errors.serviceNotFound, `there is no service '${name}'${hint}`);
   }
 
   /** Returns a service's placement. A version that is being tried again is left out of `failed`. */

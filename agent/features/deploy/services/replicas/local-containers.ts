@@ -84,13 +84,13 @@ interface Restarter {
 }
 
 const refused = (name: string, error: unknown): Fault =>
-  new Fault(errors['RN-SERVICE-002'], messageOf(error), {
+  new Fault(errors.serviceDefinitionRefused, messageOf(error), {
     next: `See \`robonet app list\` and \`robonet app logs ${name}\`. \`robonet app run\` also works while a container is down.`,
   });
 
 export async function restartContainer(local: Restarter, { name, container }: Target): Promise<null> {
   await local.restartContainer(name, container).catch((error: unknown) => {
-    throw new Fault(errors['RN-SERVICE-002'], messageOf(error), {
+    throw new Fault(errors.serviceDefinitionRefused, messageOf(error), {
       effect: 'The container may be down.',
       next: 'Run `robonet app list`.',
     });

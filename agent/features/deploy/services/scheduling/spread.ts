@@ -82,7 +82,7 @@ export async function moveApp(parts: Parts, move: PlannedMove, { principal, sign
   }
   const cause = await awaitHealth(parts, name, version, signal);
   if (cause !== null)
-    throw new Fault(errors['RN-SERVICE-003'], `${name} does not run after its move to ${to}: ${cause}`, {
+    throw new Fault(errors.serviceUnhealthy, `${name} does not run after its move to ${to}: ${cause}`, {
       effect: 'No further app was moved.',
       next: `Read \`robonet service logs ${name}\`.`,
     });
@@ -100,7 +100,7 @@ async function reassign({ platform, records }: Parts, { name, from, fromId, toId
   const folders = await platform.rpc.call(fromId, 'services.folders', {});
   if (stored === undefined || !hosts.includes(fromId) || hosts.includes(toId)) throw conflict(name);
   if (folders.some((folder) => folder.name === name))
-    throw new Fault(errors['RN-SERVICE-002'], `${name} has begun to keep data outside a volume on ${from}`, {
+    throw new Fault(errors.serviceDefinitionRefused, `${name} has begun to keep data outside a volume on ${from}`, {
       effect: 'It stays there, and no further app was moved.',
       next: 'Run `robonet app spread` again.',
     });

@@ -1,8 +1,10 @@
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors, Fault } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-VOLUME-001': {
+  volumeNotFound: {
+    code: ERROR_CODE.volumeNotFound,
     title: 'the volume or snapshot does not exist',
     why: 'No volume has this name, or no snapshot matches.',
     effect: 'Nothing was changed.',
@@ -11,7 +13,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-VOLUME-002': {
+  volumeChangeRefused: {
+    code: ERROR_CODE.volumeChangeRefused,
     title: 'the change to the volume was refused',
     why: 'It would lose data, allow two writers, or needs a node or a mechanism that is not available.',
     effect: 'The data is unchanged.',
@@ -19,7 +22,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
-  'RN-VOLUME-003': {
+  volumeDataUnavailable: {
+    code: ERROR_CODE.volumeDataUnavailable,
     title: 'the data of the volume is not available on its holder',
     why: 'Its disk is missing, full or damaged, or has older data than a standby.',
     effect: 'The service does not start there. The copies on other nodes are unchanged.',
@@ -29,11 +33,12 @@ export const errors = defineErrors({
   },
 });
 
-export const unavailable = (text: string, next: string): Fault => new Fault(errors['RN-VOLUME-003'], text, { next });
+export const unavailable = (text: string, next: string): Fault =>
+  new Fault(errors.volumeDataUnavailable, text, { next });
 export const refused = (text: string, next?: string): Fault =>
-  new Fault(errors['RN-VOLUME-002'], text, next === undefined ? {} : { next });
+  new Fault(errors.volumeChangeRefused, text, next === undefined ? {} : { next });
 export const notFound = (text: string, next?: string): Fault =>
-  new Fault(errors['RN-VOLUME-001'], text, next === undefined ? {} : { next });
+  new Fault(errors.volumeNotFound, text, next === undefined ? {} : { next });
 
 /** The next step for volumes whose holder has left the mesh. */
 export function nextForOrphaned(service: string): string {

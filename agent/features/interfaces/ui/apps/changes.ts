@@ -8,6 +8,7 @@ import { deployAction } from '#agent/features/deploy/services/public/panel-parts
 import { serviceName } from '#agent/features/deploy/services/public/spec.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, ActionLook, ActionResult, Field, Values } from '#agent/platform/contract/panel.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { START_PANEL } from '../panels/protocol.ts';
 
@@ -28,12 +29,12 @@ export function installAction(
   return deployAction(api, { ...look, submit: 'Install', input: {} }, async (values) => {
     const name = (values[NAME_FIELD.name] ?? '').trim().toLowerCase().replace(/\s+/g, '-');
     if (!serviceName.safeParse(name).success)
-      throw new Fault('RN-CLI-001', `An app cannot be named "${name}".`, {
+      throw new Fault(ERROR_CODE.invalidCommandLine, `An app cannot be named "${name}".`, {
         next: 'Use at most 40 of the letters a to z, digits and dashes.',
       });
     const present = (await api.call('services.list', {})).find((each) => each.name === name);
     if (present !== undefined && !(COMPOSE_FILE in values && (await hasLostValues(api, present))))
-      throw new Fault('RN-CLI-001', `${name} is already installed.`, { next: 'Choose another name.' });
+      throw new Fault(ERROR_CODE.invalidCommandLine, `${name} is already installed.`, { next: 'Choose another name.' });
     const { compose, env, warnings } = await filesOf(name, values);
     const files = { [COMPOSE_FILE]: compose, ...(env.trim() !== '' && { [ENV_FILE]: env }) };
     return {

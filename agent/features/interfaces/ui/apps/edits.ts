@@ -4,6 +4,7 @@ import type { DeploymentView } from '#agent/features/deploy/services/public/depl
 import { type Change, deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Field, Values } from '#agent/platform/contract/panel.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type InlineVariable, inlineVariables, withVariables } from './variables.ts';
 
@@ -55,7 +56,7 @@ export function editActions(
 async function readEditable(api: ApiCaller, name: string): Promise<Editable> {
   const view = await api.call('services.source', { name });
   if (view === null)
-    throw new Fault('RN-CLI-001', `The mesh has no Compose file of ${name}.`, {
+    throw new Fault(ERROR_CODE.invalidCommandLine, `The mesh has no Compose file of ${name}.`, {
       next: 'Run `robonet app up` in its folder once.',
     });
   const { files, composeFiles } = view.source;
@@ -88,7 +89,9 @@ function variableFields({ files, variables }: Editable): readonly Field[] {
     hint: 'Private. Leave it empty to keep its value.',
   }));
   if (inline.length + hidden.length > 0) return [...inline, ...hidden];
-  throw new Fault('RN-CLI-001', 'This app has no variables.', { next: 'Add them in its Compose file.' });
+  throw new Fault(ERROR_CODE.invalidCommandLine, 'This app has no variables.', {
+    next: 'Add them in its Compose file.',
+  });
 }
 
 function fileFields({ files }: Editable): readonly Field[] {
@@ -110,7 +113,9 @@ function parseAdded(text: string): Values {
     const [, name, value = ''] = /^\s*([\w.-]+)\s*=(.*)$/.exec(line) ?? [];
     if (name !== undefined) return [[name, value.trim()] as const];
     if (line.trim() === '') return [];
-    throw new Fault('RN-CLI-001', `Line ${index + 1} of the new variables is not NAME=value.`, { next: 'Correct it.' });
+    throw new Fault(ERROR_CODE.invalidCommandLine, `Line ${index + 1} of the new variables is not NAME=value.`, {
+      next: 'Correct it.',
+    });
   });
   return Object.fromEntries(entries);
 }

@@ -2,6 +2,7 @@
 import type { ActionContext, Values } from '#agent/platform/contract/panel.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { findNode } from '#agent/cli/find-node.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 
 const NAMES_SHOWN = 5;
@@ -29,7 +30,7 @@ export function plannedNodes(
   const planned = new Set(plan.split(','));
   const nodes = chosenNodes(status, chosen, values).filter(({ aid }) => planned.has(aid));
   if (nodes.length === 0)
-    throw new Fault('RN-AGENT-008', 'the plan names no node', { next: 'Choose the nodes again.' });
+    throw new Fault(ERROR_CODE.invalidRequest, 'the plan names no node', { next: 'Choose the nodes again.' });
   return nodes;
 }
 

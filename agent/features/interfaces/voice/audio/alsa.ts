@@ -28,7 +28,7 @@ export async function record(device: string, onFrame: (frame: Int16Array) => voi
       onFrame(fromBytes(rest.subarray(0, FRAME_BYTES)));
   });
   await ended(child, `the microphone "${device}"`, signal);
-  if (!signal.aborted) throw new Fault(errors['RN-VOICE-005'], `the microphone "${device}" stopped sending audio`);
+  if (!signal.aborted) throw new Fault(errors.audioDeviceUnusable, `the microphone "${device}" stopped sending audio`);
 }
 
 /** Plays samples on a speaker. Resolves when the sound has ended or the signal has stopped it. */
@@ -53,7 +53,7 @@ function ended(child: ChildProcessWithoutNullStreams, what: string, signal: Abor
     child.on('error', () => {
       if (!signal.aborted)
         reject(
-          new Fault(errors['RN-VOICE-005'], `${what} needs ${child.spawnfile}, which is not installed`, {
+          new Fault(errors.audioDeviceUnusable, `${what} needs ${child.spawnfile}, which is not installed`, {
             next: 'Run `sudo robonet voice setup`.',
           }),
         );
@@ -65,7 +65,7 @@ function ended(child: ChildProcessWithoutNullStreams, what: string, signal: Abor
         .at(-1)
         ?.replace(/^\w+: \w+:\d+: /, '');
       if (code === 0 || signal.aborted) resolve();
-      else reject(new Fault(errors['RN-VOICE-005'], `${what} cannot be used: ${why}`));
+      else reject(new Fault(errors.audioDeviceUnusable, `${what} cannot be used: ${why}`));
     });
   });
 }

@@ -44,7 +44,7 @@ export function watchButton(device: string | undefined, events: ButtonEvents): (
 
 function watchDevice(path: string, press: () => void, events: ButtonEvents): () => void {
   const failure = (error: unknown): Fault =>
-    new Fault(errors['RN-VOICE-005'], `the button cannot be read: ${messageOf(error)}`, {
+    new Fault(errors.audioDeviceUnusable, `the button cannot be read: ${messageOf(error)}`, {
       next: 'Find it with `ls /dev/input/by-path`. The user must be in the group "input".',
     });
   let file: number;

@@ -27,7 +27,7 @@ export async function recognizeSpeech(
     const { self } = await client.call('status', {}, { signal });
     if (self.access?.rights.receivesAudio !== true)
       throw new Fault(
-        errors['RN-VOICE-003'],
+        errors.noSpeechEngine,
         `this machine has no speech engine, and ${self.name} is not allowed to receive audio`,
         {
           next: allowAudio(self),

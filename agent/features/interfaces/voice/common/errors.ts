@@ -1,9 +1,11 @@
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-VOICE-001': {
+  audioFileUnusable: {
+    code: 'RN-VOICE-001',
     title: 'the audio file cannot be used',
     why: 'The file is not a complete WAV file with PCM, floating-point, A-law or µ-law samples, or it is too long.',
     effect: 'Nothing was recognised or changed.',
@@ -12,7 +14,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-VOICE-002': {
+  noSpeechFound: {
+    code: 'RN-VOICE-002',
     title: 'no speech was found',
     why: 'The recording holds only silence or steady noise.',
     ...NOTHING_CHANGED,
@@ -20,7 +23,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-VOICE-003': {
+  noSpeechEngine: {
+    code: 'RN-VOICE-003',
     title: 'no speech engine is available',
     why: 'This machine has no engine, and no member that may receive audio offers one.',
     ...NOTHING_CHANGED,
@@ -28,7 +32,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.unavailable,
   },
-  'RN-VOICE-004': {
+  speechEngineFailed: {
+    code: ERROR_CODE.speechEngineFailed,
     title: 'a speech engine failed',
     why: 'A speech program or a Wyoming server ended with an error or did not answer in time.',
     ...NOTHING_CHANGED,
@@ -36,7 +41,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
-  'RN-VOICE-005': {
+  audioDeviceUnusable: {
+    code: 'RN-VOICE-005',
     title: 'an audio or input device cannot be used',
     why: 'The microphone, speaker or button is missing or busy, or this user may not open it.',
     ...NOTHING_CHANGED,
@@ -44,7 +50,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.unavailable,
   },
-  'RN-VOICE-006': {
+  invalidVoiceSetting: {
+    code: 'RN-VOICE-006',
     title: 'the voice setting is not valid',
     why: 'The setting is unknown, its value is out of range, or a personal phrase means nothing that can be done.',
     ...NOTHING_CHANGED,

@@ -54,7 +54,7 @@ export function toFsg({ templates, lists, prefix, unprefixed = [] }: Grammar): s
     const known = bySet.get(key);
     if (known !== undefined) return known;
     if (bySet.size > STATES_MAX)
-      throw new Fault(errors['RN-VOICE-001'], `the grammar has more than ${STATES_MAX} states`);
+      throw new Fault(errors.audioFileUnusable, `the grammar has more than ${STATES_MAX} states`);
     const byWord = Map.groupBy(
       members.flatMap(({ words }) => words),
       ([word]) => word,

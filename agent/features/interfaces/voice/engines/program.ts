@@ -14,6 +14,6 @@ export async function runProgram(
   try {
     return await runFilter({ command: [program, ...args], inputs, timeoutMs: VOICE_LIMITS.engineMsMax }, signal);
   } catch (error) {
-    throw new Fault(errors['RN-VOICE-004'], messageOf(error));
+    throw new Fault(errors.speechEngineFailed, messageOf(error));
   }
 }

@@ -31,9 +31,9 @@ export function noEngine(skill: Skill, members: readonly NodeView[]): Fault {
   const what = skill.replace('-', ' ');
   const offering = members.filter(({ self, capabilities }) => !self && capabilities?.skills.includes(skill));
   const untrusted = offering.find(({ liveness, access }) => liveness === 'up' && access?.rights.receivesAudio !== true);
-  if (untrusted === undefined) return new Fault(errors['RN-VOICE-003'], `no reachable node has an engine for ${what}`);
+  if (untrusted === undefined) return new Fault(errors.noSpeechEngine, `no reachable node has an engine for ${what}`);
   return new Fault(
-    errors['RN-VOICE-003'],
+    errors.noSpeechEngine,
     `${untrusted.name} has an engine for ${what}, but is not trusted with audio`,
     { next: allowAudio(untrusted) },
   );

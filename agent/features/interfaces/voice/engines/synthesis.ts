@@ -36,6 +36,6 @@ export async function synthesize({ text, language, rate }: Speech, signal: Abort
         ];
   const audio = decodeWav(await runProgram(program, [...args, '-f', inputPath(0)], [`${text}\n`], signal));
   if (audio.kind === 'problem')
-    throw new Fault(errors['RN-VOICE-004'], `the audio from ${program} cannot be read: ${audio.problem}`);
+    throw new Fault(errors.speechEngineFailed, `the audio from ${program} cannot be read: ${audio.problem}`);
   return audio.value;
 }

@@ -142,7 +142,7 @@ function parseJson<Value>(schema: z.ZodType<Value>, bytes: Buffer): Value {
 }
 
 function failure(server: string, why: string): Fault {
-  return new Fault(errors['RN-VOICE-004'], `the Wyoming server at ${server} failed: ${why}`, {
+  return new Fault(errors.speechEngineFailed, `the Wyoming server at ${server} failed: ${why}`, {
     next: 'Start the server, or correct voice.sttServer and voice.ttsServer with `robonet config`.',
   });
 }

@@ -1,8 +1,10 @@
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors, Fault } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-AUTOUPDATE-001': {
+  unattendedUpdateStopped: {
+    code: ERROR_CODE.unattendedUpdateStopped,
     title: 'the unattended update was refused or has stopped',
     why: 'No approved schedule allows it now, or one of its steps failed.',
     effect: 'Nothing further is updated in this run.',
@@ -13,4 +15,4 @@ export const errors = defineErrors({
 });
 
 export const stopped = (text: string, next?: string): Fault =>
-  new Fault(errors['RN-AUTOUPDATE-001'], text, next === undefined ? {} : { next });
+  new Fault(errors.unattendedUpdateStopped, text, next === undefined ? {} : { next });

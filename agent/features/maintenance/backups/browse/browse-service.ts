@@ -60,7 +60,7 @@ export async function* browse(
     const { streams } = platform.as(principal);
     return yield* streams.open(reader.aid, 'backups.browse-here', { ...request, target: path }, { signal });
   }
-  throw new Fault(errors['RN-BACKUP-004'], `no online node can read ${request.target ?? 'a backup'}`);
+  throw new Fault(errors.backupNotFound, `no online node can read ${request.target ?? 'a backup'}`);
 }
 
 export async function* browseHere(
@@ -75,7 +75,7 @@ export async function* browseHere(
   // Credentials can make rclone run a program, so they are used only with an approved schedule.
   const known = address === undefined ? registry.list() : registry.schedules();
   if (!known.some(({ path }) => path === target))
-    throw new Fault(errors['RN-BACKUP-004'], `no backup to ${target} is known`);
+    throw new Fault(errors.backupNotFound, `no backup to ${target} is known`);
   const keys = { storeKey: await platform.api.call('backups.key', {}), secretsKeys: [], targets: {} };
   const { folder, found } = await identify(keys, {}, async (subfolder) => {
     const prefix = subfolder === undefined ? '' : `${subfolder}/`;
@@ -93,7 +93,7 @@ export async function* browseHere(
   });
   try {
     if (found !== 'ours')
-      throw new Fault(errors['RN-BACKUP-004'], `${target} holds no backup`, {
+      throw new Fault(errors.backupNotFound, `${target} holds no backup`, {
         next: 'Check that its disk is mounted.',
       });
     folder.repository.indexCache = indexCacheOf(registry);

@@ -45,7 +45,7 @@ export const normalPath = (path: string): string => posix.normalize(path).replac
 const isWithin = (path: string, folder: string): boolean => folder === '' || `${path}/`.startsWith(`${folder}/`);
 const isArchive = ({ entries }: Root): boolean => !entries.some(snapshotOf);
 const notFound = (text: string, next = 'List the folder above it, or choose another date.'): Fault =>
-  new Fault(errors['RN-OBJECT-001'], printable(text), { next });
+  new Fault(errors.storedFileNotFound, printable(text), { next });
 
 export async function listFiles(backup: BackupFolder, selection: Selection): Promise<FileListing> {
   const path = normalPath(selection.path);

@@ -1,6 +1,7 @@
 /** `backup run` without a schedule. */
 import { type LocalPlan, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { finish } from '#agent/features/storage/objects/public/transfer-output.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -43,7 +44,9 @@ async function runOnce(input: BackupInput, here: BackupContext, context: VerbCon
 function inputOf(invocation: Invocation): BackupInput {
   const target = invocation.argument(0) ?? '';
   if (target === '')
-    throw new Fault('RN-CLI-001', 'the folder is empty', { next: 'Name a folder, such as /mnt/usb/backup.' });
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'the folder is empty', {
+      next: 'Name a folder, such as /mnt/usb/backup.',
+    });
   return {
     target,
     keep: invocation.number('keep'),

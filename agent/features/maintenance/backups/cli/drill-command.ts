@@ -1,6 +1,7 @@
 /** `backup drill`: has a node start an isolated copy of each app from the backup. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { type LocalChange, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -57,11 +58,11 @@ async function drillScheduled(invocation: Invocation, context: VerbContext): Pro
   const client = clientFor(invocation);
   const { signal } = context;
   if ((invocation.text('app') ?? invocation.text('keyFile')) !== undefined)
-    throw new Fault('RN-CLI-001', '--app and --key-file need a target');
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--app and --key-file need a target');
   const scheduled = (await client.call('backups.list', {})).filter(({ schedule }) => schedule?.ended === null);
   const backup = scheduled.find(({ host }) => host !== ANY_NODE) ?? scheduled[0];
   if (backup === undefined)
-    throw new Fault(errors['RN-BACKUP-004'], 'no backup is scheduled', {
+    throw new Fault(errors.backupNotFound, 'no backup is scheduled', {
       next: 'Name one: `robonet backup drill TARGET`.',
     });
   const run = async (): Promise<number> => {

@@ -8,6 +8,7 @@ import { formatLocal } from '#agent/cli/moment.ts';
 import { type LocalPlan, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { extractEntry, withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { patient, rethrowLocal } from '#agent/features/storage/objects/public/transfer.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -35,7 +36,7 @@ async function withFiles<Result>(invocation: Invocation, context: VerbContext, w
     });
   }
   if ((invocation.text('keyFile') ?? invocation.text('credentials')) !== undefined)
-    throw new Fault('RN-CLI-001', '--key-file and --credentials need --from TARGET');
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--key-file and --credentials need --from TARGET');
   const client = clientFor(invocation);
   const listing = await client.call('backups.files', selection, patient(context));
   return work(path, listing, () => client.stream('backups.fetch', { path, asOf: listing.time }, patient(context)));
@@ -69,7 +70,7 @@ export function getBackedUp(invocation: Invocation, context: VerbContext): Promi
   const { output, signal } = context;
   const given = invocation.argument(1) ?? '.';
   if (given === '-' && output.json)
-    throw new Fault('RN-CLI-001', 'standard output takes the file, so --json needs a target');
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'standard output takes the file, so --json needs a target');
   return withFiles(invocation, context, (path, listing, fetch) => {
     const name = posix.basename(path);
     const target =
@@ -101,10 +102,12 @@ export function getBackedUp(invocation: Invocation, context: VerbContext): Promi
 
 function requireFree(target: string): void {
   if (lstatSync(target, { throwIfNoEntry: false }) !== undefined)
-    throw new Fault('RN-CLI-001', printable(`${target} exists`), { next: 'Name a new file or folder.' });
+    throw new Fault(ERROR_CODE.invalidCommandLine, printable(`${target} exists`), {
+      next: 'Name a new file or folder.',
+    });
   const folder = target.endsWith('/') ? target : dirname(target);
   if (!existsSync(folder))
-    throw new Fault('RN-CLI-001', printable(`there is no folder ${folder}`), { next: 'Create it.' });
+    throw new Fault(ERROR_CODE.invalidCommandLine, printable(`there is no folder ${folder}`), { next: 'Create it.' });
 }
 
 /** Writes the fetched file or folder to `target`, which appears only when it is complete. */

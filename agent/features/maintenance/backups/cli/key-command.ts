@@ -98,7 +98,7 @@ export async function recoveryKey(invocation: Invocation, context: VerbContext):
   const fits = file.storeKey === own.storeKey && approvedKeyIn(file, key) !== undefined;
   if (name !== undefined && !fits) throw misfitOf(name, file, own.storeKey);
   if (!isNew && !fits)
-    throw new Fault(errors['RN-BACKUP-009'], "this computer does not have the mesh's recovery key", {
+    throw new Fault(errors.wrongRecoveryKey, "this computer does not have the mesh's recovery key", {
       next: 'Check your copy with --key-file FILE. If it is lost, make another with --new, and back up again.',
     });
   if (rotates) context.output.note(ROTATION_EFFECT);
@@ -123,8 +123,8 @@ export async function recoveryKey(invocation: Invocation, context: VerbContext):
 }
 
 function misfitOf(name: string, file: RecoveryFile, storeKey: string): Fault {
-  const fault = (text: string, effect = errors['RN-BACKUP-009'].effect): Fault =>
-    new Fault(errors['RN-BACKUP-009'], text, {
+  const fault = (text: string, effect = errors.wrongRecoveryKey.effect): Fault =>
+    new Fault(errors.wrongRecoveryKey, text, {
       effect,
       next: 'Compare it with the original, which `robonet backup key` shows on the computer that made it.',
     });

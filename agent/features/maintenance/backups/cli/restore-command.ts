@@ -68,9 +68,9 @@ export async function restoreBackup(
   if (isDryRun && !isLocated) await clientFor(invocation).checkRole('objects.restore', context.signal);
   const app = invocation.text('app') ?? invocation.text('volume')?.split('/')[0];
   if (app !== undefined && invocation.argument(0) !== undefined)
-    throw new Fault('RN-CLI-001', '--app and --volume take no name of an object');
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--app and --volume take no name of an object');
   if (invocation.text('as') !== undefined && invocation.text('app') === undefined)
-    throw new Fault('RN-CLI-001', '--as needs --app NAME');
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--as needs --app NAME');
   const from =
     invocation.text('from') ??
     (await clientFor(invocation).call('backups.locate', { app: app && serviceOfSet(app) }, patient(context))).from;
@@ -176,7 +176,7 @@ async function restoreInMesh(command: Command): Promise<number | undefined> {
     found = await plan(inherits || needsKey ? keys.secretsKeys : [], verifies);
   if (found === undefined) return undefined;
   if (found.end !== null || found.plan === undefined)
-    return giveUp(found.end ?? new Fault(errors['RN-BACKUP-011'], 'its process ended without a result'));
+    return giveUp(found.end ?? new Fault(errors.restoreUnfinished, 'its process ended without a result'));
   const { id, summary: planned } = found.plan;
   // The admin signs the request of this command, whatever the node has responded.
   const summary = { ...planned, order: planned.order && { ...planned.order, node, plan: id, request } };
@@ -212,7 +212,7 @@ export async function resume(invocation: Invocation, context: VerbContext): Prom
   const operation =
     operations.find(({ request }) => subjectOf(request) === app) ?? (app === undefined ? operations[0] : undefined);
   if (operation === undefined)
-    throw new Fault(errors['RN-BACKUP-004'], 'no such restore is running or has stopped', {
+    throw new Fault(errors.backupNotFound, 'no such restore is running or has stopped', {
       next: 'If one has ended and left something out, `robonet status` names that. Then repeat its whole command.',
     });
   const { request } = operation;

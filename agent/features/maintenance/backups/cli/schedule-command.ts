@@ -55,15 +55,17 @@ export async function runBackup(invocation: Invocation, context: VerbContext): P
   const [only, other] = scheduled;
   if (only === undefined && typed !== undefined) return backupOrSchedule(invocation, context);
   if (only === undefined)
-    throw new Fault('RN-CLI-001', 'no backup is scheduled', {
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'no backup is scheduled', {
       next: 'Run `robonet backup run /mnt/usb/backup --on NODE --every 1d`.',
     });
   if (other !== undefined) {
     const names = scheduled.map(({ host, path }) => (host === ANY_NODE ? path : `${path} --on ${host}`));
-    throw new Fault('RN-CLI-001', 'several backups are scheduled', { next: `Name one: ${names.join(', ')}.` });
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'several backups are scheduled', {
+      next: `Name one: ${names.join(', ')}.`,
+    });
   }
   if (only.host !== ANY_NODE && !isOfSchedule)
-    throw new Fault('RN-CLI-001', `${only.host} runs that backup with the settings of its schedule`, {
+    throw new Fault(ERROR_CODE.invalidCommandLine, `${only.host} runs that backup with the settings of its schedule`, {
       next: `To change them, add --every. For a single run, name ${only.path} and run the command on ${only.host}.`,
     });
   return backupOrSchedule(invocation.with([only.path], { on: only.host === ANY_NODE ? on : only.host }), context);
@@ -83,10 +85,11 @@ export async function backupOrSchedule(invocation: Invocation, context: VerbCont
   const address = addressOf(invocation.argument(0) ?? '');
   const hasInterval = invocation.number('every') !== undefined;
   if (invocation.number('drillEvery') !== undefined && !hasInterval)
-    throw new Fault('RN-CLI-001', '--drill-every needs --every');
-  if (invocation.flag('keepByTime') && !hasInterval) throw new Fault('RN-CLI-001', '--keep-by-time needs --every');
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--drill-every needs --every');
+  if (invocation.flag('keepByTime') && !hasInterval)
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--keep-by-time needs --every');
   if (address === undefined && (invocation.text('credentials') ?? invocation.number('bandwidth')) !== undefined)
-    throw new Fault('RN-CLI-001', '--credentials and --bandwidth are for a remote target');
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--credentials and --bandwidth are for a remote target');
   if (hasInterval || invocation.text('on') !== undefined || invocation.flag('off'))
     return schedule(invocation, context);
   const known =
@@ -181,7 +184,7 @@ async function hasEnded(scheduled: Scheduled): Promise<boolean> {
   const runner = scheduled.node ?? 'the node';
   return !(await isRunning(scheduled).catch((cause: unknown) => {
     if (!isFault(cause, ERROR_CODE.noLinkToPeer)) throw cause;
-    throw new Fault('RN-MESH-023', `the link to ${runner} was lost during its run`, {
+    throw new Fault(ERROR_CODE.noLinkToPeer, `the link to ${runner} was lost during its run`, {
       cause,
       effect: 'The run may be unfinished. Earlier generations, and what it has copied, can be restored.',
       next: `Run the command again when ${runner} is back; it resumes.`,
@@ -195,7 +198,7 @@ async function runScheduled(scheduled: Scheduled): Promise<number> {
   const runner = node ?? 'the node';
   if (hasSettings(invocation))
     throw new Fault(
-      'RN-CLI-001',
+      ERROR_CODE.invalidCommandLine,
       '--include, --exclude, --bandwidth, --credentials, --keep and --system-disk change a schedule',
       {
         next: 'Add --every with its interval.',

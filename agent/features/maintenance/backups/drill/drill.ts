@@ -38,7 +38,7 @@ export async function planDrill(
   const damage: { name: string; error: string }[] = [];
   const saved = await SavedState.open(folder, undefined, damage);
   if (saved === undefined)
-    throw new Fault(objectErrors['RN-OBJECT-001'], `${folder.path} holds no apps`, { next: 'Run the backup again.' });
+    throw new Fault(objectErrors.storedFileNotFound, `${folder.path} holds no apps`, { next: 'Run the backup again.' });
   const { items } = saved.manifest;
   const services = only === undefined ? items.filter(({ kind }) => kind === SERVICE) : [findApp(only, items)];
   const apps = services.filter(({ value }) => savedApp.parse(value).spec.containers !== undefined);

@@ -49,7 +49,7 @@ type Cursor = 'verified' | 'verified-packs';
 
 const marker = z.object({ format: z.int(), key: z.string() });
 const unusable = (text: string, next?: string): Fault =>
-  new Fault(objectErrors['RN-OBJECT-008'], text, next === undefined ? {} : { next });
+  new Fault(objectErrors.fileStoreBackupUnusable, text, next === undefined ? {} : { next });
 
 export class BackupFolder {
   readonly storage: Storage;

@@ -40,20 +40,20 @@ export async function chooseGeneration(
   // A run writes its generation before any content, unless the target refuses deletes.
   if (numbers.length === 0 && (vanished.length > 0 || (await folder.data.versions()).length > 0))
     throw new Fault(
-      errors['RN-OBJECT-008'],
+      errors.fileStoreBackupUnusable,
       `the generations of ${folder.path} are missing, and its data cannot be restored without them`,
       {
         next: 'Put its folder `generations` back, or use another backup. If the store is intact, run `robonet backup run` again.',
       },
     );
   if (numbers.length === 0)
-    throw new Fault(errors['RN-OBJECT-008'], `${folder.path} has no generation: its first run did not finish`, {
+    throw new Fault(errors.fileStoreBackupUnusable, `${folder.path} has no generation: its first run did not finish`, {
       next: 'Run `robonet backup run` again on the mesh that made it.',
     });
   const what =
     wanted === undefined ? (asOf === Infinity ? 'generation' : 'generation from that time') : `generation ${wanted}`;
   throw new Fault(
-    errors['RN-OBJECT-008'],
+    errors.fileStoreBackupUnusable,
     `${folder.path} has no ${skipped.length === 0 && asOf < Infinity ? '' : 'intact '}${what}`,
     {
       next: `List them with \`robonet backup list ${folder.storage.name}\`.`,

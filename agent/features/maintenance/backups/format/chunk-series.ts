@@ -335,7 +335,7 @@ export class ChunkSeries {
       await folder.data.write(entry, () => [chunk]);
       this.#copiedBytes += chunk.length;
       if (verifiesAll && !(await this.#isIntact(entry)))
-        throw new Fault(errors['RN-BACKUP-002'], 'the disk damaged a file as it was written');
+        throw new Fault(errors.backupDiskUnusable, 'the disk damaged a file as it was written');
     }
     this.#present.add(entry.version);
   }

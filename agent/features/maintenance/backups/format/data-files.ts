@@ -36,7 +36,7 @@ interface Part {
   readonly length: number;
 }
 
-const unusable = (text: string): Fault => new Fault(objectErrors['RN-OBJECT-008'], text);
+const unusable = (text: string): Fault => new Fault(objectErrors.fileStoreBackupUnusable, text);
 const sealedSize = (size: number): number => size + OVERHEAD_BYTES * Math.ceil(size / BLOCK_BYTES);
 
 export class DataFiles {

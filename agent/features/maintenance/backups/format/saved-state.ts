@@ -136,7 +136,7 @@ export class SavedState {
       keys.length === 0
         ? 'this key lacks the line "secrets key"'
         : 'the secrets key has a typing error, or it was sealed to another secrets key';
-    throw new Fault(errors['RN-BACKUP-009'], `${why}; give the whole recovery key with --key-file`);
+    throw new Fault(errors.wrongRecoveryKey, `${why}; give the whole recovery key with --key-file`);
   }
 
   /**
@@ -167,7 +167,8 @@ export class SavedState {
 
   #entriesOf(kind: string, id: string): Entry[] {
     const entries = this.#streams.get(blobName(kind, id));
-    if (entries === undefined) throw new Fault(objectErrors['RN-OBJECT-008'], 'its content is not in the backup');
+    if (entries === undefined)
+      throw new Fault(objectErrors.fileStoreBackupUnusable, 'its content is not in the backup');
     return entries;
   }
 }

@@ -54,7 +54,7 @@ const client = {
       : { volumes: [{ service: 'app', name: 'data', kind: 'replicated' }], removed: [] },
   async *stream(method, { job }, { body }) {
     if (method === 'volumes.export') return yield Buffer.from('archive');
-    if (restic === undefined) throw new Fault(errors['RN-BACKUP-020'], 'a lacks restic');
+    if (restic === undefined) throw new Fault(errors.resticUnavailable, 'a lacks restic');
     const connection = { cacheFolder: join(top, 'cache'), responses: body, signal };
     jobs.push(job);
     const source = { ...job, path: join(top, 'data'), node: 'a', parent: job.parent?.id };

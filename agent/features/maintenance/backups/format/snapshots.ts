@@ -80,7 +80,7 @@ export class Snapshots {
     } catch (cause) {
       this.hasUnfinishedUpload ||= this.writer.copiedBytes > copiedBefore;
       const error = isUnsupportedByPeer(cause)
-        ? new Fault(errors['RN-BACKUP-020'], 'a node runs an earlier version', {
+        ? new Fault(errors.resticUnavailable, 'a node runs an earlier version', {
             next: 'Run `robonet update --everywhere`.',
           })
         : cause;
@@ -187,7 +187,7 @@ export class Snapshots {
     const size = saved && (await this.#sizeOf(saved));
     if (saved === undefined || size === undefined) {
       await writer.repair();
-      throw new Fault(errors['RN-BACKUP-021'], `the target does not have all of ${path} intact`);
+      throw new Fault(errors.resticFailed, `the target does not have all of ${path} intact`);
     }
     const before = earlier && snapshotOf(earlier);
     const time = before?.tree === saved.tree ? before.time : new Date(this.#options.time).toISOString();

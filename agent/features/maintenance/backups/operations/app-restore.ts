@@ -27,11 +27,11 @@ export async function restoreApp(
   const volumes = Object.keys(app?.spec.volumes ?? {});
   const next = `Run \`robonet backup restore ${name}\` on the computer that has the recovery key.`;
   if (volumes.length === 0)
-    throw new Fault(errors['RN-BACKUP-004'], `${name} ${app === undefined ? 'is not deployed' : 'has no volumes'}`, {
+    throw new Fault(errors.backupNotFound, `${name} ${app === undefined ? 'is not deployed' : 'has no volumes'}`, {
       next,
     });
   const source = newestBackup(parts, serviceOfSet(name));
-  if (source === undefined) throw new Fault(errors['RN-BACKUP-004'], `no scheduled backup holds ${name}`, { next });
+  if (source === undefined) throw new Fault(errors.backupNotFound, `no scheduled backup holds ${name}`, { next });
   const { runner, path, at, omitted } = source;
   const feature = await platform.use('volumes');
   const sets = [...feature.states().keys()].filter((set) => namesSet(name, set));
@@ -87,7 +87,7 @@ async function restoreStopped(
     throw error;
   });
   await run(false).catch((error: unknown) => {
-    throw new Fault(errors['RN-BACKUP-010'], `${name} stays stopped: ${messageOf(error)}`, { cause: error });
+    throw new Fault(errors.appPartlyRestored, `${name} stays stopped: ${messageOf(error)}`, { cause: error });
   });
   await deploy(acting, name, 'start');
 }
@@ -112,7 +112,7 @@ async function deploy({ api, clock, signal }: Platform, name: string, kind: 'sto
     const view = await api.call('services.deployment', { name, id });
     if (view?.phase === 'done') return;
     const obstacle = view === null ? 'it was changed meanwhile' : (view.error?.message ?? view.unplaced);
-    if (obstacle !== undefined) throw new Fault(errors['RN-BACKUP-010'], `${name} did not ${kind}: ${obstacle}`);
+    if (obstacle !== undefined) throw new Fault(errors.appPartlyRestored, `${name} did not ${kind}: ${obstacle}`);
     await clock.sleep(POLL_MS, { signal });
   }
 }

@@ -34,8 +34,8 @@ const RESULT_TEXT_MAX = 200;
 
 type Context = Pick<StepContext, 'platform' | 'principal' | 'signal' | 'emit'>;
 
-function failed(cause: string, next = errors['RN-BACKUP-012'].next): Fault {
-  return new Fault(errors['RN-BACKUP-012'], cause, { next });
+function failed(cause: string, next = errors.backupFailed.next): Fault {
+  return new Fault(errors.backupFailed, cause, { next });
 }
 
 /** Returns the step that copies, or `done` once the checkpoint holds a result. */
@@ -86,7 +86,7 @@ async function runSchedule(context: StepContext<ScheduledRunInput, ScheduledChec
   const { path, isDue, drill } = context.input;
   const { platform, registry, scheduler, restores } = await context.platform.use('backups');
   const schedule = scheduler.ownSchedule(path);
-  if (restores.isReading(path)) throw new Fault(errors['RN-BACKUP-003'], `a restore is reading ${path}`);
+  if (restores.isReading(path)) throw new Fault(errors.backupFolderBusy, `a restore is reading ${path}`);
   const { systemDisk, parts = [], excludes = [], bytesPerSecond, author } = schedule;
   const settings = { systemDisk, parts, excludes, keep: undefined, verifiesAll: false, allowsShrink: false };
   const input = { ...settings, target: path, isScheduled: true, isDue, drill };
@@ -163,7 +163,7 @@ async function runSingle(context: StepContext<SingleRunInput, true>): Promise<vo
   // rclone runs as root, and its options can name programs. Another node could have changed an unsigned input.
   const isFromAdmin = principal.operation !== undefined || principal.node === platform.members.self().aid;
   if (!isFromAdmin || (platform.node.policy().admins ?? 1) > 1)
-    throw new Fault('RN-MESH-131', 'this node uses such credentials only with an approved schedule', {
+    throw new Fault(ERROR_CODE.operatorNotPermitted, 'this node uses such credentials only with an approved schedule', {
       next: 'Add --every to schedule the backup.',
     });
   const credentials = (await platform.use('secrets')).open(target, sealed);

@@ -35,11 +35,11 @@ export async function lastImportOf({ api }: Platform, request: RestoreRequest): 
 /** Returns the fault that an attempt's final events report. Undefined if everything was restored. */
 export function faultIn(result: readonly RestoreEvent[]): Fault | undefined {
   const end = result.at(-1);
-  if (end?.kind !== 'end') return new Fault(errors['RN-BACKUP-011'], 'its process ended without a result');
+  if (end?.kind !== 'end') return new Fault(errors.restoreUnfinished, 'its process ended without a result');
   if (end.error !== undefined) return faultFromReport(end.error);
   const [first, ...others] = result.flatMap((event) => (event.kind === 'report' ? (event.part.failed ?? []) : []));
   const more = others.length > 0 ? `, and ${others.length} more` : '';
-  return first && new Fault(errors['RN-BACKUP-011'], `${first.name}: ${first.error}${more}`);
+  return first && new Fault(errors.restoreUnfinished, `${first.name}: ${first.error}${more}`);
 }
 
 /**

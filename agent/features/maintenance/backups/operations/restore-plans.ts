@@ -93,7 +93,7 @@ export class RestorePlans {
   find(id: string): Plan {
     const plan = this.#all.get(id);
     if (plan !== undefined) return plan;
-    throw new Fault(errors['RN-BACKUP-011'], 'the node no longer knows that restore', {
+    throw new Fault(errors.restoreUnfinished, 'the node no longer knows that restore', {
       next: 'If it had begun, `robonet status` reports it unless it has succeeded. Otherwise restore again.',
     });
   }

@@ -140,5 +140,5 @@ function resultOf({ state, error }: OperationView, { result }: Plan): readonly R
 }
 
 function stopped(why: string): RestoreEvent {
-  return { kind: 'end', error: { ...errorReport(new Fault(errors['RN-BACKUP-011'], why)) } };
+  return { kind: 'end', error: { ...errorReport(new Fault(errors.restoreUnfinished, why)) } };
 }

@@ -32,7 +32,7 @@ type Context = StepContext<RestoreOrder, RestoreProgress>;
 
 export function nextStep({ request }: RestoreOrder, observed: Observed): Next<Step> {
   const { isComplete, hasBegun, failure, attempts, ageMs, absent, waitedMs } = observed;
-  const stop = (why: string): Next<Step> => ({ kind: 'stop', fault: new Fault(errors['RN-BACKUP-011'], why) });
+  const stop = (why: string): Next<Step> => ({ kind: 'stop', fault: new Fault(errors.restoreUnfinished, why) });
   if (isComplete) return { kind: 'done' };
   if (failure !== undefined) return stop(failure);
   if (attempts >= LIMITS.restoreAttemptsMax) return stop(`it was interrupted ${attempts} times`);
@@ -48,7 +48,7 @@ async function check(order: RestoreOrder, acting: Platform): Promise<void> {
   const { plans, restores } = await acting.use('backups');
   const plan = plans.find(order.plan);
   if (plan.hasEnded === true || canonicalJson(plans.orderOf(plan)) !== canonicalJson(order))
-    throw new Fault(errors['RN-BACKUP-011'], 'that is not the plan which the node has made', {
+    throw new Fault(errors.restoreUnfinished, 'that is not the plan which the node has made', {
       next: 'Restore again.',
     });
   const rivals = restores
@@ -56,7 +56,7 @@ async function check(order: RestoreOrder, acting: Platform): Promise<void> {
     .filter(({ id, request }) => id !== order.plan && overlap([restoreLock(request)], [restoreLock(order.request)]));
   const running = rivals.find((each) => restores.isRunning(each));
   if (running !== undefined)
-    throw new Fault(errors['RN-BACKUP-003'], `${describeRestore(running.request)} is under way`, {
+    throw new Fault(errors.backupFolderBusy, `${describeRestore(running.request)} is under way`, {
       next: 'Follow it with `robonet backup restore --resume`, or end it with --cancel.',
     });
   // The remaining rivals have stopped, or their node is off. Resuming one of them would undo this restore.

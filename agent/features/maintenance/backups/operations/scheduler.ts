@@ -6,6 +6,7 @@ import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { OperationView } from '#agent/platform/operations/view.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { backoffMs } from '#core/time/backoff.ts';
 import { MINUTE, type Millis } from '#core/time/time.ts';
@@ -115,12 +116,12 @@ export class Scheduler {
     const { aid: host, name } = this.#platform.members.self();
     const schedule = this.#registry.schedules().find((each) => this.runnerOf(each) === host && each.path === path);
     if (schedule === undefined)
-      throw new Fault(errors['RN-BACKUP-004'], `no backup to ${path} is scheduled on ${name}`, {
+      throw new Fault(errors.backupNotFound, `no backup to ${path} is scheduled on ${name}`, {
         next: `Add --every 1d to schedule it. For a single run, leave out --on and run the command on ${name}.`,
       });
     const ended = this.#registry.whyEnded(schedule);
     if (ended !== null)
-      throw new Fault('RN-MESH-131', `the backup may no longer run: ${ended}`, {
+      throw new Fault(ERROR_CODE.operatorNotPermitted, `the backup may no longer run: ${ended}`, {
         next: 'Add --every to become its author.',
       });
     return schedule;
@@ -130,7 +131,7 @@ export class Scheduler {
   async runNow(path: string, wantsDrill: boolean, isDryRun: boolean): Promise<OutputOf<Api['backups.run']>> {
     const schedule = this.ownSchedule(path);
     if (!isDryRun && this.#restores.isReading(path))
-      throw new Fault(errors['RN-BACKUP-003'], `a restore is reading ${path}`);
+      throw new Fault(errors.backupFolderBusy, `a restore is reading ${path}`);
     const attempts = await this.#oneCheck.run(() => {
       const found = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
       this.#noteEnd(schedule, found);

@@ -4,6 +4,7 @@ import { publicKeyOf } from '#agent/lib/secrets/envelope.ts';
 import { parseRecoveryFile, recoveryText } from '#agent/features/storage/objects/public/recovery-file.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
 import { describePolicy } from '../model/history.ts';
@@ -82,7 +83,7 @@ export function scheduleAction(api: ApiCaller): Action {
     async run({ values, operate }) {
       const { order } = await api.call('backups.set-up', { ...targetOf(values), everyMs: DAY, dryRun: true });
       if (order === undefined)
-        throw new Fault('RN-AGENT-008', 'the agent is older than this page', {
+        throw new Fault(ERROR_CODE.invalidRequest, 'the agent is older than this page', {
           next: 'Upgrade with `robonet update --everywhere`.',
         });
       await operate(backupSetUp, order);

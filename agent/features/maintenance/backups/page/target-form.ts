@@ -4,6 +4,7 @@ import { disksOfMesh } from '#agent/features/maintenance/disks/public/actions.ts
 import { roleOf, usableOn } from '#agent/features/maintenance/disks/public/use-disk.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Field, Values } from '#agent/platform/contract/panel.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { parseAddress } from '../storage/address.ts';
 import { type Credentials, OWN_REMOTE } from '../storage/credentials.ts';
@@ -50,7 +51,9 @@ export function targetOf(values: Values): { path: string; node?: string; credent
   // A recovery key may hold the credentials, for any kind of target.
   if (address !== undefined && typed('id') === '') return { path: address.text };
   if (address?.kind !== 's3')
-    throw new Fault('RN-CLI-001', 'That is not the address of a bucket.', { next: 'Write s3://BUCKET/FOLDER.' });
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'That is not the address of a bucket.', {
+      next: 'Write s3://BUCKET/FOLDER.',
+    });
   const endpoint = typed('endpoint');
   const options = { access_key_id: typed('id'), secret_access_key: typed('secret'), ...(endpoint && { endpoint }) };
   return { path: address.text, credentials: { remotes: { [OWN_REMOTE]: options } } };

@@ -71,7 +71,7 @@ export async function collect(
 
 export async function summaryOf(api: ApiCaller, job: { node: string; id: string }): Promise<RestoreSummary> {
   for await (const event of api.stream('backups.follow-restore', job)) if (event.kind === 'plan') return event.summary;
-  throw new Fault(errors['RN-BACKUP-011'], 'the node did not send the plan');
+  throw new Fault(errors.restoreUnfinished, 'the node did not send the plan');
 }
 
 /**
@@ -127,7 +127,7 @@ export async function runRestore(
       const { exit, message } = error;
       if (signal.aborted) show('note', `${GOES_ON.effect} ${GOES_ON.next}`);
       if (signal.aborted || exit === EXIT.notPermitted || now - failedSince > RECONNECT_MS)
-        throw new Fault(signal.aborted ? 'RN-CLI-003' : errors['RN-BACKUP-011'], message, GOES_ON);
+        throw new Fault(signal.aborted ? ERROR_CODE.interrupted : errors.restoreUnfinished, message, GOES_ON);
       show('progress', `waiting: ${message}`);
       await systemClock.sleep(SECOND / 2);
       // Another node may have taken the restore over.
@@ -152,9 +152,9 @@ export async function planOnNode(
 ): Promise<{ node: string; id: string; summary: RestoreSummary }> {
   const { from } = input.request;
   const node = chosen ?? readerOf(await api.call('backups.locate', { from }))?.aid;
-  if (node === undefined) throw new Fault(errors['RN-BACKUP-004'], `no online node can read ${from}`);
+  if (node === undefined) throw new Fault(errors.backupNotFound, `no online node can read ${from}`);
   const { plan, end } = await collect(api.stream('backups.plan-restore', { node, ...input }), () => undefined);
-  if (plan === undefined || end !== null) throw end ?? new Fault(errors['RN-BACKUP-011'], 'the node made no plan');
+  if (plan === undefined || end !== null) throw end ?? new Fault(errors.restoreUnfinished, 'the node made no plan');
   return { node, ...plan };
 }
 

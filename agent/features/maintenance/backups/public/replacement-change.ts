@@ -73,7 +73,7 @@ export function outcomeOf(
   const skipped = failures.map(({ text }) => text);
   // Scripts for release 0.3 expect this error and its exit code.
   if (failures.some(({ code }) => code === ERROR_CODE.configRolloutReverted))
-    throw new Fault(configErrors['RN-CONFIG-003'], printable(skipped.join(' ')));
+    throw new Fault(configErrors.configRolloutReverted, printable(skipped.join(' ')));
   return {
     message: skipped.length > 0 ? '' : `${board.name} has its place back, and starts its apps.`,
     hints: skipped.length > 0 ? [] : ['`robonet status` shows when its apps have started.'],

@@ -7,6 +7,7 @@ import { lossesOfDeparture } from '#agent/features/cluster/members/public/only-c
 import { confirmationWrite, definitionWrite } from '#agent/features/deploy/services/public/restored-writes.ts';
 import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { DataLoss } from '#core/errors/loss.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
@@ -96,14 +97,18 @@ export async function findBoard(
 ): Promise<Board> {
   const { formerAid = '', former } = (await api.call('config.reflashed', {})).find((each) => each.aid === aid) ?? {};
   if (former === undefined)
-    throw new Fault(errors['RN-CONFIG-001'], `${name} is offline, or is not known as the board of an offline node`, {
+    throw new Fault(errors.invalidSetting, `${name} is offline, or is not known as the board of an offline node`, {
       next: 'Run this through an updated member that knew the board. For another board, first run `robonet node close OLD --replaced-by NEW`.',
     });
   const { mayBeRunning, settings = {}, ...known } = former;
   if (mayBeRunning)
-    throw new Fault('RN-MESH-027', `${former.name} may still be running, so it is not replaced`, {
-      next: `Switch it off, and try again in a minute. If another machine has its address now, first run \`robonet node forget ${former.name}\`.`,
-    });
+    throw new Fault(
+      ERROR_CODE.membershipChangeImpossible,
+      `${former.name} may still be running, so it is not replaced`,
+      {
+        next: `Switch it off, and try again in a minute. If another machine has its address now, first run \`robonet node forget ${former.name}\`.`,
+      },
+    );
   return { ...known, settings, aid, fingerprint, formerAid };
 }
 

@@ -4,6 +4,7 @@
  */
 import { hash } from 'node:crypto';
 import * as z from 'zod';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { onlyRestoresSettings } from '#agent/features/cluster/config/public/restoration.ts';
 import { identity, permitsRemoval, type Removal } from '#agent/features/cluster/members/public/removal.ts';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
@@ -92,7 +93,7 @@ export const replacementNews = z.object({
 export type ReplacementNews = z.output<typeof replacementNews>;
 
 /** The error code with which a replacement stops if it has tried every part, and some have failed. */
-export const PARTLY_RESTORED = 'RN-BACKUP-019';
+export const PARTLY_RESTORED = ERROR_CODE.nodePartlyRestored;
 
 export const digestOf = (value: unknown): string => hash('sha256', canonicalJson(value), 'base64url').slice(0, 22);
 

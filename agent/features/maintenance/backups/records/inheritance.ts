@@ -55,7 +55,7 @@ export async function backupKeyOf(platform: Platform): Promise<string> {
   const sealer = record.rotation === undefined ? keyFrom(own) : await sealerOf(platform, record.rotation.dataKey);
   const key = sealer.open(LABEL, Buffer.from(record.sealedKey, 'base64url'));
   if (key === undefined)
-    throw new Fault(errors['RN-BACKUP-009'], "the store's key does not open the key of the backups");
+    throw new Fault(errors.wrongRecoveryKey, "the store's key does not open the key of the backups");
   return Buffer.from(key).toString('hex');
 }
 
@@ -90,7 +90,7 @@ async function rotatedRecord(platform: Platform, key: string): Promise<z.infer<t
   const objects = await platform.use('objects');
   const dataKey = await objects.activeKey();
   if (objects.isExposed(dataKey))
-    throw new Fault(errors['RN-BACKUP-009'], 'a removed node or a remote device could still read a new key', {
+    throw new Fault(errors.wrongRecoveryKey, 'a removed node or a remote device could still read a new key', {
       changedNothing: true,
       next: 'The store replaces its own key first. Start the nodes that are offline, and try again in a minute.',
     });

@@ -5,6 +5,7 @@ import { authorSchema } from '#agent/platform/authority/author.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import type { Write } from '#mesh/store/types.ts';
@@ -194,7 +195,7 @@ export class Registry {
     const known = this.#locations().filter((each) => each.path === path);
     const aid = known.some(({ hostName }) => hostName === host) ? undefined : this.#platform.members.find(host).aid;
     const found = known.find((each) => each.host === aid || each.hostName === host);
-    if (found === undefined) throw new Fault(errors['RN-BACKUP-004'], `no backup to ${path} on ${host} is known`);
+    if (found === undefined) throw new Fault(errors.backupNotFound, `no backup to ${path} on ${host} is known`);
     return found;
   }
 
@@ -268,9 +269,11 @@ export class Registry {
     const value = { ...settings, author: this.#platform.authority.sign(principal, subjectOf(settings)) };
     const ended = this.whyEnded(value);
     if (ended !== null)
-      throw new Fault('RN-MESH-131', `the backup could not run: ${ended}`, { next: 'Schedule it as an admin.' });
+      throw new Fault(ERROR_CODE.operatorNotPermitted, `the backup could not run: ${ended}`, {
+        next: 'Schedule it as an admin.',
+      });
     if (this.schedules().filter((other) => keyOf(other) !== keyOf(value)).length >= LIMITS.destinationsMax)
-      throw new Fault('RN-CLI-001', `a mesh has at most ${LIMITS.destinationsMax} scheduled backups`, {
+      throw new Fault(ERROR_CODE.invalidCommandLine, `a mesh has at most ${LIMITS.destinationsMax} scheduled backups`, {
         next: 'End one with `robonet backup run FOLDER --on NODE --off`.',
       });
     if (isDryRun) return null;

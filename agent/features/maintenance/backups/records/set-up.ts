@@ -3,6 +3,7 @@ import { requestOf } from '#agent/features/cluster/operations/public/call-list.t
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { scheduleOptions, scheduleSettings } from '../model/schemas.ts';
 import { keepOfSchedule } from '../model/generations.ts';
@@ -31,7 +32,9 @@ export async function setUp(
   const settings = { ...options, ...given, keep, periods, systemDisk };
   await api.call('backups.schedule', { ...settings, dryRun: true });
   if (recoveryKey !== undefined && ![null, recoveryKey].includes((await api.call('backups.recovery-key', {})).key))
-    throw new Fault('RN-CLI-001', 'the mesh has a recovery key already', { next: 'See `robonet backup key`.' });
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'the mesh has a recovery key already', {
+      next: 'See `robonet backup key`.',
+    });
 
   const name = secretOf(path);
   const able = members.online().filter(({ access }) => access?.rights.work !== false);

@@ -102,7 +102,7 @@ export async function restoreSecret(context: Context, secret: string): Promise<v
   const { input, platform, signal } = context;
   const app = appOfSecret(secret);
   if (app === undefined)
-    throw new Fault(errors['RN-BACKUP-019'], 'no online node can read them', {
+    throw new Fault(errors.nodePartlyRestored, 'no online node can read them', {
       next: `Set them again with \`robonet secret set ${secret} --on ${input.board.name}\`.`,
     });
   let cause = 'the backup lacks them';
@@ -114,5 +114,5 @@ export async function restoreSecret(context: Context, secret: string): Promise<v
     cause = messageOf(error);
   }
   const next = `Restore ${input.board.name} again with the recovery key, or enter them again: under the app's Variables, by pasting the app, or with \`robonet app up\`.`;
-  if ((await lostSecrets(context)).includes(secret)) throw new Fault(errors['RN-BACKUP-019'], cause, { next });
+  if ((await lostSecrets(context)).includes(secret)) throw new Fault(errors.nodePartlyRestored, cause, { next });
 }

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import type { StepContext } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { Replacement } from '../public/replacement.ts';
@@ -33,7 +34,7 @@ export async function until(
   const deadline = systemClock.mono() + STEP_MS_MAX;
   while (!(await isDone())) {
     if (systemClock.mono() > deadline)
-      throw new Fault('RN-ACT-004', failure, { next: 'Check the node, and restore it again.' });
+      throw new Fault(ERROR_CODE.nodeNotBackOnline, failure, { next: 'Check the node, and restore it again.' });
     await systemClock.sleep(SECOND, { signal });
   }
 }

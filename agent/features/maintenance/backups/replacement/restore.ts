@@ -21,7 +21,7 @@ export async function restoreFromBackup(context: Context, wanted: Omit<RestorePa
   });
   // A host path that was not filled is no failure: its disk has outlived the SD card, and is newer than the backup.
   const failure = failed.find(({ error }) => !error.startsWith(NOT_FILLED));
-  if (failure !== undefined) throw new Fault(errors['RN-BACKUP-010'], failure.error);
+  if (failure !== undefined) throw new Fault(errors.appPartlyRestored, failure.error);
 }
 
 /**

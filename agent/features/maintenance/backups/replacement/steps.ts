@@ -10,6 +10,7 @@ import type { Next } from '#agent/platform/contract/operation.ts';
 import type { OperationSteps, Platform } from '#agent/platform/feature.ts';
 import { isTransient } from '#agent/platform/operations/rules.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
@@ -100,7 +101,11 @@ export function nextStep(input: Replacement, observed: Observed): Next<Step> {
   const member = status.nodes.find(({ aid }) => aid === board.aid);
   if (isRemote(status.nodes.find(({ aid }) => aid === board.formerAid)) && !isRemote(member)) {
     const next = 'Write its card with --remote, or run `robonet node remote` for the new system once it has joined.';
-    const fault = new Fault('RN-MESH-030', `${board.name} is a remote device, but its new system is not`, { next });
+    const fault = new Fault(
+      ERROR_CODE.nodeNotPermitted,
+      `${board.name} is a remote device, but its new system is not`,
+      { next },
+    );
     return { kind: 'stop', fault };
   }
   if (!isOnline || member?.access?.admission !== 'verified') {
@@ -135,7 +140,7 @@ async function perform(step: Step, context: Context): Promise<void> {
 /** Throws unless the former node is still off, because it may have returned since the plan was made. */
 async function requireFormerOff(board: Board, { api }: Platform): Promise<void> {
   if ((await findBoard(api, board)).formerAid !== board.formerAid)
-    throw new Fault('RN-MESH-027', 'the plan has changed');
+    throw new Fault(ERROR_CODE.membershipChangeImpossible, 'the plan has changed');
 }
 
 async function attempt({ what, run }: Part, context: Context): Promise<void> {
@@ -173,7 +178,7 @@ async function report({ checkpoint: saved = BEGINNING, save, emit }: Context): P
   }));
   emit({ kind: 'data', data: { failures } });
   await save({ ...saved, failed: {} });
-  throw new Fault(errors['RN-BACKUP-019'], failures.map(({ text }) => text).join(' '));
+  throw new Fault(errors.nodePartlyRestored, failures.map(({ text }) => text).join(' '));
 }
 
 export const replacementSteps: OperationSteps<Replacement, Observed, Step, Checkpoint> = {

@@ -46,7 +46,7 @@ export interface IndexCache {
 }
 
 export const unusable = (text: string): Fault =>
-  new Fault(errors['RN-OBJECT-008'], text, {
+  new Fault(errors.fileStoreBackupUnusable, text, {
     next: 'If the mesh still has the files, repair the backup with `robonet backup run TARGET --verify`. Otherwise choose another date, or get the intact files with `restic restore`, as the file of the recovery key says.',
   });
 

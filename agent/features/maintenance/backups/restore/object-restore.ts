@@ -48,9 +48,13 @@ export async function restoreObjects(
     ({ name }) => only === '' || asFolder(name) === asFolder(only),
   );
   if (entries.length + listedBuckets.length === 0 && only !== '')
-    throw new Fault(errors['RN-OBJECT-001'], `generation ${generation.number} of the backup has no object "${only}"`, {
-      next: `Check the name, or choose an earlier --generation from \`robonet backup list ${folder.path}\`.`,
-    });
+    throw new Fault(
+      errors.storedFileNotFound,
+      `generation ${generation.number} of the backup has no object "${only}"`,
+      {
+        next: `Check the name, or choose an earlier --generation from \`robonet backup list ${folder.path}\`.`,
+      },
+    );
   const fallbacks = new Set(generation.fallbacks);
   output.note(`restoring generation ${generation.number}${generation.isFinished ? '' : ', whose run was interrupted'}`);
   for (const entry of entries)
@@ -66,12 +70,12 @@ export async function restoreObjects(
       if (stored.copies > 0) return undefined;
       if (stored.version !== version)
         throw new Fault(
-          errors['RN-OBJECT-008'],
+          errors.fileStoreBackupUnusable,
           'it has a newer version on nodes that are offline; start them, or restore it by name without --missing',
         );
     }
     if (!generation.isFinished && !present.has(version) && !fallbacks.has(entry))
-      throw new Fault(errors['RN-OBJECT-008'], 'the backup was interrupted before it was copied');
+      throw new Fault(errors.fileStoreBackupUnusable, 'the backup was interrupted before it was copied');
     const hasAttributes = async (object: ObjectInfo): Promise<boolean> =>
       attributes === undefined ||
       isDeepStrictEqual((await attributesOf(client, [object], context)).get(object.version), attributes);

@@ -118,13 +118,15 @@ export async function prepare(setup: Setup): Promise<Restoration> {
   const passedOver = attempt?.stateTime === undefined ? failed : [];
   const saved = files === undefined ? await chooseState(folder, app, asOf, passedOver, secret) : undefined;
   if (attempt !== undefined && saved?.time !== attempt.stateTime)
-    throw new Fault(errors['RN-OBJECT-008'], 'the generation that was confirmed is gone', { next: 'Restore again.' });
+    throw new Fault(errors.fileStoreBackupUnusable, 'the generation that was confirmed is gone', {
+      next: 'Restore again.',
+    });
   if (files === undefined && saved === undefined) {
     const isLoss = chosen.generation.expectsState === true;
     const why = isLoss ? 'its run did not finish, or their files are lost' : 'an earlier version wrote it';
     const text = failed[0]?.error ?? `that generation holds no apps, secrets or settings: ${why}`;
     if (request.app !== undefined)
-      throw new Fault(errors['RN-OBJECT-001'], text, {
+      throw new Fault(errors.storedFileNotFound, text, {
         next: "See the dates with `robonet backup ls --dates`, or restore only the app's data with --volume.",
       });
     if (isLoss && failed.length === 0) failed.push({ name: 'apps and settings', error: text });

@@ -72,7 +72,7 @@ export async function chooseVolumes(
 ): Promise<Chosen> {
   const folder = backup.volumes();
   if ((await folder.numbers()).length === 0)
-    throw new Fault(errors['RN-OBJECT-001'], `${backup.path} holds no volumes`, {
+    throw new Fault(errors.storedFileNotFound, `${backup.path} holds no volumes`, {
       next: `See \`robonet backup list ${backup.path}\`.`,
     });
   const newest = await chooseGeneration(folder, number, asOf);

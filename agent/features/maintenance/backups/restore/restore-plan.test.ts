@@ -4,7 +4,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { applySteps } from './restore-plan.ts';
 
 test('an app whose volumes are refused fails with the next step', async () => {
-  const refusal = new Fault(contract.errors['RN-VOLUME-002'], 'the folder exists', { next: 'Rename it.' });
+  const refusal = new Fault(contract.errors.volumeChangeRefused, 'the folder exists', { next: 'Rename it.' });
   const item = { kind: 'service', name: 'wiki', needs: [] };
   const steps = [{ item, isLast: false, step: { apply: () => Promise.reject(refusal) } }];
   const failed = [];

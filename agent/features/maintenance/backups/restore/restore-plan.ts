@@ -89,7 +89,9 @@ export async function planRestore(sources: Sources, context: WorkContext): Promi
   const kinds = await kindsOf(sources.features);
   const listing = await stateOfMesh(client, manifest.parts, context);
   if (listing === undefined)
-    throw new Fault('RN-AGENT-008', 'this agent is too old to restore apps', { next: 'Run `robonet update`.' });
+    throw new Fault(ERROR_CODE.invalidRequest, 'this agent is too old to restore apps', {
+      next: 'Run `robonet update`.',
+    });
   const existing = new Map(listing.items.map((item) => [keyOf(item), item]));
   const needed = new Set(manifest.items.flatMap(({ needs }) => needs));
   const wanted = manifest.items
@@ -233,7 +235,7 @@ async function readPrivate(
   plan.needsKey = true;
   const text =
     attempt === undefined ? await saved.readPrivate(kind, id, secretsKeys) : attempt.opened[blobName(kind, id)];
-  if (text === undefined) throw new Fault(errors['RN-BACKUP-009'], 'the recovery key did not open it');
+  if (text === undefined) throw new Fault(errors.wrongRecoveryKey, 'the recovery key did not open it');
   plan.opened[blobName(kind, id)] = text;
   return text;
 }
@@ -314,7 +316,7 @@ export function findApp(name: string, items: readonly SavedItem[]): SavedItem {
   const found = apps.find((each) => each.name === name);
   if (found !== undefined) return found;
   const names = apps.map((each) => each.name).join(', ') || 'none';
-  throw new Fault(objectErrors['RN-OBJECT-001'], printable(`that generation has no app "${name}"; it has ${names}`), {
+  throw new Fault(objectErrors.storedFileNotFound, printable(`that generation has no app "${name}"; it has ${names}`), {
     next: 'Check the name, or choose another time with --as-of. Stored files need --files NAME.',
   });
 }
@@ -344,7 +346,7 @@ async function lossOf(
   if (copy === undefined && spec.volumes !== undefined && !hasNode) return 'all';
   if (isLost) return 'volumes';
   if (replaces && copy === undefined) return 'all';
-  throw new Fault('RN-CLI-001', `${name} exists, and a restore does not replace it`, {
+  throw new Fault(ERROR_CODE.invalidCommandLine, `${name} exists, and a restore does not replace it`, {
     next: `Restore a copy with --as NAME, or replace its data with \`robonet backup restore ${app}\`.`,
   });
 }
@@ -357,7 +359,7 @@ async function refuseOfflineDevices(app: string, on: readonly string[], api: Api
   const { nodes } = await api.call('status', {});
   const device = nodes.find((node) => isRemote(node) && (on.includes(node.aid) || on.includes(node.name)));
   if (device !== undefined)
-    throw new Fault('RN-MESH-023', `${app} runs on the remote device ${device.name}, which is offline`, {
+    throw new Fault(ERROR_CODE.noLinkToPeer, `${app} runs on the remote device ${device.name}, which is offline`, {
       next: 'Restore it when the remote device is back. If it is gone for good, remove it first, or choose a node with --on.',
     });
 }

@@ -256,7 +256,7 @@ export class VolumeRestore {
     await this.#load(chosen);
     if (this.#archives.has(wanted) || this.#archivesOf(wanted).length > 0) return;
     const text = `that generation has no volume "${wanted}"; it has ${[...this.#archives.keys()].join(', ') || 'none'}`;
-    throw new Fault(errors['RN-OBJECT-001'], printable(text), {
+    throw new Fault(errors.storedFileNotFound, printable(text), {
       next: `See \`robonet backup list ${this.#folder.storage.name}\`.`,
     });
   }
@@ -297,7 +297,7 @@ export class VolumeRestore {
 
   #archiveOf(volume: string): readonly Entry[] {
     const entries = this.#archives.get(volume);
-    if (entries === undefined) throw new Fault(errors['RN-OBJECT-001'], `the backup lacks the volume ${volume}`);
+    if (entries === undefined) throw new Fault(errors.storedFileNotFound, `the backup lacks the volume ${volume}`);
     return entries;
   }
 
@@ -362,7 +362,7 @@ export class VolumeRestore {
     const client = this.#client;
     const { volumes } = await volumesOfMesh(client, context);
     if (archives.length > 1 && volumes.some((volume) => volume.service === service && volume.isInUse))
-      throw new Fault('RN-CLI-001', `${service} would start between the restores of its volumes`, {
+      throw new Fault(ERROR_CODE.invalidCommandLine, `${service} would start between the restores of its volumes`, {
         next: `Upgrade with \`robonet update\`, or run \`robonet service update ${service} --replicas 0\` first.`,
       });
     for (const [volume] of archives)

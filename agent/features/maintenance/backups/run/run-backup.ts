@@ -334,7 +334,7 @@ export class BackupRun {
     await this.#folder.data.write(entry, open).catch((error: NodeJS.ErrnoException) => {
       // The other objects may fit.
       if (error.code === 'EFBIG')
-        throw new Fault(objectErrors['RN-OBJECT-006'], "it is too large for the disk's file system", { cause: error });
+        throw new Fault(objectErrors.localFileUnusable, "it is too large for the disk's file system", { cause: error });
       this.#rethrow(error);
     });
     present.add(entry.version);

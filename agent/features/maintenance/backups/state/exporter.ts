@@ -5,6 +5,7 @@ import type { OptionalPart } from '#agent/platform/contract/backup.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { requireReadable } from '#agent/platform/store/missing-keys.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -54,7 +55,7 @@ export async function* readBlob(
   { kind, id, on = [platform.members.self().aid] }: BlobReference,
   { principal, signal }: ApiContext,
 ): AsyncGenerator<Uint8Array> {
-  let failure: unknown = new Fault('RN-MESH-023', 'no node that can read it is online');
+  let failure: unknown = new Fault(ERROR_CODE.noLinkToPeer, 'no node that can read it is online');
   const readers = platform.members.online().filter((node) => on.includes(node.aid));
   // A remote device could falsify a value that other nodes use too, so it is tried last.
   for (const { aid } of readers.toSorted((a, b) => Number(isRemote(a)) - Number(isRemote(b)))) {
@@ -81,7 +82,8 @@ export async function* readBlobHere(
   { kind, id }: BlobReference,
 ): AsyncGenerator<Uint8Array> {
   const { feature, state } = (await kindsOf(platform.features)).get(kind) ?? {};
-  if (feature === undefined || state?.readBlob === undefined) throw new Fault('RN-AGENT-008', `${kind} has no blobs`);
+  if (feature === undefined || state?.readBlob === undefined)
+    throw new Fault(ERROR_CODE.invalidRequest, `${kind} has no blobs`);
   const access = state.blobAccess?.(id);
   const content = state.readBlob(platform.platformOf(feature), id);
   if (access !== 'private') {
@@ -91,14 +93,14 @@ export async function* readBlobHere(
   // Without a quorum, the key cannot have changed.
   await platform.store.list('', { limit: 1 }).catch(() => undefined);
   const key = policy.recoveryKey();
-  if (key === null) throw new Fault('RN-MESH-131', 'the mesh has no recovery key');
+  if (key === null) throw new Fault(ERROR_CODE.operatorNotPermitted, 'the mesh has no recovery key');
   yield Buffer.from(JSON.stringify(seal(blobName(kind, id), await text(content), [{ aid: 'recovery', key }])));
 }
 
 export async function hostPathHere(platform: Platform, { kind, id }: BlobReference): Promise<string> {
   const { feature, state } = (await kindsOf(platform.features)).get(kind) ?? {};
   if (feature === undefined || state?.hostPath === undefined)
-    throw new Fault('RN-AGENT-008', `${kind} has no host paths`);
+    throw new Fault(ERROR_CODE.invalidRequest, `${kind} has no host paths`);
   return state.hostPath(platform.platformOf(feature), id);
 }
 

@@ -24,7 +24,8 @@ const SYNONYMS = new Map([
   ['default_region', 'region'],
 ]);
 
-export const badCredentials = (text: string, next: string): Fault => new Fault(errors['RN-BACKUP-005'], text, { next });
+export const badCredentials = (text: string, next: string): Fault =>
+  new Fault(errors.backupCredentialsRefused, text, { next });
 
 export function optionName(typed: string): string {
   const name = typed.toLowerCase().replace(/^aws_/, '');

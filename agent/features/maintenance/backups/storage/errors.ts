@@ -3,7 +3,8 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors, Fault, isFaultAmong } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-BACKUP-001': {
+  backupDiskNotMounted: {
+    code: 'RN-BACKUP-001',
     title: 'the backup disk is not mounted',
     why: "The folder would be on the system's own disk, where a backup fills the card and is lost with it.",
     effect: 'Nothing was written.',
@@ -12,7 +13,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.failed,
   },
-  'RN-BACKUP-002': {
+  backupDiskUnusable: {
+    code: 'RN-BACKUP-002',
     title: 'the backup disk cannot be used',
     why: 'It is full, read-only or failing, or the user who runs the command may not write there.',
     effect: 'Earlier generations, and the objects that this run has copied, can be restored.',
@@ -20,7 +22,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.failed,
   },
-  'RN-BACKUP-003': {
+  backupFolderBusy: {
+    code: ERROR_CODE.backupFolderBusy,
     title: 'another backup is using the folder',
     why: 'One run could delete a file that the other needs.',
     effect: 'Nothing was written.',
@@ -29,7 +32,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.tryAgain,
   },
-  'RN-BACKUP-004': {
+  backupNotFound: {
+    code: 'RN-BACKUP-004',
     title: 'there is no such backup',
     why: 'A backup is named by its folder and, unless it is on this computer, by --on NODE.',
     effect: 'Nothing was changed.',
@@ -38,7 +42,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
-  'RN-BACKUP-005': {
+  backupCredentialsRefused: {
+    code: ERROR_CODE.backupCredentialsRefused,
     title: 'the credentials of the target are missing or wrong',
     why: 'A remote target needs an access key, an SSH key or a remote of rclone that may read and write there.',
     effect: 'Earlier generations can be restored, and the next run reuses what this one has uploaded.',
@@ -46,7 +51,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
-  'RN-BACKUP-006': {
+  rcloneUnavailable: {
+    code: ERROR_CODE.rcloneUnavailable,
     title: 'rclone cannot be run',
     why: 'It carries the files of a backup to and from a remote target.',
     effect: 'Nothing was written.',
@@ -55,7 +61,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
-  'RN-BACKUP-007': {
+  backupTargetUnreachable: {
+    code: ERROR_CODE.backupTargetUnreachable,
     title: 'the target cannot be reached',
     why: 'The network or the server is down, the address is wrong, or the disk was unmounted.',
     effect: 'Earlier generations can be restored, and the next run reuses what this one has uploaded.',
@@ -63,7 +70,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.failed,
   },
-  'RN-BACKUP-008': {
+  backupTargetFull: {
+    code: ERROR_CODE.backupTargetFull,
     title: 'the target is full',
     why: 'Its disk is full or read-only, or its quota is used up.',
     effect: 'Earlier generations can be restored, and the next run reuses what this one has uploaded.',
@@ -71,7 +79,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.failed,
   },
-  'RN-BACKUP-009': {
+  wrongRecoveryKey: {
+    code: ERROR_CODE.wrongRecoveryKey,
     title: 'the recovery key does not fit',
     why: "A backup's secrets are sealed to a key that no node has. The first backup saves it on the computer that starts it.",
     effect: 'Objects and volumes can be restored without it, but secrets and the apps that use them cannot.',
@@ -79,7 +88,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
-  'RN-BACKUP-010': {
+  appPartlyRestored: {
+    code: 'RN-BACKUP-010',
     title: "an app's data was not restored completely",
     why: 'The backup could not be read, or the app did not stop or start.',
     effect: 'Some of its volumes may be restored. Their earlier contents are kept.',
@@ -87,7 +97,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
-  'RN-BACKUP-011': {
+  restoreUnfinished: {
+    code: ERROR_CODE.restoreUnfinished,
     title: 'the restore has not finished',
     why: 'It was cancelled or interrupted, or the node that runs it cannot be reached.',
     effect: "What it has restored stays. Each app has all of its old volumes, or all of the backup's.",
@@ -95,7 +106,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
-  'RN-BACKUP-012': {
+  backupFailed: {
+    code: ERROR_CODE.backupFailed,
     title: 'the backup has failed',
     why: 'The node that ran it could not copy everything, lost its process, or could not record the result.',
     effect: 'Earlier generations can be restored.',
@@ -103,7 +115,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.failed,
   },
-  'RN-BACKUP-019': {
+  nodePartlyRestored: {
+    code: ERROR_CODE.nodePartlyRestored,
     title: 'a replaced node is only partly restored',
     why: 'The message names each part that is not back, and its cause.',
     effect: 'The node is a member, and has the other parts.',
@@ -111,7 +124,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.partlyFailed,
   },
-  'RN-BACKUP-020': {
+  resticUnavailable: {
+    code: ERROR_CODE.resticUnavailable,
     title: 'a node cannot run restic',
     why: 'restic reads volumes and host paths on the node that has them. A scheduled backup installs it if apt works.',
     effect: 'The backup keeps its earlier copy of those files.',
@@ -119,7 +133,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.failed,
   },
-  'RN-BACKUP-021': {
+  resticFailed: {
+    code: ERROR_CODE.resticFailed,
     title: 'restic has failed',
     why: 'It could not read a file or ran out of memory, or the target has damaged what it wrote.',
     effect: 'The backup keeps its earlier copy of those files.',
@@ -137,10 +152,14 @@ export const isDamageText = (error: string): boolean =>
   /(?:damaged in|unreadable in|missing from) the backup|^(?:damaged|missing)\b/.test(error);
 
 export const backupGone = (path: string): Fault =>
-  new Fault(errors['RN-BACKUP-007'], `the backup is no longer in ${path}: its disk is not mounted, or it was moved`, {
-    effect: 'What was copied until then stays.',
-    next: 'Mount the disk, and run the command again.',
-  });
+  new Fault(
+    errors.backupTargetUnreachable,
+    `the backup is no longer in ${path}: its disk is not mounted, or it was moved`,
+    {
+      effect: 'What was copied until then stays.',
+      next: 'Mount the disk, and run the command again.',
+    },
+  );
 
 /** Whether the error concerns the whole target. Such an error ends a run, because it would repeat for every file. */
 export function isTargetFault(error: unknown): boolean {

@@ -32,7 +32,8 @@ export class LocalStorage implements Storage {
     // After its disk was unmounted, the backup's own folder must not be made again.
     if (ON_DEMAND.test(folder)) await lstat(join(this.name, MARKER));
     await mkdir(path, { recursive: true });
-    if (!(await lstat(path)).isDirectory()) throw new Fault(errors['RN-OBJECT-008'], `${path} is a link, not a folder`);
+    if (!(await lstat(path)).isDirectory())
+      throw new Fault(errors.fileStoreBackupUnusable, `${path} is a link, not a folder`);
     for (const name of await this.list(folder))
       if (/^(?:[0-9a-f]{32,64}(?:\.\d+)?|\d+(?:\.[ab])?)\.part$/.test(name)) await rm(join(path, name));
     await syncFolder(dirname(path));

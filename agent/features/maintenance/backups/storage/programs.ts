@@ -12,7 +12,7 @@ const execute = promisify(execFile);
 
 function rethrow(cause: NodeJS.ErrnoException): never {
   const text = cause.code === 'ENOENT' ? 'rclone is not installed' : messageOf(cause);
-  throw new Fault(errors['RN-BACKUP-006'], text, { cause });
+  throw new Fault(errors.rcloneUnavailable, text, { cause });
 }
 
 export async function runRclone(words: readonly string[], env: Environment, input?: string): Promise<string> {
@@ -28,11 +28,11 @@ export async function runRclone(words: readonly string[], env: Environment, inpu
  */
 export async function startRclone(words: readonly string[], env: Environment): Promise<ChildProcess> {
   if (process.platform === 'win32')
-    throw new Fault(errors['RN-BACKUP-006'], 'a remote target cannot be opened on Windows', {
+    throw new Fault(errors.rcloneUnavailable, 'a remote target cannot be opened on Windows', {
       next: 'Run the command on a node, or schedule the backup with --every.',
     });
   await execute('/bin/sh', ['-c', 'command -v rclone'], { env }).catch((cause: unknown) => {
-    throw new Fault(errors['RN-BACKUP-006'], 'rclone is not installed', { cause });
+    throw new Fault(errors.rcloneUnavailable, 'rclone is not installed', { cause });
   });
   const command = ['-c', 'exec rclone "$@" <&3 >&3', 'sh', ...words];
   const child = spawn('/bin/sh', command, { env, stdio: ['ignore', 'ignore', 'pipe', 'pipe'] });
@@ -44,7 +44,7 @@ export async function startRclone(words: readonly string[], env: Environment): P
 export async function installRclone(): Promise<void> {
   await execute('/bin/sh', ['-euc', `${APT_FUNCTIONS}require rclone rclone ca-certificates`]).catch(
     (cause: unknown) => {
-      throw new Fault(errors['RN-BACKUP-006'], 'rclone is not installed, and apt could not install it', { cause });
+      throw new Fault(errors.rcloneUnavailable, 'rclone is not installed, and apt could not install it', { cause });
     },
   );
 }

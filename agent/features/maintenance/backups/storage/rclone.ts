@@ -258,24 +258,25 @@ function faultOf({ text }: Address, log: string): Fault {
     .trim();
   const detail = cause === '' ? '' : ` (${cause})`;
   if (last.includes('knownhosts:'))
-    return new Fault(errors['RN-BACKUP-005'], `${text} has another host key than the known ones${detail}`, {
+    return new Fault(errors.backupCredentialsRefused, `${text} has another host key than the known ones${detail}`, {
       next: 'If the server is genuine, put all of its keys into ~/.ssh/known_hosts with `ssh-keyscan`, and give --credentials again.',
     });
   const [distrust] = /x509: [^\n]*/.exec(last) ?? [];
   if (distrust !== undefined)
-    return new Fault(errors['RN-BACKUP-005'], `the certificate of ${text} is not trusted (${distrust})`, {
+    return new Fault(errors.backupCredentialsRefused, `the certificate of ${text} is not trusted (${distrust})`, {
       next: 'Append it to the file of --credentials, and use an address that it names. On a mesh, `robonet store s3 --print-cert` prints it.',
     });
   if (/unauthenticated: |invalid_grant/.test(last))
-    return new Fault(errors['RN-BACKUP-005'], `${text} refuses its token${detail}`, {
+    return new Fault(errors.backupCredentialsRefused, `${text} refuses its token${detail}`, {
       next: 'Run `rclone config reconnect REMOTE:`, and give --credentials again. OneDrive needs rclone 1.67 or later.',
     });
   // Google Drive calls a rate limit a quota.
-  if (/rateLimitExceeded/i.test(last)) return new Fault(errors['RN-BACKUP-007'], `${text} limits the rate${detail}`);
+  if (/rateLimitExceeded/i.test(last))
+    return new Fault(errors.backupTargetUnreachable, `${text} limits the rate${detail}`);
   // Version 3 of SFTP has no code for a full disk.
   if (/no space|quota|Insufficient ?Storage|StorageFull|cap.exceeded|status code: 507|SSH_FX_FAILURE/i.test(last))
-    return new Fault(errors['RN-BACKUP-008'], `${text} is full, or takes no more data${detail}`);
+    return new Fault(errors.backupTargetFull, `${text} is full, or takes no more data${detail}`);
   if (/denied|Forbidden|Unauthorized|AccessKey|Signature|Authorization|authenticate|private key/i.test(last))
-    return new Fault(errors['RN-BACKUP-005'], `${text} refuses these credentials${detail}`);
-  return new Fault(errors['RN-BACKUP-007'], `${text} cannot be reached${detail}`);
+    return new Fault(errors.backupCredentialsRefused, `${text} refuses these credentials${detail}`);
+  return new Fault(errors.backupTargetUnreachable, `${text} cannot be reached${detail}`);
 }

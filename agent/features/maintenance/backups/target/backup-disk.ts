@@ -2,6 +2,7 @@
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Port } from '#agent/platform/machine/machine.ts';
 import { runAsRoot, streamAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { READ_BACKUP } from '../shell/scripts.ts';
@@ -48,7 +49,7 @@ export async function* readDisk(
   { path, folder, name, range }: Request,
 ): AsyncGenerator<Uint8Array> {
   if (!path.startsWith('/') || !FOLDER.test(folder) || (name !== undefined && !FILE.test(name)))
-    throw new Fault('RN-CLI-001', 'that is not a file of a backup');
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'that is not a file of a backup');
   const disk = machine.use(BACKUP_DISK);
   const isBackup = (await disk.list(path, '')).some(([entry]) => /^(?:generations|mesh-\w{8})$/.test(entry));
   if (name === undefined) {

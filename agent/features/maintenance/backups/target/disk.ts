@@ -96,7 +96,7 @@ function mountPointsOf(fstab: string): string[] {
 export async function lockFolder(path: string): Promise<() => void> {
   const { dev, ino } = await stat(path, { bigint: true });
   const release = await tryLock(`backup-${dev}-${ino}`);
-  if (release === undefined) throw new Fault(errors['RN-BACKUP-003'], `another backup is writing to ${path}`);
+  if (release === undefined) throw new Fault(errors.backupFolderBusy, `another backup is writing to ${path}`);
   return release;
 }
 
@@ -108,7 +108,7 @@ export function diskFault(error: unknown, folder: string): unknown {
   if (isFault(error) || !(error instanceof Error) || !('syscall' in error)) return error;
   const state = diskRefusalOf(error);
   return new Fault(
-    errors['RN-BACKUP-002'],
+    errors.backupDiskUnusable,
     state === undefined ? messageOf(localFault(error)) : `the disk of ${folder} ${state}`,
     { cause: error },
   );

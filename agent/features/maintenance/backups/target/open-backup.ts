@@ -15,7 +15,7 @@ export interface OpenBackup {
 export function requireBackup({ found, isNested }: Target, typed: string, keyFile: string | undefined): void {
   if (found === 'other-key' || (found === 'empty' && isNested))
     throw new Fault(
-      errors['RN-OBJECT-008'],
+      errors.fileStoreBackupUnusable,
       keyFile === undefined
         ? 'the backup is from another mesh'
         : `${keyFile} is not the key of this backup: it has a typing error, or is another mesh's`,
@@ -27,7 +27,7 @@ export function requireBackup({ found, isNested }: Target, typed: string, keyFil
       },
     );
   if (found !== 'ours')
-    throw new Fault(errors['RN-OBJECT-008'], `${typed} holds no backup`, {
+    throw new Fault(errors.fileStoreBackupUnusable, `${typed} holds no backup`, {
       next: 'Check the path, and that its disk is mounted. To restore from the disk of a node, add --on NODE.',
     });
 }

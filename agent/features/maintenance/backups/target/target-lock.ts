@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { errors } from '../storage/errors.ts';
@@ -21,7 +22,7 @@ export async function* holdLock(
       (await store.put(`trusted/locks/${secretOf(path)}`, true, { ifRevision: 0, lease: lease.id })).succeeded;
     // A run that has just ended may still be releasing the lock.
     const isTaken = (await take()) || (await clock.sleep(SECOND, { signal }).then(take));
-    if (!isTaken) throw new Fault(errors['RN-BACKUP-003'], `another backup is writing to ${path}`);
+    if (!isTaken) throw new Fault(errors.backupFolderBusy, `another backup is writing to ${path}`);
     yield true;
     const ended = AbortSignal.any([signal, lease.signal]);
     if (!ended.aborted) await once(ended, 'abort');
@@ -46,7 +47,7 @@ export async function withLock<Result>(
   await lock.next();
   const lose = (): void =>
     ending.abort(
-      new Fault('RN-AGENT-001', `the mesh no longer holds the lock on ${path}, so the run has stopped`, {
+      new Fault(ERROR_CODE.agentNotRunning, `the mesh no longer holds the lock on ${path}, so the run has stopped`, {
         effect: 'Earlier generations can be restored.',
         next: 'Check `robonet status`, and run the backup again to resume.',
       }),

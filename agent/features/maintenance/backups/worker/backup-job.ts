@@ -210,12 +210,12 @@ async function checkTarget(
       isScheduled: input.isScheduled,
     };
     const why = whyUnmounted(disk, expected);
-    if (why !== undefined) throw new Fault(errors['RN-BACKUP-001'], why);
+    if (why !== undefined) throw new Fault(errors.backupDiskNotMounted, why);
   }
   const isForeign = beginsNested && !isUnderFormerKey && !(await isSuccessor(client));
   if (found === 'other-key' || found === 'other-files' || isForeign) {
     const why = found === 'other-files' ? 'is not empty' : 'holds the backup of another store';
-    throw new Fault(objectErrors['RN-OBJECT-008'], `${place.path} ${why}`, { next: 'Choose a new folder.' });
+    throw new Fault(objectErrors.fileStoreBackupUnusable, `${place.path} ${why}`, { next: 'Choose a new folder.' });
   }
   if (found === 'ours') await refuseIfReplaced(folder, client);
   return disk?.mountPoint ?? '/';
@@ -239,7 +239,7 @@ async function refuseIfReplaced(folder: BackupFolder, client: AgentClient): Prom
   const { lineage = [] } = await client.call('backups.recovery-key', {});
   if (writers.at(-1) === lineage.at(-1) || lineage.length > writers.length) return;
   throw new Fault(
-    objectErrors['RN-OBJECT-008'],
+    objectErrors.fileStoreBackupUnusable,
     `another mesh was restored from ${folder.path}, and backs up to it now`,
     {
       next: 'If it has replaced this mesh, switch these nodes off. Otherwise choose a new folder.',

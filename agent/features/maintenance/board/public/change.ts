@@ -2,6 +2,7 @@
  * Describes and checks a change of interfaces. The command and the page use it for the confirmation, and the node
  * repeats the check.
  */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type InterfaceName, TITLES } from './names.ts';
 import type { BoardInterface, InterfaceChange, NodeInterfaces } from './schemas.ts';
@@ -27,10 +28,10 @@ export const needsReboot = ({ state }: BoardInterface): boolean => state.endsWit
 export function describeChange({ node, interfaces }: NodeInterfaces, { enable, disable }: InterfaceChange): string {
   for (const name of [...enable, ...disable]) {
     if (enable.includes(name) && disable.includes(name))
-      throw new Fault('RN-AGENT-008', `${name} cannot be turned both on and off`, { next: 'Name it once.' });
+      throw new Fault(ERROR_CODE.invalidRequest, `${name} cannot be turned both on and off`, { next: 'Name it once.' });
     const isSupported = interfaces.some((each) => each.name === name && each.state !== 'unsupported');
     if (!isSupported)
-      throw new Fault('RN-AGENT-008', `the system of ${node} has no setting for ${TITLES[name]}`, {
+      throw new Fault(ERROR_CODE.invalidRequest, `the system of ${node} has no setting for ${TITLES[name]}`, {
         next:
           IF_UNSUPPORTED[name] ??
           'On a Raspberry Pi, write its card with Raspberry Pi OS Lite. Elsewhere, use a USB adapter.',

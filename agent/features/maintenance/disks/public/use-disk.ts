@@ -9,7 +9,7 @@ import type { Device, NodeDisks, UseRequest } from './schemas.ts';
 
 type Content = Device['contents'][number];
 
-export const refusal = (text: string, next: string): Fault => new Fault(errors['RN-OBJECT-011'], text, { next });
+export const refusal = (text: string, next: string): Fault => new Fault(errors.dataMoveRefused, text, { next });
 
 export const mountPointOf = (uuid: string): string => `/mnt/robonet-${uuid.slice(0, 8)}`;
 

@@ -2,7 +2,8 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors, Fault } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-NETWORK-001': {
+  networkSettingsRefused: {
+    code: 'RN-NETWORK-001',
     title: 'the network settings were refused',
     why: 'They are incomplete or invalid, or the node cannot apply them.',
     effect: 'Nothing was changed.',
@@ -11,7 +12,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-NETWORK-002': {
+  networkSettingsReverted: {
+    code: 'RN-NETWORK-002',
     title: 'the node reverted the network settings',
     why: 'With them, it did not reach what it had reached before.',
     effect: 'That node has its earlier settings, and no further node was changed.',
@@ -22,4 +24,4 @@ export const errors = defineErrors({
 });
 
 export const refusal = (text: string, next?: string): Fault =>
-  new Fault(errors['RN-NETWORK-001'], text, next === undefined ? {} : { next });
+  new Fault(errors.networkSettingsRefused, text, next === undefined ? {} : { next });

@@ -2,6 +2,7 @@
 import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 import type { Port } from '#agent/platform/machine/machine.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { packagedExecutablePath } from '#provisioner/target/paths.ts';
 import { leavePushed, type Pushed } from './pushed.ts';
@@ -19,11 +20,11 @@ export const EXECUTABLE: Port<Executable> = {
   linux: ({ stateDirectory }) => ({
     checkReplaceable() {
       const [executable, ...words] = selfCommand();
-      if (words.length > 0) throw new Fault('RN-AGENT-027', 'this agent runs from source');
+      if (words.length > 0) throw new Fault(ERROR_CODE.cannotSelfUpdate, 'this agent runs from source');
       if (executable === packagedExecutablePath)
-        throw new Fault('RN-AGENT-027', 'this agent belongs to the Debian package robonet');
+        throw new Fault(ERROR_CODE.cannotSelfUpdate, 'this agent belongs to the Debian package robonet');
       const isService = stateDirectory === STATE_DIRECTORY && process.getuid?.() === 0 && process.pid !== 1;
-      if (!isService) throw new Fault('RN-AGENT-027', 'this agent is not installed as a service');
+      if (!isService) throw new Fault(ERROR_CODE.cannotSelfUpdate, 'this agent is not installed as a service');
     },
     replace(pushed) {
       leavePushed(stateDirectory, pushed);

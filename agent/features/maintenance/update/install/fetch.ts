@@ -81,7 +81,7 @@ export async function fetchRelease(fetching: Fetching): Promise<string> {
       if ((await signedDigestOf(createReadStream(path))) === offer.digest) return path;
       removeFile(path);
       fault = new Fault(
-        'RN-AGENT-028',
+        ERROR_CODE.releaseDownloadFailed,
         `the download from ${printable(some.map(({ name }) => name).join(', '))} does not match its signature`,
       );
     } catch (error) {
@@ -102,9 +102,13 @@ function requireSpace(path: string, missingBytes: number): void {
   const shortBytes = missingBytes + SPARE_BYTES_MIN - bavail * bsize;
   if (shortBytes <= 0) return;
   removeFile(path);
-  throw new Fault('RN-AGENT-028', `the release needs ${formatBytes(shortBytes)} more space on the system disk`, {
-    next: 'Free space on that node.',
-  });
+  throw new Fault(
+    ERROR_CODE.releaseDownloadFailed,
+    `the release needs ${formatBytes(shortBytes)} more space on the system disk`,
+    {
+      next: 'Free space on that node.',
+    },
+  );
 }
 
 async function fetchFrom({ read, stateDirectory, offer, holders, note, onFailure, signal }: Fetching): Promise<string> {
@@ -120,7 +124,7 @@ async function fetchFrom({ read, stateDirectory, offer, holders, note, onFailure
   try {
     while (offset < bytes) {
       const holder = holders[turn % holders.length];
-      if (holder === undefined) throw new Fault('RN-AGENT-028', 'no peer has it');
+      if (holder === undefined) throw new Fault(ERROR_CODE.releaseDownloadFailed, 'no peer has it');
       try {
         for await (const chunk of read(holder.aid, offset)) {
           signal.throwIfAborted();
@@ -134,7 +138,7 @@ async function fetchFrom({ read, stateDirectory, offer, holders, note, onFailure
           toldAt = systemClock.mono();
           note(`${formatBytes(offset)} of ${formatBytes(bytes)}`);
         }
-        throw new Fault('RN-AGENT-028', `${holder.name} sent less than it advertised`);
+        throw new Fault(ERROR_CODE.releaseDownloadFailed, `${holder.name} sent less than it advertised`);
       } catch (error) {
         if (!isFault(error) || signal.aborted) throw error;
         failures += 1;
@@ -142,7 +146,7 @@ async function fetchFrom({ read, stateDirectory, offer, holders, note, onFailure
         if (failures >= Math.min(holders.length, REPORTED_FAILURES)) onFailure?.(error.message);
         if (failures >= FETCH_FAILURES_MAX)
           throw new Fault(
-            'RN-AGENT-028',
+            ERROR_CODE.releaseDownloadFailed,
             `${formatBytes(offset)} of ${formatBytes(bytes)} downloaded: ${error.message}`,
             { cause: error },
           );

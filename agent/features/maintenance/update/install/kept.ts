@@ -7,6 +7,7 @@ import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { jsonOf } from '#core/bytes/json.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { ensureDirectory, moveAside, readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
@@ -73,7 +74,7 @@ export function releaseInUse(stateDirectory: string): Dated {
 
 export function streamKept(stateDirectory: string, digest: string, offset: number): AsyncIterable<Uint8Array> {
   if (keptRelease(stateDirectory)?.digest !== digest)
-    throw new Fault('RN-AGENT-028', 'this node now has a different release');
+    throw new Fault(ERROR_CODE.releaseDownloadFailed, 'this node now has a different release');
   return createReadStream(join(stateDirectory, FOLDER, FILE), {
     start: offset,
     highWaterMark: STREAM_LIMITS.chunkBytes,

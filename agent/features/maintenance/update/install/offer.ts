@@ -5,6 +5,7 @@
 import * as z from 'zod';
 import { aid, type JsonOf, name } from '#agent/platform/documents/shared.ts';
 import { fromHex } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { readSignature, type ReleaseKey, signatureFault } from '#core/node/minisign.ts';
 import { RELEASE_BYTES_MAX, SIGNATURE_BYTES_MAX } from '../public/limits.ts';
@@ -91,7 +92,7 @@ export function refuseOlder(release: Dated, inUse: Dated): void {
         : 'it was signed earlier'
       : 'its version is lower';
   throw new Fault(
-    'RN-AGENT-029',
+    ERROR_CODE.releaseOlderThanInstalled,
     `release ${release.version} (${release.build}) is older than ${inUse.version} (${inUse.build}), which is in use: ${how}`,
   );
 }

@@ -64,7 +64,8 @@ export class ReleaseExchange {
       return encodeMessage({ offer: offer?.arch === arch ? offer : null });
     }
     const { digest, offset, bytesMax } = decodeMessage(MESSAGES[method].request, body);
-    if (offer?.digest !== digest) throw new Fault('RN-AGENT-028', 'this node now has a different release');
+    if (offer?.digest !== digest)
+      throw new Fault(ERROR_CODE.releaseDownloadFailed, 'this node now has a different release');
     return encodeMessage({ data: readKept(this.#stateDirectory, offset, bytesMax) });
   }
 

@@ -11,6 +11,7 @@ import { createGunzip } from 'node:zlib';
 import * as z from 'zod';
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { ELF_HEAD_BYTES, processorOf } from '#core/bytes/elf.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import { readPublicKeys, readSignature, SIGNED_HASH, signatureFault } from '#core/node/minisign.ts';
@@ -61,19 +62,22 @@ export async function unpackRelease(
   const { digest, ...vouched } = await checkSignature(source);
   try {
     const written = await copy(source.file, target);
-    if (!bytesEqual(written, digest)) throw new Fault('RN-AGENT-023', `${source.file} was changed while it was read`);
+    if (!bytesEqual(written, digest))
+      throw new Fault(ERROR_CODE.invalidReleaseSignature, `${source.file} was changed while it was read`);
     await checkMachine(source.file, target);
     return { release: await askRelease(target, source.file), ...vouched, digest: hex(digest) };
   } catch (error) {
     await rm(target, { force: true });
     if (isFault(error) || !(error instanceof Error) || !('code' in error)) throw error;
     if (error.code === 'ENOSPC')
-      throw new Fault('RN-MESH-106', `not enough disk space for ${source.file} next to ${target}`, {
+      throw new Fault(ERROR_CODE.diskFull, `not enough disk space for ${source.file} next to ${target}`, {
         cause: error,
         effect: 'Nothing was changed.',
         changedNothing: true,
       });
-    throw new Fault('RN-AGENT-024', `${source.file} cannot be unpacked: ${error.message}`, { cause: error });
+    throw new Fault(ERROR_CODE.releaseForAnotherMachine, `${source.file} cannot be unpacked: ${error.message}`, {
+      cause: error,
+    });
   }
 }
 
@@ -85,27 +89,29 @@ async function checkSignature({
 }: ReleaseSource): Promise<VerifiedSignature & { readonly digest: Uint8Array }> {
   const keyText = trustedKeyText(keyFile);
   const keys = readPublicKeys(keyText);
-  if (keys.length === 0) throw new Fault('RN-AGENT-026', `${keyFile} contains no minisign key`);
+  if (keys.length === 0) throw new Fault(ERROR_CODE.noReleaseSigningKey, `${keyFile} contains no minisign key`);
   const signature = readSignature(signatureText(signatureFile));
-  if (typeof signature === 'string') throw new Fault('RN-AGENT-023', `${signatureFile}: ${signature}`);
+  if (typeof signature === 'string')
+    throw new Fault(ERROR_CODE.invalidReleaseSignature, `${signatureFile}: ${signature}`);
   const hash = createHash(SIGNED_HASH);
   try {
     await pipeline(reading(file), limited(file), hash);
   } catch (error) {
     if (isFault(error) || !(error instanceof Error)) throw error;
-    throw new Fault('RN-AGENT-024', `${file} cannot be read: ${error.message}`, { cause: error });
+    throw new Fault(ERROR_CODE.releaseForAnotherMachine, `${file} cannot be read: ${error.message}`, { cause: error });
   }
   const digest: unknown = hash.read();
   if (!(digest instanceof Uint8Array)) throw new TypeError('a hash has no digest');
   const fault = signatureFault(keys, signature, digest);
-  if (fault !== undefined) throw new Fault('RN-AGENT-023', `the signature of ${basename(file)} is invalid: ${fault}`);
+  if (fault !== undefined)
+    throw new Fault(ERROR_CODE.invalidReleaseSignature, `the signature of ${basename(file)} is invalid: ${fault}`);
   return { digest, comment: signature.comment, keys: keyText };
 }
 
 function signatureText(path: string): string {
   const file = readTextFile(path, SIGNATURE_BYTES_MAX);
   if (file.kind === 'text') return file.text;
-  throw new Fault('RN-AGENT-023', `${path} cannot be used: ${file.why}`);
+  throw new Fault(ERROR_CODE.invalidReleaseSignature, `${path} cannot be used: ${file.why}`);
 }
 
 /** Copies the file durably, decompressing it if necessary. Returns the digest of the bytes read. */
@@ -136,7 +142,7 @@ function limited(file: string): Transform {
       if (bytes > RELEASE_BYTES_MAX)
         done(
           new Fault(
-            'RN-AGENT-024',
+            ERROR_CODE.releaseForAnotherMachine,
             `${file} is larger than ${formatBytes(RELEASE_BYTES_MAX)}, the limit for a release`,
           ),
         );
@@ -151,9 +157,12 @@ async function isGzip(file: string): Promise<boolean> {
 
 async function checkMachine(file: string, executable: string): Promise<void> {
   const machine = processorOf(await firstBytes(executable, ELF_HEAD_BYTES));
-  if (machine === undefined) throw new Fault('RN-AGENT-024', `${file} is not a Linux executable`);
+  if (machine === undefined) throw new Fault(ERROR_CODE.releaseForAnotherMachine, `${file} is not a Linux executable`);
   if (machine !== process.arch)
-    throw new Fault('RN-AGENT-024', `${file} is for ${machine}, and this machine is ${process.arch}`);
+    throw new Fault(
+      ERROR_CODE.releaseForAnotherMachine,
+      `${file} is for ${machine}, and this machine is ${process.arch}`,
+    );
 }
 
 async function firstBytes(path: string, count: number): Promise<Buffer> {
@@ -188,7 +197,7 @@ async function askVersion(executable: string, file: string): Promise<z.infer<typ
     answer = JSON.parse(stdout);
   } catch (error) {
     throw new Fault(
-      'RN-AGENT-024',
+      ERROR_CODE.releaseForAnotherMachine,
       `${file} does not run on this machine: ${error instanceof Error ? (error.message.split('\n')[1] ?? error.message) : ''}`,
       {
         cause: error,
@@ -196,6 +205,6 @@ async function askVersion(executable: string, file: string): Promise<z.infer<typ
     );
   }
   const read = versionSchema.safeParse(answer);
-  if (!read.success) throw new Fault('RN-AGENT-024', `${file} is not a roboNet agent`);
+  if (!read.success) throw new Fault(ERROR_CODE.releaseForAnotherMachine, `${file} is not a roboNet agent`);
   return read.data;
 }

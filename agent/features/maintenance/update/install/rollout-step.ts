@@ -1,5 +1,6 @@
 /** This node's step in a rollout: downloads the release, restarts with it, and reports only after the trial. */
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
@@ -30,7 +31,7 @@ export async function beginRolloutStep(
   args: Uint8Array,
 ): Promise<void> {
   const wanted = readPushArgs(args);
-  if (wanted === undefined) throw new Fault('RN-AGENT-028', 'the request names no release');
+  if (wanted === undefined) throw new Fault(ERROR_CODE.releaseDownloadFailed, 'the request names no release');
   if (wanted.build === buildIdentity.build) return;
   executable.checkReplaceable();
   const offers = (await releases.offers(process.arch)).filter(
@@ -38,13 +39,16 @@ export async function beginRolloutStep(
   );
   const [first] = offers;
   if (first === undefined)
-    throw new Fault('RN-AGENT-028', `no peer has release ${wanted.version} (${wanted.build}) for ${process.arch}`);
+    throw new Fault(
+      ERROR_CODE.releaseDownloadFailed,
+      `no peer has release ${wanted.version} (${wanted.build}) for ${process.arch}`,
+    );
   const inUse = releaseInUse(stateDirectory);
   const candidates = worthFetching(inUse, offers, trustedKeys());
   if (candidates.length === 0) {
     refuseOlder({ ...first.offer, signedAt: signedAt(first.offer.signature) }, inUse);
     throw new Fault(
-      'RN-AGENT-028',
+      ERROR_CODE.releaseDownloadFailed,
       `the peers' copy of release ${wanted.version} (${wanted.build}) is not signed by a trusted key`,
     );
   }
@@ -64,7 +68,7 @@ export async function finishRolloutStep(
 ): Promise<void> {
   while (hasPendingUpdate(stateDirectory)) await systemClock.sleep(SECOND / 2);
   if (readPushArgs(args)?.build !== buildIdentity.build)
-    throw new Fault('RN-AGENT-025', whyNotInstalled(node, stateDirectory));
+    throw new Fault(ERROR_CODE.releaseRolledBack, whyNotInstalled(node, stateDirectory));
 }
 
 export function whyNotInstalled(node: MeshNode, stateDirectory: string): string {

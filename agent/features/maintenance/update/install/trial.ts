@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
@@ -94,7 +95,7 @@ export function settleUpdate(parts: TrialParts): () => void {
           `${textOf(readWholeFile(trialPath, SIGNATURE_BYTES_MAX) ?? new Uint8Array(0)) ?? ''}bad: ${verdict.bad}\n`,
         ),
       );
-      onFatal(new Fault('RN-AGENT-025', `rolling back release ${named(trial.to)}: ${verdict.bad}`));
+      onFatal(new Fault(ERROR_CODE.releaseRolledBack, `rolling back release ${named(trial.to)}: ${verdict.bad}`));
     })
     .unref();
   return () => {

@@ -1,6 +1,7 @@
 /** The release keys that this machine trusts (docs/reference/releases.md#keys). */
 import { join } from 'node:path';
 import { CONFIG_DIRECTORY } from '#agent/platform/host/paths.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { readPublicKeys, type ReleaseKey } from '#core/node/minisign.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
@@ -35,7 +36,7 @@ export function trustedKeyText(file = RELEASE_KEY_PATH): string {
   const read = readTextFile(file, SIGNATURE_BYTES_MAX);
   if (read.kind === 'text') return builtIn === undefined ? read.text : combineKeys(read.text, builtIn);
   if (read.missing && builtIn !== undefined) return combineKeys(undefined, builtIn);
-  throw new Fault('RN-AGENT-026', `${file} cannot be used: ${read.why}`);
+  throw new Fault(ERROR_CODE.noReleaseSigningKey, `${file} cannot be used: ${read.why}`);
 }
 
 export function trustedKeys(file?: string): readonly ReleaseKey[] {

@@ -44,13 +44,13 @@ export async function installRelease({
 }: Installing): Promise<void> {
   const trial = join(STATE_DIRECTORY, TRIAL_NAME);
   if (existsSync(trial))
-    throw new Fault('RN-AGENT-027', 'the previous update is still being checked', {
+    throw new Fault(ERROR_CODE.cannotSelfUpdate, 'the previous update is still being checked', {
       next: 'Wait two minutes, then check `robonet events`.',
       retry: 'later',
     });
   const before = await statusOf(client, signal);
   if (before !== undefined && !(await isServiceRunning()))
-    throw new Fault('RN-AGENT-027', 'the agent was started manually, so nothing would start the new one', {
+    throw new Fault(ERROR_CODE.cannotSelfUpdate, 'the agent was started manually, so nothing would start the new one', {
       next: 'Stop it and run `robonet agent install` first.',
     });
   if (before !== undefined) await ownTurn(client, before, signal, note);
@@ -70,7 +70,9 @@ export async function installRelease({
   const now = await answering(client, signal);
   if (now.agent.build === to.build) return;
   const told = (await client.call('events', { limit: 50 }, { signal })).find(({ code }) => code === 'UPDATE_RETURNED');
-  throw new Fault('RN-AGENT-025', told?.text ?? `release ${to.version} (${to.build}) did not run`, { cause: failure });
+  throw new Fault(ERROR_CODE.releaseRolledBack, told?.text ?? `release ${to.version} (${to.build}) did not run`, {
+    cause: failure,
+  });
 }
 
 /** Refuses an executable that could not read the log of the running agent's mesh. */
@@ -79,7 +81,7 @@ export async function refuseIncompatible(executable: string, client: AgentClient
   const supported = await meshVersionOf(executable);
   if (supported < needed)
     throw new Fault(
-      'RN-AGENT-027',
+      ERROR_CODE.cannotSelfUpdate,
       `that release supports mesh version ${supported}, and this mesh is at version ${needed}`,
       {
         next: 'Keep this release or install a newer one. A finalized upgrade cannot be rolled back.',

@@ -2,6 +2,7 @@
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { jsonOf } from '#core/bytes/json.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { limitSize } from '#core/node/download.ts';
@@ -34,10 +35,14 @@ export async function checkArchive(archive: Bytes, title: string): Promise<void>
     if (damaged !== undefined) throw new Error(`its ${damaged.file} is missing or altered`);
   } catch (error) {
     if (isFault(error)) throw error;
-    throw new Fault('RN-AGENT-024', `${title} is damaged, or is not a release's archive: ${messageOf(error)}`, {
-      cause: error,
-      next: `Download ${ARCHIVE_NAME} again, and use it as it is.`,
-    });
+    throw new Fault(
+      ERROR_CODE.releaseForAnotherMachine,
+      `${title} is damaged, or is not a release's archive: ${messageOf(error)}`,
+      {
+        cause: error,
+        next: `Download ${ARCHIVE_NAME} again, and use it as it is.`,
+      },
+    );
   }
 }
 

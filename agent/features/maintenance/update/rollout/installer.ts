@@ -123,12 +123,12 @@ export class Installer {
       // The rollout may have been cancelled or stopped during the download.
       this.#ownTurn(state.rollout);
       if (readRecords(this.#platform.store).turns.some(hasFailed))
-        throw new Fault('RN-AGENT-028', 'the release has failed on another node');
+        throw new Fault(ERROR_CODE.releaseDownloadFailed, 'the release has failed on another node');
       if (!quorumSurvives(members.self(), members.list()))
-        throw new Fault('RN-AGENT-028', 'the mesh needs this node while another is offline');
+        throw new Fault(ERROR_CODE.releaseDownloadFailed, 'the mesh needs this node while another is offline');
       // Its trial would not show whether the release can reach the mesh.
       if (isRemote(members.self()) && expectedOf(node.status()) !== 'peers')
-        throw new Fault('RN-AGENT-028', 'it waits for its link');
+        throw new Fault(ERROR_CODE.releaseDownloadFailed, 'it waits for its link');
       signal.throwIfAborted();
       this.#isExiting = true;
       this.#save({ ...state, phase: 'restarting', detail: '', before });
@@ -146,7 +146,10 @@ export class Installer {
       this.#retry = { at: clock.mono() + delayMs, delayMs: nextBackoffMs(delayMs, 6 * HOUR) };
       if (this.#state?.rollout === state.rollout)
         this.#save({ ...state, phase: isFinal ? 'skipped' : 'downloading', detail: messageOf(error) });
-      throw new Fault('RN-AGENT-027', messageOf(error), { cause: error, next: 'See `robonet update status`.' });
+      throw new Fault(ERROR_CODE.cannotSelfUpdate, messageOf(error), {
+        cause: error,
+        next: 'See `robonet update status`.',
+      });
     }
   }
 
@@ -157,14 +160,15 @@ export class Installer {
     const postponement = await (await platform.use('holds')).check(platform.members.self().aid, interruption, signal);
     if (postponement === null) return;
     this.#retry.delayMs = RETRY_MS_MIN;
-    throw new Fault('RN-AGENT-028', `it waits for ${postponement.text}`);
+    throw new Fault(ERROR_CODE.releaseDownloadFailed, `it waits for ${postponement.text}`);
   }
 
   #ownTurn(id: string): Rollout {
     const { rollout, turns } = readRecords(this.#platform.store);
     const { aid } = this.#platform.members.self();
     const isOwnTurn = turns.some((turn) => turn.node === aid && isActive(turn));
-    if (rollout?.id !== id || !isOwnTurn) throw new Fault('RN-AGENT-028', 'no approved rollout has reached this node');
+    if (rollout?.id !== id || !isOwnTurn)
+      throw new Fault(ERROR_CODE.releaseDownloadFailed, 'no approved rollout has reached this node');
     return rollout;
   }
 
@@ -173,7 +177,10 @@ export class Installer {
     const keys = trustedKeys();
     const offer = offerFor(verifyManifest(rollout, keys), process.arch, keys);
     if (offer?.version !== rollout.version)
-      throw new Fault('RN-AGENT-024', `the manifest has no signed agent ${rollout.version} for ${process.arch}`);
+      throw new Fault(
+        ERROR_CODE.releaseForAnotherMachine,
+        `the manifest has no signed agent ${rollout.version} for ${process.arch}`,
+      );
     return offer;
   }
 

@@ -5,6 +5,7 @@
 import * as z from 'zod';
 import { nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
 import type { OperationSteps } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { HOUR } from '#core/time/time.ts';
 import type { Installation } from '../public/schemas.ts';
@@ -33,7 +34,7 @@ export const installSteps: OperationSteps<Input, Installation | undefined, 'adva
     if (state === undefined || state.phase === 'done') return { kind: 'done' };
     if (state.phase === 'downloading') return { kind: 'step', step: 'advance', text: 'downloading the release' };
     if (state.phase === 'restarting') return { kind: 'step', step: 'advance', text: 'checking the new agent' };
-    return { kind: 'stop', fault: new Fault('RN-AGENT-025', state.detail) };
+    return { kind: 'stop', fault: new Fault(ERROR_CODE.releaseRolledBack, state.detail) };
   },
   perform: async (_step, { platform, signal }) => (await platform.use('update')).advance(signal),
   onCancel: async (_input, platform) => (await platform.use('update')).cancel(),

@@ -1,4 +1,5 @@
 import type { Platform } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { keptRelease, streamKept } from '../install/kept.ts';
 import { trustedKeys } from '../install/trusted-keys.ts';
@@ -33,6 +34,9 @@ async function* fromSource(
 ): AsyncIterable<Uint8Array> {
   const { manifest } = await readManifest(reading);
   if (!manifest.includes(digest))
-    throw new Fault('RN-AGENT-028', `${describeSource(reading.source)} no longer has this release; start a new update`);
+    throw new Fault(
+      ERROR_CODE.releaseDownloadFailed,
+      `${describeSource(reading.source)} no longer has this release; start a new update`,
+    );
   yield* readFile(reading, file, offset, bytes);
 }

@@ -10,6 +10,7 @@ import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isTransient } from '#agent/platform/operations/rules.ts';
 import { isOftenAway } from '#agent/platform/peers/absence.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
@@ -61,7 +62,7 @@ export const releaseRollout: ApprovedRollout<Input> = {
       withdraw: (node) => save(turns.filter((turn) => turn.node !== node || turn.phase !== 'downloading')),
       faultOf: ({ at }) => {
         const failed = turns.find(({ phase }) => phase === 'failed');
-        return new Fault('RN-AGENT-025', describeStop(rollout.version, listOf(at), failed?.detail));
+        return new Fault(ERROR_CODE.releaseRolledBack, describeStop(rollout.version, listOf(at), failed?.detail));
       },
     };
   },

@@ -3,6 +3,7 @@ import { nextAfter } from '#agent/features/work/workflows/public/timing.ts';
 import type { Api, ApiContext, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Write } from '#mesh/store/types.ts';
@@ -30,9 +31,13 @@ export async function requestRollout(
   const { rollout, manifest } = await draftRollout({ api, source, signal });
   const { version, build } = manifest;
   if ((input.build ?? build) !== build)
-    throw new Fault('RN-AGENT-024', `the release has changed to ${version} (${build}) since it was confirmed`, {
-      next: 'Confirm it again.',
-    });
+    throw new Fault(
+      ERROR_CODE.releaseForAnotherMachine,
+      `the release has changed to ${version} (${build}) since it was confirmed`,
+      {
+        next: 'Confirm it again.',
+      },
+    );
   const nodes = platform.members.list().flatMap((node) => (isOutdated(node, version) ? node.name : []));
   if (nodes.length === 0)
     return { version, build, nodes, description: `do nothing: all nodes run roboNet ${version}`, request: null };
@@ -71,7 +76,7 @@ async function ask({ store }: Platform, by: Principal, input: Asking, write: Wri
 export function knownUrl({ store }: Platform): string {
   const url = readRecords(store).channel?.url ?? publisher()?.url;
   if (url !== undefined) return url;
-  throw new Fault('RN-AGENT-008', 'this agent is not from a published release, so it knows no address', {
+  throw new Fault(ERROR_CODE.invalidRequest, 'this agent is not from a published release, so it knows no address', {
     next: 'Give the address of a release folder.',
   });
 }
@@ -80,7 +85,7 @@ function checkSchedule({ cron, timezone }: Channel, now: number): void {
   try {
     if (cron !== null && nextAfter({ cron }, now, timezone) === Infinity) throw new Error('that time never comes');
   } catch (error) {
-    throw new Fault('RN-AGENT-008', `the schedule is invalid: ${messageOf(error)}`, {
+    throw new Fault(ERROR_CODE.invalidRequest, `the schedule is invalid: ${messageOf(error)}`, {
       next: 'Give minute, hour, day, month and weekday, such as "0 5 * * 0".',
     });
   }

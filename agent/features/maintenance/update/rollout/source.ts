@@ -1,6 +1,7 @@
 /** Reads the files of a release from its address, or from an uploaded archive. */
 import { text } from 'node:stream/consumers';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { download, limitSize, PARTIAL_CONTENT } from '#core/node/download.ts';
@@ -37,12 +38,16 @@ export async function* readFile(
         : skip(fromArchive(api.stream('objects.get', { name: source.file }, { signal }), name), offset);
     yield* limitSize(bytes, bytesMax);
   } catch (error) {
-    throw new Fault('RN-AGENT-028', `${name} cannot be read from ${describeSource(source)}: ${messageOf(error)}`, {
-      cause: error,
-      effect: 'Nothing was installed.',
-      changedNothing: true,
-      next: `Check the address, or upload the release's ${ARCHIVE_NAME}.`,
-    });
+    throw new Fault(
+      ERROR_CODE.releaseDownloadFailed,
+      `${name} cannot be read from ${describeSource(source)}: ${messageOf(error)}`,
+      {
+        cause: error,
+        effect: 'Nothing was installed.',
+        changedNothing: true,
+        next: `Check the address, or upload the release's ${ARCHIVE_NAME}.`,
+      },
+    );
   }
 }
 

@@ -1,6 +1,7 @@
 /** Verifies a release's manifest. Every node does so with its own keys. */
 import { createHash } from 'node:crypto';
 import { jsonOf } from '#core/bytes/json.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { readSignature, type ReleaseKey, SIGNED_HASH, signatureFault } from '#core/node/minisign.ts';
 import { compareReleases, type Offer } from '../install/offer.ts';
@@ -21,9 +22,14 @@ export function verifyManifest({ manifest, signatures }: SignedManifest, keys: r
   const digest = createHash(SIGNED_HASH).update(manifest).digest();
   const faults = signatures.split(/^(?=untrusted comment:)/m).map((text) => faultOf(text, digest, keys));
   if (!faults.includes(undefined))
-    throw new Fault('RN-AGENT-023', `the signature of the manifest is invalid: ${faults.join('; ')}`, { next: NEXT });
+    throw new Fault(
+      ERROR_CODE.invalidReleaseSignature,
+      `the signature of the manifest is invalid: ${faults.join('; ')}`,
+      { next: NEXT },
+    );
   const { data } = manifestSchema.safeParse(jsonOf(manifest));
-  if (data === undefined) throw new Fault('RN-AGENT-024', 'that is no manifest of a roboNet release', { next: NEXT });
+  if (data === undefined)
+    throw new Fault(ERROR_CODE.releaseForAnotherMachine, 'that is no manifest of a roboNet release', { next: NEXT });
   return data;
 }
 
@@ -33,7 +39,11 @@ export function verifyManifest({ manifest, signatures }: SignedManifest, keys: r
  */
 export function refuseOlderManifest({ version }: Manifest, running: string): void {
   if (isNewer(running, version))
-    throw new Fault('RN-AGENT-029', `release ${version} is older than ${running}, which is in use`, { next: NEXT });
+    throw new Fault(
+      ERROR_CODE.releaseOlderThanInstalled,
+      `release ${version} is older than ${running}, which is in use`,
+      { next: NEXT },
+    );
 }
 
 /**

@@ -4,6 +4,7 @@ import { findNode } from '#agent/cli/find-node.ts';
 import { requireQuorum } from '#agent/features/cluster/approvals/public/quorum.ts';
 import { defineChange } from '#agent/platform/changes/change.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { versionRefusal } from '#mesh/ledger/entry-versions.ts';
@@ -56,7 +57,7 @@ export const releaseNodeHere = defineChange({
 });
 
 export function requireStore({ mesh }: Pick<StatusView, 'mesh'>, action: string): void {
-  if (mesh === null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
+  if (mesh === null) throw new Fault(ERROR_CODE.notInMesh, 'this node belongs to no mesh');
   const refusal = versionRefusal(mesh.version ?? 1, 2, action);
   if (refusal !== undefined) throw new Fault(refusal.code, refusal.text);
 }

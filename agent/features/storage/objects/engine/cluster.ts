@@ -143,14 +143,15 @@ export class Cluster {
   checkAdmitted(): void {
     const denial = this.denial();
     const isAlone = (): boolean => this.reachable().every(({ id }) => id === this.#env.self);
-    if (denial !== undefined && isAlone()) throw new Fault('RN-MESH-030', denial);
+    if (denial !== undefined && isAlone()) throw new Fault(ERROR_CODE.nodeNotPermitted, denial);
   }
 
   /** Returns the fault for a write that too few nodes can take, with each other node's reason. */
   tooFew(able: readonly string[], needed: number, effect?: string): Fault {
     const missing = this.#env.members().filter(({ id, isGateway }) => !isGateway && !able.includes(id));
     const denial = this.denial();
-    if (denial !== undefined) return new Fault('RN-MESH-030', denial, effect === undefined ? {} : { effect });
+    if (denial !== undefined)
+      return new Fault(ERROR_CODE.nodeNotPermitted, denial, effect === undefined ? {} : { effect });
     const reasons = missing.map(({ id, name, isDraining }) => {
       const { absentSince, report } = this.peer(id);
       if (absentSince !== null || report === undefined) return `${name} is unreachable`;
@@ -160,7 +161,7 @@ export class Cluster {
     // Not even a single copy can be stored, so --accept-risk would not help.
     const next =
       'Check the nodes with `robonet store status`. If they are full, it lists what `robonet store prune` can free; or add a node or a disk.';
-    return new Fault(errors['RN-OBJECT-002'], message, {
+    return new Fault(errors.tooFewStorageNodes, message, {
       ...(effect !== undefined && { effect }),
       ...(able.length === 0 && { next }),
     });

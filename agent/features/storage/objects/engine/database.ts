@@ -106,7 +106,7 @@ export class Database {
     } catch (error) {
       this.failedAt = this.#env.elapsed();
       const fault = new Fault(
-        errors['RN-OBJECT-007'],
+        errors.fileStoreDiskUnwritable,
         `the store's index on ${this.#env.disk.description} cannot be written: ${messageOf(error)}`,
         {
           cause: error,

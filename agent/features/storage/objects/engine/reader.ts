@@ -1,4 +1,5 @@
 /** Reads versions and chunks from whichever node has an intact copy. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { releaseBlock } from '#core/node/block-pool.ts';
 import type { Context } from './context.ts';
@@ -26,7 +27,7 @@ export class Reader {
     const bodyOf = (record: SealedRecord | undefined): Uint8Array | undefined =>
       record?.purged === false ? record.body : record?.hidden;
     const own = bodyOf(log.read(id));
-    if (own === undefined) throw new Fault(errors['RN-OBJECT-001'], `this version of "${name}" has been purged`);
+    if (own === undefined) throw new Fault(errors.storedFileNotFound, `this version of "${name}" has been purged`);
     const local = keys.openRecord({ id, purged: false, body: own });
     if (local !== undefined) return local;
     for (const node of cluster.reachable()) {
@@ -105,10 +106,10 @@ export class Reader {
   unavailable(name: string): Fault {
     const { env, cluster } = this.#context;
     const denial = cluster.denial();
-    if (denial !== undefined) return new Fault('RN-MESH-030', denial);
+    if (denial !== undefined) return new Fault(ERROR_CODE.nodeNotPermitted, denial);
     const offline = env.members().filter(({ id }) => cluster.peer(id).absentSince !== null);
     const hint = offline.length === 0 ? '' : `; unreachable: ${offline.map((node) => node.name).join(', ')}`;
-    return new Fault(errors['RN-OBJECT-003'], `a part of "${name}" has no intact copy on the reachable nodes${hint}`);
+    return new Fault(errors.noIntactCopy, `a part of "${name}" has no intact copy on the reachable nodes${hint}`);
   }
 
   /** Asks the likely holders in turn, without waiting long for one that is silent. */

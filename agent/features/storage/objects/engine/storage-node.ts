@@ -343,10 +343,10 @@ export class StorageNode {
     list: ({ digest }) => ({ value: this.freeLists.read(digest) }),
     push: async ({ records, key, proof }, from) => {
       if (key !== undefined && this.#log.keys !== undefined && this.#log.keys.get(key) === undefined)
-        throw new Fault(errors['RN-OBJECT-004'], 'this node does not have the newest key yet');
+        throw new Fault(errors.fileStoreKeyMissing, 'this node does not have the newest key yet');
       // Ids are predictable, so a forged tombstone can precede its record. The write must then not count this node.
       if (records.some(({ id, purged }) => !purged && this.#log.stateOf(id) === 'purged'))
-        throw new Fault(errors['RN-OBJECT-001'], 'this version was purged before it arrived');
+        throw new Fault(errors.storedFileNotFound, 'this version was purged before it arrived');
       const operator =
         proof === undefined
           ? undefined

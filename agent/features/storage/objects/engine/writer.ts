@@ -215,7 +215,7 @@ export class Writer {
     const { env, keys, catalog, cluster, database, log } = this.#context;
     if (Buffer.byteLength(Object.entries(metadata).flat().join('')) > LIMITS.metadataBytesMax)
       throw new Fault(
-        errors['RN-OBJECT-005'],
+        errors.invalidFileStoreRequest,
         `the metadata of "${name}" has more than ${LIMITS.metadataBytesMax} bytes`,
       );
     const needed = await this.#admit(kind, acceptRisk);
@@ -261,7 +261,7 @@ export class Writer {
     const { env, cluster, replicator } = this.#context;
     const needed = cluster.copiesNeeded(acceptRisk);
     if (cluster.peer(env.self).report?.state === 'read-only')
-      throw new Fault(errors['RN-OBJECT-007'], `${env.disk.description} is read-only`);
+      throw new Fault(errors.fileStoreDiskUnwritable, `${env.disk.description} is read-only`);
     if (cluster[kind]().length >= needed) return needed;
     await replicator.pullAll();
     const able = cluster[kind]().map(({ id }) => id);
@@ -341,7 +341,11 @@ export class Writer {
 
 function checkSize(bytes: number, chunks: number): void {
   if (bytes > LIMITS.objectBytesMax || chunks > LIMITS.chunksMax)
-    throw new Fault(errors['RN-OBJECT-005'], `an object can have at most ${formatBytes(LIMITS.objectBytesMax)}`, {
-      next: 'Split the file.',
-    });
+    throw new Fault(
+      errors.invalidFileStoreRequest,
+      `an object can have at most ${formatBytes(LIMITS.objectBytesMax)}`,
+      {
+        next: 'Split the file.',
+      },
+    );
 }

@@ -5,6 +5,7 @@ import { formatLocal } from '#agent/cli/moment.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -51,7 +52,7 @@ export async function stateAt(client: AgentClient, name: string, time: number, c
   if (objects.length === 0) {
     const why = own.whyUnknown ?? (unknown[0] && `${unknown[0].name}: ${unknown[0].error}`);
     const what = `the store has no version of "${name}" from ${formatLocal(time).slice(0, 19)}`;
-    throw new Fault(errors['RN-OBJECT-001'], why === undefined ? what : `${what} (${why})`, {
+    throw new Fault(errors.storedFileNotFound, why === undefined ? what : `${what} (${why})`, {
       next: 'Choose a later time. Versions that have expired may be in a backup: `robonet backup restore --from FOLDER --as-of TIME`.',
     });
   }
@@ -147,7 +148,7 @@ async function forEachChanged(
   const client = clientFor(invocation);
   const name = invocation.argument(0);
   if (name === undefined || name === '')
-    throw new Fault('RN-CLI-001', 'say what to restore', { next: 'Name an object or a folder.' });
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'say what to restore', { next: 'Name an object or a folder.' });
   const { objects, history, unknown } = await stateAt(client, name, time, context);
   const isCurrent = (object: ObjectInfo): boolean => {
     const [latest] = history.get(object.name) ?? [];

@@ -1,9 +1,11 @@
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 import { defineErrors, Fault } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-OBJECT-001': {
+  storedFileNotFound: {
+    code: ERROR_CODE.storedFileNotFound,
     title: 'the object does not exist',
     why: 'Nothing was stored under this name, or it was deleted. Names are case-sensitive.',
     ...NOTHING_CHANGED,
@@ -11,7 +13,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
-  'RN-OBJECT-002': {
+  tooFewStorageNodes: {
+    code: 'RN-OBJECT-002',
     title: 'too few nodes can store the object',
     why: 'A write needs two nodes that are reachable and have room, or one in a mesh of one.',
     effect: 'Nothing was stored. Earlier versions are unchanged.',
@@ -20,7 +23,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.tryAgain,
   },
-  'RN-OBJECT-003': {
+  noIntactCopy: {
+    code: ERROR_CODE.noIntactCopy,
     title: 'no intact copy is reachable',
     why: 'Every node that holds a part of the object is offline or has a damaged copy.',
     effect: 'The read stopped. No wrong data was returned.',
@@ -28,7 +32,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.tryAgain,
   },
-  'RN-OBJECT-004': {
+  fileStoreKeyMissing: {
+    code: 'RN-OBJECT-004',
     title: 'this node does not have the store key',
     why: 'Only members that may start work get the key. The others hold encrypted data that they cannot read.',
     ...NOTHING_CHANGED,
@@ -36,7 +41,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.notPermitted,
   },
-  'RN-OBJECT-005': {
+  invalidFileStoreRequest: {
+    code: ERROR_CODE.invalidFileStoreRequest,
     title: 'the request is not valid',
     why: 'A name, size, range or part is outside what the store accepts.',
     ...NOTHING_CHANGED,
@@ -44,7 +50,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-OBJECT-006': {
+  localFileUnusable: {
+    code: ERROR_CODE.localFileUnusable,
     title: 'a local file cannot be used',
     why: 'The command reads and writes files as the user who runs it.',
     effect: 'That file was not transferred. Files that were finished before are complete.',
@@ -52,7 +59,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
-  'RN-OBJECT-007': {
+  fileStoreDiskUnwritable: {
+    code: 'RN-OBJECT-007',
     title: "this node's disk cannot be written",
     why: 'Every node keeps an index of all objects. Without it, the node would serve outdated listings.',
     effect: 'Data on the other nodes is not affected.',
@@ -60,7 +68,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.unavailable,
   },
-  'RN-OBJECT-009': {
+  fileStoreIndexIncomplete: {
+    code: 'RN-OBJECT-009',
     title: "this node's index of the store is incomplete",
     why: 'The index was lost or damaged, or the node is new. Until it has all records again, a listing would leave objects out.',
     effect: 'Nothing was changed, and this node deletes no data meanwhile.',
@@ -69,7 +78,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.tryAgain,
   },
-  'RN-OBJECT-010': {
+  fileStoreDiskMissing: {
+    code: ERROR_CODE.fileStoreDiskMissing,
     title: "the store's disk is missing",
     why: 'The disk that held the store on this node is not mounted. The node does not write to its system disk instead.',
     effect: 'Nothing was changed. The other nodes keep working.',
@@ -78,7 +88,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.unavailable,
   },
-  'RN-OBJECT-011': {
+  dataMoveRefused: {
+    code: 'RN-OBJECT-011',
     title: 'the node cannot move its data to this disk',
     why: 'A data disk must be mounted, writable for the agent, and have room for what this node holds.',
     effect: '`robonet store disk` shows where the data is.',
@@ -86,7 +97,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
-  'RN-OBJECT-008': {
+  fileStoreBackupUnusable: {
+    code: ERROR_CODE.fileStoreBackupUnusable,
     title: 'the backup or recovery key cannot be used',
     why: 'A backup is encrypted with the key of the store that it was made from.',
     ...NOTHING_CHANGED,
@@ -97,9 +109,9 @@ export const errors = defineErrors({
 });
 
 export function notFound(name: string, version?: string): Fault {
-  if (version === undefined) return new Fault(errors['RN-OBJECT-001'], `there is no object "${name}"`);
+  if (version === undefined) return new Fault(errors.storedFileNotFound, `there is no object "${name}"`);
   return new Fault(
-    errors['RN-OBJECT-001'],
+    errors.storedFileNotFound,
     `"${name}" has no content with version ${version}; if that was pruned, purged or has expired, a backup may have it`,
     {
       next: 'List its versions with `robonet store versions NAME`, or run `robonet backup restore --files NAME --from FOLDER --as-of TIME`.',

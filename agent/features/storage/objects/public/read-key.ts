@@ -12,7 +12,7 @@ export function readKey(path: string): string {
 
 export function readText(path: string): string {
   const file = readTextFile(path, KEY_FILE_BYTES_MAX);
-  if (file.kind === 'problem') throw new Fault(errors['RN-OBJECT-008'], `cannot read ${path}: ${file.why}`);
+  if (file.kind === 'problem') throw new Fault(errors.fileStoreBackupUnusable, `cannot read ${path}: ${file.why}`);
   return file.text;
 }
 
@@ -34,12 +34,15 @@ export function parseKey(text: string, source: string): string {
   const wrongAt = secret.search(/[^0-9a-f]/);
   const isSimilar = secret.replaceAll(/[^0-9a-f]/g, '').length > Math.max(KEY_DIGITS / 2, secret.length - 8);
   if (!isSimilar)
-    throw new Fault(errors['RN-OBJECT-008'], `${source} does not hold a recovery key, which has 64 hexadecimal digits`);
+    throw new Fault(
+      errors.fileStoreBackupUnusable,
+      `${source} does not hold a recovery key, which has 64 hexadecimal digits`,
+    );
   const what =
     wrongAt < 0
       ? `it has ${secret.length} instead of 64 hexadecimal digits`
       : `group ${Math.floor(wrongAt / 8) + 1} has a character other than 0-9 and a-f`;
-  throw new Fault(errors['RN-OBJECT-008'], `${source} has a typing error: ${what}`, {
+  throw new Fault(errors.fileStoreBackupUnusable, `${source} has a typing error: ${what}`, {
     next: 'Compare it with the printed key.',
   });
 }

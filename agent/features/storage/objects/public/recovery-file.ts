@@ -86,7 +86,7 @@ export function ownRecoveryFile(storeKey: string, env: Environment): RecoveryFil
     if (!existsSync(path)) return { storeKey, secretsKeys: [], targets: {} };
     const file = readRecoveryFile(path);
     if (file.storeKey === storeKey) return file;
-    throw new Fault(errors['RN-OBJECT-008'], `${path} is damaged`, { next: 'Replace it with your copy.' });
+    throw new Fault(errors.fileStoreBackupUnusable, `${path} is damaged`, { next: 'Replace it with your copy.' });
   });
 }
 

@@ -1,6 +1,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -36,12 +37,17 @@ export async function restore(invocation: Invocation, context: VerbContext): Pro
   const isRecursive = invocation.flag('recursive');
   const input = { version: invocation.text('versionId'), acceptRisk: invocation.flag('acceptRisk') };
   if (typed === undefined)
-    throw new Fault('RN-CLI-001', 'say what to restore', { next: 'Name an object, or a backup with --from FOLDER.' });
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'say what to restore', {
+      next: 'Name an object, or a backup with --from FOLDER.',
+    });
   if (isRecursive && input.version !== undefined)
-    throw new Fault('RN-CLI-001', '--version-id names a version of one object, so it cannot be used with -r');
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      '--version-id names a version of one object, so it cannot be used with -r',
+    );
   const forEachName = async (work: (name: string) => Promise<ObjectInfo>): Promise<TransferReport> => {
     const items = isRecursive ? await goneFrom(client, asFolder(typed), context) : [{ name: typed, size: 0 }];
-    if (items.length === 0) throw new Fault(errors['RN-OBJECT-001'], `there are no deleted objects in "${typed}"`);
+    if (items.length === 0) throw new Fault(errors.storedFileNotFound, `there are no deleted objects in "${typed}"`);
     return transfer(context, items, !isRecursive, ({ name }) => work(name));
   };
   return runLocalChange(

@@ -98,7 +98,7 @@ export function progressLine(bytes: number, total: number, elapsedMs: number): s
 /** Throws if a stored file has no reachable copy. A dry run uses it, because it reads no content. */
 export function requireCopy({ name, copies }: ObjectInfo): void {
   if (copies === 0)
-    throw new Fault(errors['RN-OBJECT-003'], `a part of "${name}" has no intact copy on the reachable nodes`);
+    throw new Fault(errors.noIntactCopy, `a part of "${name}" has no intact copy on the reachable nodes`);
 }
 
 /**
@@ -108,7 +108,7 @@ export function localFault(error: unknown): unknown {
   if (isFault(error) || !(error instanceof Error) || !('syscall' in error)) return error;
   const { path } = error as NodeJS.ErrnoException;
   const cause = /^\w+: ([^,]+)/.exec(error.message)?.[1] ?? messageOf(error);
-  return new Fault(errors['RN-OBJECT-006'], path === undefined ? cause : `${path}: ${cause}`, { cause: error });
+  return new Fault(errors.localFileUnusable, path === undefined ? cause : `${path}: ${cause}`, { cause: error });
 }
 
 export function rethrowLocal(error: unknown): never {

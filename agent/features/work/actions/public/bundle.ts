@@ -8,6 +8,7 @@ import { readdir, realpath, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { unusable } from '#agent/features/work/files/public/command-support.ts';
 import { FILE_LIMITS as LIMITS } from '#agent/features/work/files/public/limits.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 
@@ -39,7 +40,7 @@ export async function writeBundle(sources: readonly Source[], to: string, signal
   const bytes = entries.reduce((sum, { size }) => sum + (size ?? 0), 0);
   if (bytes > LIMITS.fileBytesMax)
     throw new Fault(
-      'RN-FILE-004',
+      ERROR_CODE.localFileInaccessible,
       `the files have ${formatBytes(bytes)}; the limit is ${formatBytes(LIMITS.fileBytesMax)}`,
     );
   async function* chunks(): AsyncGenerator<Uint8Array | string> {
@@ -60,17 +61,19 @@ export async function writeBundle(sources: readonly Source[], to: string, signal
 async function collect({ path, name }: Source, ancestors: readonly string[], entries: Entry[]): Promise<void> {
   if (entries.length >= LIMITS.putEntriesMax)
     throw new Fault(
-      'RN-FILE-004',
+      ERROR_CODE.localFileInaccessible,
       `more than ${String(LIMITS.putEntriesMax)} files and folders; put an archive instead`,
     );
   if (/\p{Cc}/u.test(name))
-    throw new Fault('RN-FILE-004', `${JSON.stringify(path)} has a control character in its name`);
+    throw new Fault(ERROR_CODE.localFileInaccessible, `${JSON.stringify(path)} has a control character in its name`);
   const stats = await stat(path).catch(unusable);
-  if (!stats.isFile() && !stats.isDirectory()) throw new Fault('RN-FILE-004', `${path} is not a regular file`);
+  if (!stats.isFile() && !stats.isDirectory())
+    throw new Fault(ERROR_CODE.localFileInaccessible, `${path} is not a regular file`);
   entries.push({ path, name, mode: stats.mode, size: stats.isFile() ? stats.size : null });
   if (stats.isFile()) return;
   const real = await realpath(path);
-  if (ancestors.includes(real)) throw new Fault('RN-FILE-004', `${path} links to a folder that contains it`);
+  if (ancestors.includes(real))
+    throw new Fault(ERROR_CODE.localFileInaccessible, `${path} links to a folder that contains it`);
   for (const child of (await readdir(path).catch(unusable)).sort())
     await collect({ path: join(path, child), name: `${name}/${child}` }, [...ancestors, real], entries);
 }

@@ -57,10 +57,10 @@ export async function withPlannedPush<Result>(
   const file = await open(from, 'r').catch(unusable);
   try {
     const { size, mode, isFile } = await statsOf(file);
-    if (!isFile) throw new Fault('RN-FILE-004', `${from} is not a regular file`);
+    if (!isFile) throw new Fault(ERROR_CODE.localFileInaccessible, `${from} is not a regular file`);
     if (size > LIMITS.fileBytesMax)
       throw new Fault(
-        'RN-FILE-004',
+        ERROR_CODE.localFileInaccessible,
         `${from} is ${formatBytes(size)}; the limit is ${formatBytes(LIMITS.fileBytesMax)}`,
       );
     const digest = await digestOf(file.createReadStream({ start: 0, autoClose: false }));
@@ -76,7 +76,7 @@ export async function withPlannedPush<Result>(
     const plan = await preview(client, request, context)
       .catch((error: unknown) => {
         if (unpack !== undefined && isFault(error) && error.message.includes('of another form'))
-          throw new Fault('RN-ACT-001', 'an agent is too old to receive folders', {
+          throw new Fault(ERROR_CODE.commandUnsupportedByNode, 'an agent is too old to receive folders', {
             cause: error,
             next: 'Run `robonet update --everywhere`.',
           });
@@ -110,7 +110,7 @@ function rethrowWithNextStep(error: unknown): never {
   else if (error.message.includes('the real path is')) next = 'Use the real path in the target.';
   else if (/ is (?:no file|not a folder|not an absolute path)/.test(error.message))
     next = 'Choose another target path.';
-  throw new Fault('RN-ACT-001', error.message, { next, cause: error });
+  throw new Fault(ERROR_CODE.commandUnsupportedByNode, error.message, { next, cause: error });
 }
 
 /** Uploads the file, skipping the bytes the node already has. */
@@ -129,7 +129,8 @@ async function bring(
         buffer: Buffer.allocUnsafe(Math.min(BUFFER_BYTES, size - offset)),
         position: offset,
       });
-      if (bytesRead === 0) throw new Fault('RN-FILE-003', 'the local file was truncated during the upload');
+      if (bytesRead === 0)
+        throw new Fault(ERROR_CODE.fileTransferFailed, 'the local file was truncated during the upload');
       yield buffer.subarray(0, bytesRead);
       offset += bytesRead;
       retry.progressed();

@@ -1,6 +1,7 @@
 /** Helpers that `robonet file get` and `robonet file put` share. */
 import { normalize } from 'node:path/posix';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
@@ -13,7 +14,7 @@ export function placeOf(text = ''): { readonly node: string | null; readonly pat
   const [, node, path] = /^([^/:]+):(\/.*)$/.exec(text) ?? [];
   if (node !== undefined && path !== undefined) return { node, path: normalize(path) };
   if (text.startsWith('/')) return { node: null, path: normalize(text) };
-  throw new Fault('RN-CLI-001', `'${text}' is not NODE:/ABSOLUTE/PATH`, {
+  throw new Fault(ERROR_CODE.invalidCommandLine, `'${text}' is not NODE:/ABSOLUTE/PATH`, {
     next: 'There is no login user on the node, so give an absolute path, such as attic:/home/pi/notes.txt.',
   });
 }
@@ -30,5 +31,5 @@ export function progress({ output }: VerbContext, before = ''): (done: number, a
 
 export function unusable(error: unknown): never {
   const path = error instanceof Error && 'path' in error ? `${String(error.path)}: ` : '';
-  throw new Fault('RN-FILE-004', `${path}${fileTrouble(error)}`, { cause: error });
+  throw new Fault(ERROR_CODE.localFileInaccessible, `${path}${fileTrouble(error)}`, { cause: error });
 }

@@ -54,7 +54,10 @@ export async function save(
       tell(received, size);
     }
     if (received !== size)
-      throw new Fault('RN-FILE-003', `${node} sent ${String(received)} bytes of ${path} instead of ${String(size)}`);
+      throw new Fault(
+        ERROR_CODE.fileTransferFailed,
+        `${node} sent ${String(received)} bytes of ${path} instead of ${String(size)}`,
+      );
   };
   if (to === '-') {
     let hasWritten = false;
@@ -64,7 +67,9 @@ export async function save(
       return output.drained(signal);
     }).catch((error: unknown) => {
       const isCutOff = hasWritten && isFault(error, ERROR_CODE.fileTransferFailed);
-      throw isCutOff ? new Fault('RN-FILE-003', error.message, { effect: 'The output is incomplete.' }) : error;
+      throw isCutOff
+        ? new Fault(ERROR_CODE.fileTransferFailed, error.message, { effect: 'The output is incomplete.' })
+        : error;
     });
     return { to, size };
   }

@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import { type Stats, writeFileSync } from 'node:fs';
 import { type FileHandle, lstat, open, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { ignoreUnsupported } from '#core/node/local-path.ts';
 import { HAS_LOCKS, waitForLock } from '#core/node/process-lock.ts';
@@ -37,12 +38,12 @@ export async function writeLocalFile(target: Target, fill: Fill): Promise<void> 
     const { syscall, code } = error as NodeJS.ErrnoException;
     if (syscall === undefined) throw error;
     const why = code === 'EACCES' ? 'this user may not write there' : fileTrouble(error);
-    throw new Fault('RN-FILE-004', `${path}: ${why}`, { cause: error });
+    throw new Fault(ERROR_CODE.localFileInaccessible, `${path}: ${why}`, { cause: error });
   }
 }
 
 export function notRegular(path: string): Fault {
-  return new Fault('RN-FILE-004', `${path} is not a regular file`, {
+  return new Fault(ERROR_CODE.localFileInaccessible, `${path} is not a regular file`, {
     next: 'Choose another path, or - for standard output.',
   });
 }

@@ -1,6 +1,7 @@
 /** Decides whether an interrupted transfer resumes. */
 import { isLinkFailure } from '#agent/platform/calls/resume.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { FILE_LIMITS as LIMITS } from './limits.ts';
 
@@ -17,7 +18,7 @@ export class Retry {
   async after(error: unknown, signal?: AbortSignal): Promise<void> {
     if (!isFault(error) || !isLinkFailure(error) || signal?.aborted === true) throw error;
     if (systemClock.mono() - this.#progressAt > LIMITS.patienceMs)
-      throw new Fault('RN-FILE-003', error.message, { cause: error });
+      throw new Fault(ERROR_CODE.fileTransferFailed, error.message, { cause: error });
     await systemClock.sleep(RETRY_MS);
   }
 

@@ -1,6 +1,7 @@
 /** The changes to the list of strikers. */
 import * as z from 'zod';
 import { defineChange, methodChange, type Plan } from '#agent/platform/changes/change.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
@@ -26,12 +27,9 @@ export const removeStriker = defineChange({
     const { strikers } = await api.call('forge.list', {});
     const [striker, ...others] = strikers.filter((each) => each.name === name && (on ?? each.node) === each.node);
     if (striker === undefined)
-      throw new Fault(
-        errors['RN-FORGE-002'],
-        printable(`there is no striker '${name}' on ${on ?? 'a reachable node'}`),
-      );
+      throw new Fault(errors.unknownModel, printable(`there is no striker '${name}' on ${on ?? 'a reachable node'}`));
     if (others.length > 0)
-      throw new Fault('RN-CLI-001', `several nodes have a striker '${name}'`, {
+      throw new Fault(ERROR_CODE.invalidCommandLine, `several nodes have a striker '${name}'`, {
         next: `Choose one, as in --on ${striker.node}.`,
       });
     await api.call('forge.remove', { node: striker.aid, name, dryRun: true });

@@ -1,10 +1,12 @@
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 const effect = 'No answer was generated.';
 
 export const errors = defineErrors({
-  'RN-FORGE-001': {
+  noStrikerAvailable: {
+    code: ERROR_CODE.noStrikerAvailable,
     title: 'no striker is available',
     why: 'No reachable node serves a language model.',
     effect,
@@ -12,7 +14,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.unavailable,
   },
-  'RN-FORGE-002': {
+  unknownModel: {
+    code: ERROR_CODE.unknownModel,
     title: 'unknown model or striker',
     why: 'Nothing of this name is registered on a reachable node.',
     effect: 'Nothing was changed.',
@@ -21,7 +24,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-FORGE-003': {
+  promptTooLong: {
+    code: ERROR_CODE.promptTooLong,
     title: 'the prompt is too long',
     why: 'It does not fit the context of any suitable striker. Prompts are never truncated.',
     effect,
@@ -29,7 +33,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-FORGE-004': {
+  modelLoading: {
+    code: ERROR_CODE.modelLoading,
     title: 'the model is loading',
     why: 'Its server has not finished loading it.',
     effect,
@@ -37,7 +42,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.tryAgain,
   },
-  'RN-FORGE-005': {
+  modelQueueFull: {
+    code: ERROR_CODE.modelQueueFull,
     title: 'the queue is full',
     why: 'All slots of the suitable strikers are in use, and too many requests wait.',
     effect,
@@ -45,7 +51,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.tryAgain,
   },
-  'RN-FORGE-006': {
+  modelServerFailed: {
+    code: ERROR_CODE.modelServerFailed,
     title: 'the model server failed',
     why: 'It cannot be reached, or its answer broke off.',
     effect: 'Text that was already shown is incomplete.',
@@ -53,7 +60,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.unavailable,
   },
-  'RN-FORGE-007': {
+  invalidModelRequest: {
+    code: ERROR_CODE.invalidModelRequest,
     title: 'the request is not valid',
     why: 'roboNet or the model server refused it.',
     effect,
@@ -61,7 +69,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-FORGE-008': {
+  noPrivateStriker: {
+    code: ERROR_CODE.noPrivateStriker,
     title: 'no striker may receive private prompts',
     why: "Private prompts go only to nodes that have earned trust level T2 or have the owner's permission.",
     effect: 'The prompt was sent nowhere.',
@@ -69,7 +78,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.notPermitted,
   },
-  'RN-FORGE-009': {
+  tokenLimitReached: {
+    code: ERROR_CODE.tokenLimitReached,
     title: 'the daily token limit is reached',
     why: 'The setting forge.daily_tokens limits this user. The day ends at midnight UTC.',
     effect,

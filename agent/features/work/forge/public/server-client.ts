@@ -199,7 +199,9 @@ async function textOf(response: IncomingMessage): Promise<string> {
   for await (const text of response.setEncoding('utf8') as AsyncIterable<string>) {
     all += text;
     if (all.length > LIMITS.responseBytesMax)
-      throw new Fault(errors['RN-FORGE-007'], 'the response is too large', { next: 'Ask for less in one request.' });
+      throw new Fault(errors.invalidModelRequest, 'the response is too large', {
+        next: 'Ask for less in one request.',
+      });
   }
   return all;
 }
@@ -213,11 +215,10 @@ function refusal(status: number, body: string): Error {
       body,
     )
   )
-    return new Fault(errors['RN-FORGE-003'], text);
-  if (status === 503 && /loading/i.test(text))
-    return new Fault(errors['RN-FORGE-004'], 'the server is loading its model');
+    return new Fault(errors.promptTooLong, text);
+  if (status === 503 && /loading/i.test(text)) return new Fault(errors.modelLoading, 'the server is loading its model');
   if (status === 401 || status === 403) return new Error('the server refuses the key; give it with --key-file');
-  return [400, 413, 422, 501].includes(status) ? new Fault(errors['RN-FORGE-007'], text) : new Error(text);
+  return [400, 413, 422, 501].includes(status) ? new Fault(errors.invalidModelRequest, text) : new Error(text);
 }
 
 function asFault(error: unknown, { url }: Server, signal: AbortSignal): Fault {
@@ -228,5 +229,5 @@ function asFault(error: unknown, { url }: Server, signal: AbortSignal): Fault {
     : isMalformed
       ? "the response is not in OpenAI's format"
       : messageOf(error);
-  return new Fault(errors['RN-FORGE-006'], `${url}: ${why}`);
+  return new Fault(errors.modelServerFailed, `${url}: ${why}`);
 }

@@ -21,11 +21,11 @@ export function newPlugin(invocation: Invocation, context: VerbContext): Promise
   const folder = isAbsolute(typed) || typed.startsWith('.') ? typed : `./${typed}`;
   const problem = pluginName.safeParse(name).error?.issues[0]?.message;
   if (problem !== undefined)
-    throw new Fault(errors['RN-PLUGIN-002'], printable(`'${name}' cannot be a plugin's name: ${problem}`), {
+    throw new Fault(errors.invalidPlugin, printable(`'${name}' cannot be a plugin's name: ${problem}`), {
       next: 'Choose another name.',
     });
   if (existsSync(folder))
-    throw new Fault(errors['RN-PLUGIN-002'], `${folder} exists already`, {
+    throw new Fault(errors.invalidPlugin, `${folder} exists already`, {
       effect: 'Nothing was written.',
       changedNothing: true,
       next: 'Choose another name.',
@@ -83,7 +83,7 @@ function writing(folder: string, write: () => void): void {
   try {
     write();
   } catch (error) {
-    throw new Fault(errors['RN-PLUGIN-002'], `cannot write to ${folder}: ${fileTrouble(error)}`, {
+    throw new Fault(errors.invalidPlugin, `cannot write to ${folder}: ${fileTrouble(error)}`, {
       next: 'Use a folder that you can write to.',
       cause: error,
     });

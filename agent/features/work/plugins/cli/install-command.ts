@@ -170,7 +170,7 @@ async function awaitNodes(
   for (let noteAt = QUIET_MS; ; await systemClock.sleep(POLL_MS, { signal })) {
     const view = await viewOf(client, name, signal);
     if (view.digest !== release.digest)
-      throw new Fault(errors['RN-PLUGIN-002'], `another command changed ${name}`, {
+      throw new Fault(errors.invalidPlugin, `another command changed ${name}`, {
         next: `Run \`robonet plugin show ${name}\`.`,
       });
     const failed = view.nodes.find(({ state, isCurrent }) => isCurrent && state !== 'running' && state !== 'starting');
@@ -183,7 +183,7 @@ async function awaitNodes(
           { signal },
         ))
           output.note(printable(line.text));
-      throw new Fault(errors['RN-PLUGIN-005'], text, {
+      throw new Fault(errors.pluginFailed, text, {
         effect: await undo(),
         next: 'Correct the cause, and try again.',
       });
@@ -197,7 +197,7 @@ async function awaitNodes(
     const waitedMs = systemClock.mono() - startedAt;
     if (waiting.length === 0) return view;
     if (waitedMs > WAIT_MS_MAX)
-      throw new Fault(errors['RN-PLUGIN-005'], `${name} is not available on ${names} yet`, {
+      throw new Fault(errors.pluginFailed, `${name} is not available on ${names} yet`, {
         effect: 'It stays installed.',
         next: 'Run `robonet status` there.',
       });

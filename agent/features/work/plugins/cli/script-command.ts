@@ -6,6 +6,7 @@ import { approveOperation, planOperation } from '#agent/features/cluster/changes
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { rolloutPolicyOf, runEverywhere } from '#agent/features/work/tasks/public/run-all.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -58,19 +59,19 @@ function targetsOf(status: StatusView, invocation: Invocation): readonly NodeVie
   const members = membersOf(status);
   const on = invocation.texts('on');
   if (on.length === 0 && !invocation.flag('all'))
-    throw new Fault('RN-CLI-001', 'say where to run it', { next: 'Add --on NODE or --all.' });
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'say where to run it', { next: 'Add --on NODE or --all.' });
   const isReady = ({ self, liveness, capabilities }: NodeView): boolean =>
     (self || liveness === 'up') && capabilities?.skills.includes(`skill=${SCRIPT_SKILL}`) === true;
   const nodes = on.length === 0 ? members.filter(isReady) : [...new Set(on.map((name) => findMember(members, name)))];
   const offline = nodes.find(({ self, liveness }) => !self && liveness !== 'up')?.name;
   if (offline !== undefined)
-    throw new Fault(errors['RN-PLUGIN-004'], `${offline} is offline`, {
+    throw new Fault(errors.pluginsUnsupported, `${offline} is offline`, {
       next: 'Bring it online, or name another node with --on.',
     });
   const closed = nodes.find((node) => !isReady(node))?.name;
   if (nodes.length > 0 && closed === undefined) return nodes;
   throw new Fault(
-    errors['RN-PLUGIN-004'],
+    errors.pluginsUnsupported,
     closed === undefined ? 'no online node has opted in to raw scripts' : `${closed} has not opted in to raw scripts`,
     {
       next: `Run \`robonet config set plugins.scripts true --node ${closed ?? 'NODE'}\`.`,
@@ -80,7 +81,7 @@ function targetsOf(status: StatusView, invocation: Invocation): readonly NodeVie
 
 async function readScript(path: string): Promise<string> {
   const invalid = (text: string): Fault =>
-    new Fault(errors['RN-PLUGIN-002'], text, {
+    new Fault(errors.invalidPlugin, text, {
       effect: 'Nothing has run.',
       changedNothing: true,
       next: 'Give a text file, or pipe the script in.',

@@ -2,7 +2,8 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-PLUGIN-001': {
+  pluginNotInstalled: {
+    code: 'RN-PLUGIN-001',
     title: 'the plugin is not installed',
     why: 'No plugin has this name, or it is not on that node.',
     effect: 'Nothing was changed.',
@@ -11,7 +12,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-PLUGIN-002': {
+  invalidPlugin: {
+    code: 'RN-PLUGIN-002',
     title: 'the plugin is invalid',
     why: 'Its manifest or files break a rule or a limit, or it conflicts with an installed plugin.',
     effect: 'None of its code has run. An installed version keeps running.',
@@ -19,7 +21,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-PLUGIN-003': {
+  pluginRefused: {
+    code: 'RN-PLUGIN-003',
     title: 'the plugin was refused',
     why: 'Its tier, signature, author or permissions are not accepted in this mesh.',
     effect: 'None of its code has run. An installed version keeps running.',
@@ -27,7 +30,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.notPermitted,
   },
-  'RN-PLUGIN-004': {
+  pluginsUnsupported: {
+    code: 'RN-PLUGIN-004',
     title: 'the node cannot run plugins',
     why: 'It lacks the sandbox that the tier needs, or it cannot get the files.',
     effect: 'Nothing was started there.',
@@ -36,7 +40,8 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.unavailable,
   },
-  'RN-PLUGIN-005': {
+  pluginFailed: {
+    code: 'RN-PLUGIN-005',
     title: 'the plugin failed',
     why: 'Its code did not load, threw an error, or was stopped at a limit.',
     effect: 'The agent and other plugins are unaffected.',

@@ -9,7 +9,7 @@ import { alteredFiles, isAuthentic, parseSignature, SIGNATURE_FILE } from './sig
 const SIGN_AGAIN = 'If it is yours, run `robonet plugin sign FOLDER`. Otherwise get a new copy from its author.';
 
 function refusal(check: string, text: string, next: string): Fault {
-  return new Fault(errors['RN-PLUGIN-003'], `${check} check failed: ${text}`, { next });
+  return new Fault(errors.pluginRefused, `${check} check failed: ${text}`, { next });
 }
 
 /**

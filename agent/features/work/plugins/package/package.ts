@@ -24,7 +24,7 @@ const IGNORED = /^\.|^node_modules$|~$|^#.*#$/;
 const ENCODING_BYTES_MAX = 64 * 1024;
 const encoded = z.array(z.tuple([z.string(), z.instanceof(Uint8Array)]));
 
-const invalid = (text: string): Fault => new Fault(errors['RN-PLUGIN-002'], `file check failed: ${text}`);
+const invalid = (text: string): Fault => new Fault(errors.invalidPlugin, `file check failed: ${text}`);
 
 export function sha256(data: Uint8Array | string): string {
   return createHash('sha256').update(data).digest('hex');

@@ -37,7 +37,7 @@ export function parseManifest(bytes: Uint8Array): Manifest {
     }
     throw new Error(reading.problems.map(({ line, text: problem }) => `line ${String(line)}: ${problem}`).join('; '));
   } catch (error) {
-    throw new Fault(errors['RN-PLUGIN-002'], `manifest check failed: ${MANIFEST_FILE}: ${messageOf(error)}`, {
+    throw new Fault(errors.invalidPlugin, `manifest check failed: ${MANIFEST_FILE}: ${messageOf(error)}`, {
       cause: error,
     });
   }

@@ -9,6 +9,7 @@ import {
 } from '#agent/platform/changes/change.ts';
 import type { Api, InputOf, OutputOf } from '#agent/platform/contract/contract.ts';
 import { approvalReason } from '#agent/platform/contract/inputs.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { formatPublicKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
@@ -60,7 +61,7 @@ export const revokeAuthor = defineChange({
     const [found, another] = authors.filter(({ name, key }) => name === typed || key === typed);
     if (another !== undefined || (found === undefined && !typed.startsWith('rnop1.')))
       throw new Fault(
-        'RN-CLI-001',
+        ERROR_CODE.invalidCommandLine,
         printable(`${found === undefined ? 'no' : 'more than one'} author is named '${typed}'`),
         {
           next: 'Give a key from `robonet plugin authors`.',

@@ -97,7 +97,7 @@ export class Instance {
     } catch (error) {
       behaviour.failures += 1;
       this.#activity.log(`${name} failed: ${messageOf(error)}`);
-      throw new Fault(errors['RN-PLUGIN-005'], `${name} failed: ${messageOf(error)}`, {
+      throw new Fault(errors.pluginFailed, `${name} failed: ${messageOf(error)}`, {
         next: `Run \`robonet plugin logs ${this.release.manifest.name}\`.`,
       });
     } finally {

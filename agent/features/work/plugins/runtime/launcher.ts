@@ -60,7 +60,7 @@ export class Launcher {
   check(): Mechanism {
     const mechanism = strictMechanism();
     if (mechanism.kind === 'none')
-      throw new Fault(errors['RN-PLUGIN-004'], `sandbox check failed: ${mechanism.why}`, {
+      throw new Fault(errors.pluginsUnsupported, `sandbox check failed: ${mechanism.why}`, {
         next: `On that node: ${mechanism.next}`,
       });
     return mechanism;

@@ -6,6 +6,7 @@ import type { Execution } from '#agent/platform/sandbox/execution.ts';
 import type { TaskOrder } from '#agent/features/work/tasks/public/task.ts';
 import { refusalOf } from '#agent/platform/sandbox/group-places.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors } from '../model/errors.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
@@ -52,9 +53,13 @@ export class LocalPlugins {
     if (supervisor === undefined) return undefined;
     const { active = unavailable(supervisor) } = supervisor;
     if (Object.keys(environment).length + files.length > 0 || outputs !== undefined)
-      throw new Fault('RN-TASK-003', `${name} is a plugin's skill, so it accepts no --env, --file or --output`, {
-        next: 'Use arguments, standard input and standard output.',
-      });
+      throw new Fault(
+        ERROR_CODE.invalidTask,
+        `${name} is a plugin's skill, so it accepts no --env, --file or --output`,
+        {
+          next: 'Use arguments, standard input and standard output.',
+        },
+      );
     return asExecution(args, input, (call) => active.runSkill(name, call));
   }
 
@@ -65,7 +70,7 @@ export class LocalPlugins {
         ? undefined
         : (supervisor.active ?? unavailable(supervisor)).release.manifest.queries[name];
     if (supervisor?.active === undefined || query === undefined)
-      throw new Fault(errors['RN-PLUGIN-001'], `no plugin on this node has the query ${name}`);
+      throw new Fault(errors.pluginNotInstalled, `no plugin on this node has the query ${name}`);
     return supervisor.active.query(name, query);
   }
 
@@ -180,11 +185,7 @@ export class LocalPlugins {
 }
 
 function unavailable({ entry, state, detail }: Supervisor): never {
-  throw new Fault(
-    errors['RN-PLUGIN-005'],
-    `the plugin ${entry.key} is ${state}${detail === null ? '' : `: ${detail}`}`,
-    {
-      next: `Run \`robonet plugin show ${entry.key}\`.`,
-    },
-  );
+  throw new Fault(errors.pluginFailed, `the plugin ${entry.key} is ${state}${detail === null ? '' : `: ${detail}`}`, {
+    next: `Run \`robonet plugin show ${entry.key}\`.`,
+  });
 }

@@ -36,7 +36,7 @@ export class Scripts {
   allow({ digest, nodes, start }: ScriptApproval, from: string): void {
     const { members, node } = this.#platform;
     if (!this.isEnabled)
-      throw new Fault(errors['RN-PLUGIN-003'], `${members.self().name} does not run raw scripts`, {
+      throw new Fault(errors.pluginRefused, `${members.self().name} does not run raw scripts`, {
         next: 'Set `plugins.scripts` for it.',
       });
     this.#launcher.check();
@@ -54,7 +54,7 @@ export class Scripts {
     const isAsShown = start.toWellFormed() === text.slice(0, SHOWN_CHARACTERS.start).toWellFormed();
     this.#allowed.delete(digest);
     if (!this.isEnabled || !isAsShown || deadline < systemClock.mono())
-      throw new Fault(errors['RN-PLUGIN-003'], 'this script is not allowed to run here', {
+      throw new Fault(errors.pluginRefused, 'this script is not allowed to run here', {
         next: 'Use `robonet plugin script`.',
       });
     return asExecution([], false, (call) => this.#run(`script-${digest.slice(0, 12)}`, text, call));

@@ -127,10 +127,7 @@ export class Supervisor {
       const loaded = await cache.obtain(wanted.digest, value.nodes);
       const release = admit(loaded, authors, null);
       if (release.manifest.name !== name)
-        throw new Fault(
-          errors['RN-PLUGIN-003'],
-          `name check failed: the package of ${name} is ${release.manifest.name}`,
-        );
+        throw new Fault(errors.pluginRefused, `name check failed: the package of ${name} is ${release.manifest.name}`);
       checkGrant(release, records.grantsOf(value), platform.members.self().aid);
       signal.throwIfAborted();
       this.activity.observe(release.digest);

@@ -80,7 +80,7 @@ export class PackageCache {
         if (!isFault(error)) throw error;
       }
     }
-    throw new Fault(errors['RN-PLUGIN-004'], "no online node has the plugin's files", {
+    throw new Fault(errors.pluginsUnsupported, "no online node has the plugin's files", {
       next: 'Install the plugin again from its folder.',
     });
   }

@@ -66,7 +66,7 @@ export class Records {
       name,
       this.all().map(({ key }) => key),
     );
-    throw new Fault(errors['RN-PLUGIN-001'], `there is no plugin '${name}'${hint}`);
+    throw new Fault(errors.pluginNotInstalled, `there is no plugin '${name}'${hint}`);
   }
 
   /**

@@ -1,6 +1,7 @@
 /** A node's rows in the mesh-wide list of problems. */
 import { isWorthSaying } from '#agent/features/cluster/status/public/entries.ts';
 import type { Row } from '#agent/features/work/queries/public/question.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Answerer, HealthSource } from './answer.ts';
@@ -28,6 +29,7 @@ export function healthOf(
   });
   const check = checks.get(aid) ?? { failure: 'silent', detail: 'it was not asked' };
   if (rows.length > 0 || 'report' in check) return rows;
-  if (check.failure === 'older-version') throw new Fault('RN-TASK-003', 'its agent is too old to report its problems');
-  throw new Fault(check.failure === 'silent' ? 'RN-MESH-023' : 'RN-TASK-003', check.detail);
+  if (check.failure === 'older-version')
+    throw new Fault(ERROR_CODE.invalidTask, 'its agent is too old to report its problems');
+  throw new Fault(check.failure === 'silent' ? ERROR_CODE.noLinkToPeer : ERROR_CODE.invalidTask, check.detail);
 }

@@ -3,6 +3,7 @@ import { closeSync, constants, fstatSync, openSync, readdirSync, readSync } from
 import { uptime } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
 import { QUESTION_LIMITS as LIMITS } from '#agent/features/work/queries/public/limits.ts';
@@ -24,7 +25,7 @@ export const logs: Answerer = async () => {
   const found = (await journalMessages()) ?? fileMessages(now) ?? kernelMessages(now);
   if (found === null)
     throw new Fault(
-      'RN-TASK-010',
+      ERROR_CODE.queryUnanswerable,
       'this machine has no log that the agent can read: no journal, no /var/log/syslog or messages, no /dev/kmsg',
     );
   return rowsOf(found, now);

@@ -9,6 +9,7 @@ import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { type Consequence, subjectOf } from '#agent/platform/health/consequence.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { awaitDrain, awaitStart, drainOutcome, type DrainView, watchRetirement } from './follow-drain.ts';
@@ -68,7 +69,10 @@ export const retireNode = defineChange({
   async plan({ node: reference }, { api }) {
     const node = await findMember(api, reference);
     const { aid, name } = node;
-    if (node.self) throw new Fault('RN-CLI-001', 'a node cannot retire itself', { next: 'Run this on another node.' });
+    if (node.self)
+      throw new Fault(ERROR_CODE.invalidCommandLine, 'a node cannot retire itself', {
+        next: 'Run this on another node.',
+      });
     requireOnline(node);
     const staying = (await holdingsOn(api, node)).filter(({ folder }) => folder !== undefined);
     const refusal = refusalForData({ node: aid, name }, staying);
@@ -90,7 +94,7 @@ export const retireNode = defineChange({
     const running = context.operate(retirement, { node: aid, name, announced }, { acceptLosses });
     const result = await Promise.race([running, watchRetirement(node, context).then(() => running)]);
     if (!retirementResult.parse(result).isRetired)
-      throw new Fault('RN-MESH-072', `${name} was returned to service during the drain`);
+      throw new Fault(ERROR_CODE.approvalNotGranted, `${name} was returned to service during the drain`);
     return {
       message: `${name} is no longer a member, and is safe to unplug. Its disks were not erased.`,
       result: { ...node, voter: false, leader: false },
@@ -106,7 +110,9 @@ export const markRemote = defineChange({
   async plan({ node: reference, remote }, { api }) {
     const node = await findMember(api, reference);
     if (node.self)
-      throw new Fault('RN-CLI-001', 'a node cannot change its own mark', { next: 'Run this on another node.' });
+      throw new Fault(ERROR_CODE.invalidCommandLine, 'a node cannot change its own mark', {
+        next: 'Run this on another node.',
+      });
     const isChange = isRemote(node) !== remote;
     const handOver = isChange && remote ? await planMarking(api, node) : undefined;
     const dependants = remote ? await dependantsOf(api, { node: node.aid, becomesRemote: true }, {}) : [];
@@ -169,7 +175,7 @@ function stepsForHoldings(holdings: readonly Holding[], node: string): readonly 
 
 function requireOnline(node: NodeView): void {
   if (!node.self && node.liveness !== 'up')
-    throw new Fault('RN-MESH-023', `${node.name} cannot be reached: only an online node can be drained`, {
+    throw new Fault(ERROR_CODE.noLinkToPeer, `${node.name} cannot be reached: only an online node can be drained`, {
       next: `If it is permanently gone, run \`robonet node forget ${node.name}\`.`,
     });
 }

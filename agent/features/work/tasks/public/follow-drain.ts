@@ -5,6 +5,7 @@ import type { StatusAnswer } from '#agent/features/cluster/status/public/status-
 import type { Outcome, Runner } from '#agent/platform/changes/change.ts';
 import type { Api, ApiCaller, OutputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -19,8 +20,8 @@ const REPRINT_MS = 10 * SECOND;
 const BEGIN_MS_MAX = 10 * SECOND;
 
 /** A retirement meets these before its drain, and after its removal. */
-const NOT_DRAINING = 'RN-MESH-072';
-const NO_SUCH_NODE = 'RN-AGENT-019';
+const NOT_DRAINING = ERROR_CODE.approvalNotGranted;
+const NO_SUCH_NODE = ERROR_CODE.unknownNode;
 
 export type DrainView = OutputOf<Api['drain-view']>;
 
@@ -80,7 +81,7 @@ export async function watchRetirement(node: NodeView, context: Follower): Promis
     }
   }
   if (view?.stage === 'cut-short')
-    throw new Fault('RN-MESH-023', `${node.name} went offline before it was drained`, {
+    throw new Fault(ERROR_CODE.noLinkToPeer, `${node.name} went offline before it was drained`, {
       effect: 'It is still a member.',
       next: 'Power it on, and the mesh goes on retiring it.',
     });
@@ -90,7 +91,7 @@ export async function awaitStart(api: ApiCaller, node: NodeView): Promise<void> 
   const deadline = systemClock.mono() + BEGIN_MS_MAX;
   while ((await api.call('drain-view', { node: node.aid })).stage === 'in-service') {
     if (systemClock.mono() > deadline)
-      throw new Fault('RN-MESH-023', `${node.name} received the request but has not started draining`);
+      throw new Fault(ERROR_CODE.noLinkToPeer, `${node.name} received the request but has not started draining`);
     await systemClock.sleep(POLL_MS);
   }
 }

@@ -71,7 +71,7 @@ export class Peers {
     const answer = await this.ask(aid, 'task.read?', request, timeoutMs);
     if ((answer.task === null || answer.task.id === request.id) && answer.output.length <= request.bytesMax)
       return answer;
-    throw new Fault('RN-TASK-003', `the response is not for task ${request.id}, or is longer than requested`);
+    throw new Fault(ERROR_CODE.invalidTask, `the response is not for task ${request.id}, or is longer than requested`);
   }
 
   /**

@@ -58,7 +58,7 @@ export async function planMarking(api: ApiCaller, { aid: node, name, liveness }:
   const drains = liveness === 'up';
   const { nodes } = await api.call('status', {});
   if (!nodes.some((other) => other.aid !== node && other.liveness === 'up' && other.access?.rights.work === true))
-    throw new Fault(errors['RN-MEMBER-002'], `no other verified member is online to take over from ${name}`, {
+    throw new Fault(errors.cannotBeRemoteDevice, `no other verified member is online to take over from ${name}`, {
       next: 'Start or add a node at the main site first.',
     });
   await api.call('members.set-remote', { node, remote: true, dryRun: true }).catch((error: unknown) => {
@@ -73,7 +73,7 @@ export async function planMarking(api: ApiCaller, { aid: node, name, liveness }:
   const immovable = holdings.filter(({ folder }) => folder !== undefined).map((each) => lossOf(each, node).id);
   const staying = losses.filter(({ id }) => !drains || immovable.includes(id));
   if (staying.length > 0)
-    throw new Fault(errors['RN-MEMBER-001'], describeOnlyCopies(name, staying), {
+    throw new Fault(errors.nodeHasOnlyCopies, describeOnlyCopies(name, staying), {
       next: drains
         ? `To keep an app there, name only ${name} in its \`on\`. To move it, run \`robonet node prepare NODE\` for another node.`
         : `Bring ${name} online, so that it can hand that over.`,

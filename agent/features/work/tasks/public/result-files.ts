@@ -6,6 +6,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { bytesOf, encodePath } from '#core/node/local-path.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
@@ -106,11 +107,15 @@ export class ResultFiles {
       while (this.#phase === 'files' && this.#takeFile());
     } catch (error) {
       if (typeof this.#target !== 'string') throw error;
-      throw new Fault('RN-TASK-003', `a result file cannot be saved in ${this.#target}: ${fileTrouble(error)}`, {
-        cause: error,
-        effect: 'The command has run.',
-        next: 'Give another --output-dir.',
-      });
+      throw new Fault(
+        ERROR_CODE.invalidTask,
+        `a result file cannot be saved in ${this.#target}: ${fileTrouble(error)}`,
+        {
+          cause: error,
+          effect: 'The command has run.',
+          next: 'Give another --output-dir.',
+        },
+      );
     }
     return this.#phase === 'done' ? Buffer.concat([output, this.#take(Infinity)]) : output;
   }

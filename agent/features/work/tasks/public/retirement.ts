@@ -6,6 +6,7 @@ import { type Consequence, subjectOf } from '#agent/platform/health/consequence.
 import { SETTLE_MS } from '#agent/platform/operations/rules.ts';
 import { lossOf } from '#agent/platform/workloads/holdings.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { DAY } from '#core/time/time.ts';
@@ -47,7 +48,7 @@ export function refusalForData({ node, name }: Retirement, staying: readonly Hol
     ? `Copy the files that you miss with \`robonet volume get\`, then run \`robonet volume dismiss ${staying.map((each) => each.name).join(' ')}\``
     : 'Let another node take it with `robonet node prepare NODE`, or copy it';
   const texts = staying.map(({ text }) => text).join('; ');
-  return new Fault('RN-MESH-072', printable(`${name} has data that cannot move: ${texts}`), {
+  return new Fault(ERROR_CODE.approvalNotGranted, printable(`${name} has data that cannot move: ${texts}`), {
     effect: 'It is still a member.',
     retry: 'never',
     losses: staying.map((holding) => lossOf(holding, node)),
@@ -72,9 +73,13 @@ export function refusalForNewLosses(
     .filter((each) => !announced.includes(subjectOf(each)));
   if (unannounced.length === 0) return undefined;
   const texts = unannounced.map(({ text }) => text).join('; ');
-  return new Fault('RN-MESH-072', printable(`removing ${name} would lose more than its plan said: ${texts}`), {
-    effect: 'It is drained, and still a member.',
-    retry: 'never',
-    next: printable(`Run \`robonet node retire ${name}\` again, and read its new plan.`),
-  });
+  return new Fault(
+    ERROR_CODE.approvalNotGranted,
+    printable(`removing ${name} would lose more than its plan said: ${texts}`),
+    {
+      effect: 'It is drained, and still a member.',
+      retry: 'never',
+      next: printable(`Run \`robonet node retire ${name}\` again, and read its new plan.`),
+    },
+  );
 }

@@ -9,6 +9,7 @@ import { type RolloutPolicy, mayStartNextWave, type Share, wavesOf } from './wav
 import { type Missing, reportMissing, someNames } from '#agent/cli/gathered.ts';
 import { collect, type Collected, cancelNow } from './collect.ts';
 import { type LocalFile, sendInput } from './task-input.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation, OptionName } from '#core/node/command-line/invocation.ts';
@@ -50,7 +51,10 @@ export function rolloutPolicyOf(invocation: Invocation): RolloutPolicy {
   const share = (name: OptionName): Share | null => (invocation.value(name) as Share | undefined) ?? null; // made by parseShare
   const rollout = { canary: share('canary'), batch: share('batch'), failedMax: share('maxFailed') };
   if (!hasWaves(rollout) && rollout.failedMax !== null)
-    throw new Fault('RN-TASK-003', '--max-failed needs --canary or --batch; without them all nodes start at once');
+    throw new Fault(
+      ERROR_CODE.invalidTask,
+      '--max-failed needs --canary or --batch; without them all nodes start at once',
+    );
   return rollout;
 }
 

@@ -1,6 +1,7 @@
 /** Reads the output of many tasks over one connection. From a laptop, each further connection would cost a login. */
 import { Readable } from 'node:stream';
 import type { AgentClient } from '#agent/api/client.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { TaskOutput } from './task-output.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
@@ -23,7 +24,8 @@ export function shareOutput(
       open.get(id)?.push(item);
       if (item === null) open.delete(id);
     }
-    if (open.size > 0) throw new Fault('RN-AGENT-009', "the agent's response ended before all tasks did");
+    if (open.size > 0)
+      throw new Fault(ERROR_CODE.agentResponseUnreadable, "the agent's response ended before all tasks did");
   };
   if (ids.length > 0) distribute().catch((error: unknown) => open.forEach((queue) => queue.destroy(error as Error)));
   return async function* (id) {

@@ -23,11 +23,11 @@ export async function filesAt(paths: readonly string[]): Promise<readonly LocalF
   const files = await Promise.all(paths.map(fileAt));
   const twice = files.find(({ name }, at) => files.findIndex((other) => other.name === name) !== at);
   if (twice !== undefined)
-    throw new Fault('RN-TASK-003', `two files are called ${twice.name}, and both would be in the same folder`);
+    throw new Fault(ERROR_CODE.invalidTask, `two files are called ${twice.name}, and both would be in the same folder`);
   const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
   if (bytes > LIMITS.filesBytesMax)
     throw new Fault(
-      'RN-TASK-003',
+      ERROR_CODE.invalidTask,
       `the files total ${formatBytes(bytes)}; the limit for one command is ${formatBytes(LIMITS.filesBytesMax)}`,
     );
   return files;
@@ -41,7 +41,7 @@ async function fileAt(path: string): Promise<LocalFile> {
     if (size === 0 && firstBytesOf(path).length > 0) throw new Error('it does not report its size; send a copy of it');
     return { path, name: basename(path), bytes: size, isExecutable: (mode & 0o111) !== 0 };
   } catch (error) {
-    throw new Fault('RN-TASK-003', `${path} cannot be sent with the command: ${fileTrouble(error)}`);
+    throw new Fault(ERROR_CODE.invalidTask, `${path} cannot be sent with the command: ${fileTrouble(error)}`);
   }
 }
 
@@ -121,6 +121,8 @@ async function* inputOf(
     if (rest !== null) yield* rest;
   } catch (error) {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
-    throw new Fault('RN-TASK-003', `standard input cannot be forwarded: ${fileTrouble(error)}`, { cause: error });
+    throw new Fault(ERROR_CODE.invalidTask, `standard input cannot be forwarded: ${fileTrouble(error)}`, {
+      cause: error,
+    });
   }
 }

@@ -1,9 +1,11 @@
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-WORKFLOW-001': {
+  invalidWorkflow: {
+    code: ERROR_CODE.invalidWorkflow,
     title: 'the workflow is invalid',
     why: 'It has a mistake, lacks an input, or needs something that the mesh does not have.',
     effect: 'Nothing was started or saved.',
@@ -12,7 +14,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-WORKFLOW-002': {
+  workflowNotFound: {
+    code: ERROR_CODE.workflowNotFound,
     title: 'no such workflow, run or step',
     why: 'The name is wrong, or the run has left the history.',
     ...NOTHING_CHANGED,
@@ -20,7 +23,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-WORKFLOW-003': {
+  runInWrongState: {
+    code: 'RN-WORKFLOW-003',
     title: 'the run is in the wrong state for this command',
     why: 'Only an unfinished run can be cancelled, a finished one retried, and a waiting step approved.',
     ...NOTHING_CHANGED,
@@ -28,7 +32,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-WORKFLOW-004': {
+  workflowLimitReached: {
+    code: 'RN-WORKFLOW-004',
     title: 'too many workflows or runs',
     why: 'The mesh limits saved workflows and unfinished runs.',
     effect: 'Nothing was started or saved.',

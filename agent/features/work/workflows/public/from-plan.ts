@@ -137,7 +137,7 @@ function commandOf({ action, words }: Act, readScript?: (path: string) => Activi
   if (action === 'run-skill') return { skill: first, ...(args.length > 0 && { args }) };
   if (action === 'run-script' && readScript !== undefined) return readScript(first);
   if (!ERRANDS.some(({ name }) => name === action)) return undefined;
-  throw new Fault(errors['RN-WORKFLOW-001'], `${action} uses files of this terminal, which a workflow does not have`, {
+  throw new Fault(errors.invalidWorkflow, `${action} uses files of this terminal, which a workflow does not have`, {
     next: 'Pass files through `robonet store`, with `download` and `upload` in a step.',
   });
 }

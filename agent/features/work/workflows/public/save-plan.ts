@@ -35,7 +35,7 @@ export function saveWorkflow(
   ).toString({ lineWidth: 0 });
   const { workflow } = parseWorkflow(path, text);
   const refuse = (why: string): Fault =>
-    new Fault(errors['RN-WORKFLOW-001'], `${path} cannot be written: ${why}`, { next: 'Give another path to --save.' });
+    new Fault(errors.invalidWorkflow, `${path} cannot be written: ${why}`, { next: 'Give another path to --save.' });
   if (existsSync(path)) throw refuse('it exists already');
   if (dryRun) return sayWould(context, `write the workflow ${name} to ${path}`) ?? EXIT.ok;
   try {
@@ -57,6 +57,6 @@ export function saveWorkflow(
 function scriptActivity(path: string): Activity {
   const file = readTextFile(path, LIMITS.definitionBytesMax);
   if (file.kind === 'problem')
-    throw new Fault(errors['RN-WORKFLOW-001'], `${path} cannot be read: ${file.why}`, { next: 'Check the path.' });
+    throw new Fault(errors.invalidWorkflow, `${path} cannot be read: ${file.why}`, { next: 'Check the path.' });
   return { run: [...interpreterOf(path).slice(0, -1), '-'], stdin: file.text.replaceAll('${{', () => "${{ '$' }}{{") };
 }

@@ -23,7 +23,7 @@ export interface WorkflowFile {
 export function readWorkflowFile(path: string): WorkflowFile {
   const file = readTextFile(path, LIMITS.fileBytesMax);
   if (file.kind === 'problem')
-    throw new Fault(errors['RN-WORKFLOW-001'], `${path} cannot be read: ${file.why}`, { next: 'Check the path.' });
+    throw new Fault(errors.invalidWorkflow, `${path} cannot be read: ${file.why}`, { next: 'Check the path.' });
   return parseWorkflow(path, file.text);
 }
 
@@ -31,7 +31,7 @@ export function readWorkflowFile(path: string): WorkflowFile {
 export function parseWorkflow(path: string, text: string): WorkflowFile {
   const invalid = (problems: readonly FileProblem[]): Fault => {
     const sorted = problems.toSorted((a, b) => a.line - b.line);
-    return new Fault(errors['RN-WORKFLOW-001'], formatProblems(path, sorted), {
+    return new Fault(errors.invalidWorkflow, formatProblems(path, sorted), {
       next: `Correct it, then run \`robonet workflow check ${path}\`.`,
     });
   };

@@ -91,7 +91,7 @@ export function requestedSteps<Input, Sequential>(rollout: RequestedRollout<Inpu
           // The request may restart this agent, and the next attempt must not make it again.
           await (request === null ? save(next) : approved(request, origin, next));
         },
-        faultOf: ({ at }) => new Fault('RN-ACT-003', `${what} has failed on ${listOf(at)}`),
+        faultOf: ({ at }) => new Fault(ERROR_CODE.approvedCommandFailed, `${what} has failed on ${listOf(at)}`),
         omissions() {
           if (omissionsIn === undefined) return [];
           return done.requests
@@ -101,7 +101,7 @@ export function requestedSteps<Input, Sequential>(rollout: RequestedRollout<Inpu
         finish(left) {
           if (done.nodes.length > 0) return done.requests;
           const cause = left.length === 0 ? 'its nodes are no longer members' : `${listOf(left)} cannot be reached`;
-          throw new Fault('RN-ACT-001', cause);
+          throw new Fault(ERROR_CODE.commandUnsupportedByNode, cause);
         },
       };
     },

@@ -1,8 +1,10 @@
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
-  'RN-APP-001': {
+  invalidComposeFile: {
+    code: 'RN-APP-001',
     title: 'the Compose file cannot be deployed',
     why: 'It is not valid, needs something that roboNet does not offer, or exceeds a limit.',
     effect: 'The app was not changed.',
@@ -10,7 +12,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-APP-002': {
+  appNotFound: {
+    code: 'RN-APP-002',
     title: 'the app or container does not exist',
     why: 'No app or container has this name, or the app was taken down.',
     effect: 'Nothing was changed.',
@@ -19,7 +22,8 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.badInput,
   },
-  'RN-APP-003': {
+  appFilesNotCopied: {
+    code: ERROR_CODE.appFilesNotCopied,
     title: "an app's files cannot be copied",
     why: 'A path does not exist, is in use, or may not be read or written.',
     effect: 'Files that were already copied stay.',

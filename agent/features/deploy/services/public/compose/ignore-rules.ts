@@ -15,7 +15,7 @@ const PATTERN_CHARACTERS_MAX = 1_024;
 export type PathMatcher = (path: string, isFolder: boolean) => boolean;
 
 const unusable = (source: string, why: string): Fault =>
-  new Fault(errors['RN-APP-001'], `${source} cannot be used: ${why}`, { next: 'Correct the patterns.' });
+  new Fault(errors.invalidComposeFile, `${source} cannot be used: ${why}`, { next: 'Correct the patterns.' });
 
 /** `source` names the origin of the patterns in errors. */
 export function matcherOf(patterns: string, source = 'a watch rule'): PathMatcher {

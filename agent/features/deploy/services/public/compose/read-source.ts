@@ -104,5 +104,5 @@ export function locate(problems: readonly FileProblem[], directory: string): Req
 }
 
 export function refusal(problems: readonly FileProblem[], directory: string): Fault {
-  return new Fault(errors['RN-APP-001'], formatProblems('', locate(problems, directory)));
+  return new Fault(errors.invalidComposeFile, formatProblems('', locate(problems, directory)));
 }

@@ -3,6 +3,7 @@ import { anomaliesOf, type Anomaly } from '#agent/features/work/queries/public/c
 import type { Outcome } from '#agent/features/work/queries/public/outcome.ts';
 import type { Question } from '#agent/features/work/queries/public/question.ts';
 import { cell } from '#agent/features/work/queries/public/values.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { findingsOf, type Found, rankRows, unknownOf, type Gathered, type Reason } from './findings.ts';
 import { type Graph, stepOf } from './graph.ts';
@@ -77,6 +78,6 @@ export function reasonWords({ question, column, row }: Reason, verbs = BUILT_IN)
 
 function declared(name: string, { questions }: Verbs): Question {
   const question = named(questions, name);
-  if (question === undefined) throw new Fault('RN-AGENT-009', `unknown query ${name}`);
+  if (question === undefined) throw new Fault(ERROR_CODE.agentResponseUnreadable, `unknown query ${name}`);
   return question;
 }

@@ -31,7 +31,7 @@ export function selectNodes(
   const nodes = select(status, { needs: needs.join(','), on }).filter(
     (node) => !excluded.includes(node) && (allowed?.includes(node) ?? true),
   );
-  if (nodes.length === 0) throw new Fault('RN-TASK-001', 'no node matches the selection');
+  if (nodes.length === 0) throw new Fault(ERROR_CODE.noNodeMeetsRequirements, 'no node matches the selection');
   return nodes;
 }
 
