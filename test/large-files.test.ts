@@ -17,7 +17,7 @@ import {
 } from '#agent/features/deploy/images/dockerfile.ts';
 import { dockerignoreOf } from '#agent/features/deploy/services/public/compose/ignore-rules.ts';
 import { collectSource, readApp } from '#agent/features/deploy/services/public/compose/load.ts';
-import { APP_LIMITS } from '#agent/features/deploy/services/public/compose/parser/limits.ts';
+import { APP_LIMITS } from '#agent/lib/compose/limits.ts';
 import { parseEnvFile } from '#agent/features/deploy/services/public/env-file.ts';
 import { inlineVariables } from '#agent/features/interfaces/ui/apps/variables.ts';
 import { readMeshFile } from '#agent/features/maintenance/apply/mesh-file.ts';

@@ -12,7 +12,7 @@ import { checkCycles } from '#scripts/tidy/cycles.ts';
 import { checkLimits, checkLinks, checkRules } from '#scripts/tidy/documents.ts';
 import { checkFloors } from '#scripts/tidy/floors.ts';
 import { checkFolderCycles } from '#scripts/tidy/folder-cycles.ts';
-import { type Finding, isTest, readTree, typescriptOf } from '#scripts/tidy/source-tree.ts';
+import { type Finding, readTree } from '#scripts/tidy/source-tree.ts';
 import { checkLockfile, checkTraces } from '#scripts/tidy/traces.ts';
 import { checkConstructs, checkPurity } from '#scripts/tidy/words.ts';
 

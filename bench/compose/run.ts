@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { documentOf } from '#agent/features/deploy/services/public/compose/parser/project.ts';
+import { documentOf } from '#agent/lib/compose/project.ts';
 import { readApp } from '#agent/features/deploy/services/public/compose/load.ts';
 import { formatProblems } from '#core/node/user-files/problem.ts';
 import { cacheFolder } from '#scripts/executable/node-base.ts';

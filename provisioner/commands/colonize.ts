@@ -213,7 +213,7 @@ export function parallelOf(invocation: Invocation): number {
 function notStarted(
   host: FleetHost,
   why: string,
-  code: typeof ERROR_CODE.noMeshToJoin | typeof ERROR_CODE.provisionInterrupted = typeof ERROR_CODE.noMeshToJoin,
+  code: typeof ERROR_CODE.noMeshToJoin | typeof ERROR_CODE.provisionInterrupted = ERROR_CODE.noMeshToJoin,
 ): HostOutcome {
   return {
     label: host.label,

@@ -1,8 +1,8 @@
 /** The Compose reader. The input is both the Compose file and the environment file that it may name. */
 import { mapImages, privilegedFlagOf } from '#agent/features/deploy/images/dockerfile.ts';
-import { Findings } from '#agent/features/deploy/services/public/compose/parser/field.ts';
-import { loadProject } from '#agent/features/deploy/services/public/compose/parser/project.ts';
-import type { Host } from '#agent/features/deploy/services/public/compose/parser/sources.ts';
+import { Findings } from '#agent/lib/compose/field.ts';
+import { loadProject } from '#agent/lib/compose/project.ts';
+import type { Host } from '#agent/lib/compose/sources.ts';
 import { appOf } from '#agent/features/deploy/services/public/compose/translation/app.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import type { FuzzTarget } from '#scripts/fuzz/target.ts';

@@ -3,7 +3,7 @@ import { stringify } from 'yaml';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { documentOf } from '#agent/features/deploy/services/public/compose/parser/project.ts';
+import { documentOf } from '#agent/lib/compose/project.ts';
 import { collectSource, optionsOf, readApp } from '#agent/features/deploy/services/public/compose/load.ts';
 
 export function showConfig(invocation: Invocation, context: VerbContext): undefined {

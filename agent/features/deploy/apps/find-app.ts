@@ -3,7 +3,7 @@ import type { ServiceView } from '#agent/features/deploy/services/public/schemas
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { child, textOf } from '#agent/features/deploy/services/public/compose/parser/field.ts';
+import { child, textOf } from '#agent/lib/compose/field.ts';
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
 import { readApp } from '#agent/features/deploy/services/public/compose/load.ts';
 import { appName } from '#agent/features/deploy/services/public/compose/translation/app-name.ts';

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { LocalFiles } from '../public/compose/local-files.ts';
-import { APP_LIMITS } from '../public/compose/parser/limits.ts';
+import { APP_LIMITS } from '#agent/lib/compose/limits.ts';
 import { SourceTree } from '../public/compose/source-tree.ts';
 import { compareHere } from './deliver-files.ts';
 import { planFolders } from '../deployment/folders.ts';

@@ -1,5 +1,5 @@
 /** Makes the plan of a deployment. Every requested change of a definition comes through here, and so does its dry run. */
-import { APP_LIMITS } from '../public/compose/parser/limits.ts';
+import { APP_LIMITS } from '#agent/lib/compose/limits.ts';
 import { type DeploymentPlan, type DeployRequest, deployTarget } from '../public/deployment.ts';
 import { describeFields, fieldDiffs } from '../public/difference.ts';
 import type { AppSource } from '../public/source.ts';

@@ -1,5 +1,5 @@
 /** Keeps an app's values from `.env`, `env_file` and `secrets` in one secret, which only its nodes can decrypt. */
-import { APP_LIMITS as LIMITS } from '../public/compose/parser/limits.ts';
+import { APP_LIMITS as LIMITS } from '#agent/lib/compose/limits.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { Reader } from '#agent/lib/secrets/schemas.ts';
 import { PRIVATE_VALUES } from '../public/containers.ts';

@@ -1,6 +1,6 @@
 /** Plans how a source and its read-only mounts are stored. */
 import { hash } from 'node:crypto';
-import type { Project } from '../public/compose/parser/project.ts';
+import type { Project } from '#agent/lib/compose/project.ts';
 import { isWithin, type SourceTree } from '../public/compose/source-tree.ts';
 import type { App } from '../public/compose/translation/app.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { Findings } from './parser/field.ts';
-import { documentOf, loadProject } from './parser/project.ts';
+import { Findings } from '#agent/lib/compose/field.ts';
+import { documentOf, loadProject } from '#agent/lib/compose/project.ts';
 import { fieldDiffs } from '#agent/features/deploy/services/public/difference.ts';
 import { appOf } from './translation/app.ts';
 import { containerGrants } from '#agent/platform/workloads/container-spec.ts';

@@ -5,7 +5,7 @@ import dockerignore from '@balena/dockerignore';
 import { Fault } from '#core/errors/fault.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
 import { errors } from './errors.ts';
-import { APP_LIMITS as LIMITS } from './parser/limits.ts';
+import { APP_LIMITS as LIMITS } from '#agent/lib/compose/limits.ts';
 
 const PATTERN_CHARACTERS_MAX = 1_024;
 

@@ -4,9 +4,9 @@
  */
 import type { AppSource } from '#agent/features/deploy/services/public/source.ts';
 import type { FileProblem, Position } from '#core/node/user-files/problem.ts';
-import { entriesOf, type Field, Findings, itemsOf, textOf } from './parser/field.ts';
-import { readText, startOf } from './parser/sources.ts';
-import { parseFields } from './parser/yaml-fields.ts';
+import { entriesOf, type Field, Findings, itemsOf, textOf } from '#agent/lib/compose/field.ts';
+import { readText, startOf } from '#agent/lib/compose/sources.ts';
+import { parseFields } from '#agent/lib/compose/yaml-fields.ts';
 import type { Reading } from './read-source.ts';
 import { isWithin, SourceTree } from './source-tree.ts';
 

@@ -4,8 +4,8 @@ import type { AppSource, SourceFile } from '#agent/features/deploy/services/publ
 import type { BundledFile } from '#agent/platform/workloads/containers.ts';
 import { type TextFile, textFileOf } from '#core/node/read-text-file.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { APP_LIMITS as LIMITS } from './parser/limits.ts';
-import type { Host } from './parser/sources.ts';
+import { APP_LIMITS as LIMITS } from '#agent/lib/compose/limits.ts';
+import type { Host } from '#agent/lib/compose/sources.ts';
 
 const FOLDER: SourceFile = { content: null };
 

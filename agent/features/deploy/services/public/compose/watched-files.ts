@@ -4,8 +4,8 @@ import { basename, join, relative } from 'node:path/posix';
 import { nativePath } from '#core/node/portable-path.ts';
 import { dockerignoreFiles, dockerignoreOf, matcherOf } from './ignore-rules.ts';
 import type { LocalReading } from './load.ts';
-import { child, type Field, itemsOf, textOf } from './parser/field.ts';
-import { APP_LIMITS as LIMITS } from './parser/limits.ts';
+import { child, type Field, itemsOf, textOf } from '#agent/lib/compose/field.ts';
+import { APP_LIMITS as LIMITS } from '#agent/lib/compose/limits.ts';
 import { isWithin } from './source-tree.ts';
 import type { Build } from './translation/build.ts';
 

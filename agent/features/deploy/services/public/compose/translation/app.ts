@@ -2,16 +2,9 @@
 import { appName } from './app-name.ts';
 import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/deploy/services/public/spec.ts';
 import { containerName, type Containers, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
-import {
-  child,
-  entriesOf,
-  type Field,
-  type Findings,
-  textOf,
-  toJson,
-} from '#agent/features/deploy/services/public/compose/parser/field.ts';
-import type { Project } from '#agent/features/deploy/services/public/compose/parser/project.ts';
-import { type Host, RESOURCES } from '#agent/features/deploy/services/public/compose/parser/sources.ts';
+import { child, entriesOf, type Field, type Findings, textOf, toJson } from '#agent/lib/compose/field.ts';
+import type { Project } from '#agent/lib/compose/project.ts';
+import { type Host, RESOURCES } from '#agent/lib/compose/sources.ts';
 import { type Build, buildOf } from './build.ts';
 import { containerOf } from './container.ts';
 import { Draft } from './draft.ts';

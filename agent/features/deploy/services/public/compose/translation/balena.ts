@@ -1,5 +1,5 @@
 /** Translates the labels with which a balena project requests access to parts of its machine. */
-import { child, entriesOf, type Field, textOf } from '#agent/features/deploy/services/public/compose/parser/field.ts';
+import { child, entriesOf, type Field, textOf } from '#agent/lib/compose/field.ts';
 import type { ContainerMount } from '#agent/platform/workloads/container-spec.ts';
 import type { Draft } from './draft.ts';
 

@@ -1,7 +1,7 @@
 /** The `build` of a Compose service. */
 import { posix } from 'node:path';
 import type { BuildRequest } from '#agent/features/deploy/images/contract.ts';
-import { child, entriesOf, type Field, textOf } from '#agent/features/deploy/services/public/compose/parser/field.ts';
+import { child, entriesOf, type Field, textOf } from '#agent/lib/compose/field.ts';
 import type { Draft } from './draft.ts';
 
 export interface Build {

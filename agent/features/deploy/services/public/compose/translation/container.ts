@@ -6,13 +6,7 @@ import {
   type ContainerValue,
   ulimitGrants,
 } from '#agent/platform/workloads/container-spec.ts';
-import {
-  child,
-  entriesOf,
-  type Field,
-  itemsOf,
-  textOf,
-} from '#agent/features/deploy/services/public/compose/parser/field.ts';
+import { child, entriesOf, type Field, itemsOf, textOf } from '#agent/lib/compose/field.ts';
 import type { Draft } from './draft.ts';
 import type { Mounts } from './mounts.ts';
 import { aliasesOf, networkOf, networksOf, ownerOf, portsOf } from './network.ts';

@@ -1,17 +1,9 @@
 /** What a translation collects besides the containers, and which keys of the model it has used. */
 import { PRIVATE_VALUES } from '#agent/features/deploy/services/public/containers.ts';
 import type { ContainerValue } from '#agent/platform/workloads/container-spec.ts';
-import {
-  child,
-  entriesOf,
-  type Field,
-  type Findings,
-  isOmitted,
-  itemsOf,
-  textOf,
-} from '#agent/features/deploy/services/public/compose/parser/field.ts';
-import type { Project } from '#agent/features/deploy/services/public/compose/parser/project.ts';
-import type { Host } from '#agent/features/deploy/services/public/compose/parser/sources.ts';
+import { child, entriesOf, type Field, type Findings, isOmitted, itemsOf, textOf } from '#agent/lib/compose/field.ts';
+import type { Project } from '#agent/lib/compose/project.ts';
+import type { Host } from '#agent/lib/compose/sources.ts';
 
 export class Draft {
   readonly project: Project;

@@ -3,16 +3,9 @@ import { hash } from 'node:crypto';
 import { basename, dirname, relative } from 'node:path/posix';
 import type { ContainerMount, ContainerValue } from '#agent/platform/workloads/container-spec.ts';
 import type { Position } from '#core/node/user-files/problem.ts';
-import {
-  child,
-  entriesOf,
-  type Field,
-  FieldError,
-  itemsOf,
-  textOf,
-} from '#agent/features/deploy/services/public/compose/parser/field.ts';
-import { bytesOf, cleanPath } from '#agent/features/deploy/services/public/compose/parser/short-forms.ts';
-import { readText } from '#agent/features/deploy/services/public/compose/parser/sources.ts';
+import { child, entriesOf, type Field, FieldError, itemsOf, textOf } from '#agent/lib/compose/field.ts';
+import { bytesOf, cleanPath } from '#agent/lib/compose/short-forms.ts';
+import { readText } from '#agent/lib/compose/sources.ts';
 import type { Draft } from './draft.ts';
 import { numberOf, type Settings } from './settings.ts';
 import { balenaMountsOf } from './balena.ts';

@@ -1,14 +1,7 @@
 /** Ports, names and network modes. All containers of an app share one private network. */
 import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
-import {
-  child,
-  entriesOf,
-  type Field,
-  FieldError,
-  itemsOf,
-  textOf,
-} from '#agent/features/deploy/services/public/compose/parser/field.ts';
-import { portRange } from '#agent/features/deploy/services/public/compose/parser/short-forms.ts';
+import { child, entriesOf, type Field, FieldError, itemsOf, textOf } from '#agent/lib/compose/field.ts';
+import { portRange } from '#agent/lib/compose/short-forms.ts';
 import type { Draft } from './draft.ts';
 
 type Port = NonNullable<ContainerSpec['ports']>[number];

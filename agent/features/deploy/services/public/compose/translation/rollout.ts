@@ -1,5 +1,5 @@
 /** `deploy.mode`, `deploy.update_config` and the variables by node. An app's containers share a node, so these apply to all. */
-import { child, entriesOf, type Field, textOf } from '#agent/features/deploy/services/public/compose/parser/field.ts';
+import { child, entriesOf, type Field, textOf } from '#agent/lib/compose/field.ts';
 import type { Draft } from './draft.ts';
 import { millisecondsOf, numberOf, type Settings } from './settings.ts';
 

@@ -7,15 +7,7 @@ import {
   shellWords,
 } from '#agent/features/deploy/services/public/fields.ts';
 import type { ServiceSpec } from '#agent/features/deploy/services/public/spec.ts';
-import {
-  child,
-  entriesOf,
-  type Field,
-  FieldError,
-  type Findings,
-  itemsOf,
-  textOf,
-} from '#agent/features/deploy/services/public/compose/parser/field.ts';
+import { child, entriesOf, type Field, FieldError, type Findings, itemsOf, textOf } from '#agent/lib/compose/field.ts';
 import {
   bytes,
   type Form,
@@ -28,8 +20,8 @@ import {
   record,
   text,
   pairs,
-} from '#agent/features/deploy/services/public/compose/parser/forms.ts';
-import { nanosecondsOf } from '#agent/features/deploy/services/public/compose/parser/short-forms.ts';
+} from '#agent/lib/compose/forms.ts';
+import { nanosecondsOf } from '#agent/lib/compose/short-forms.ts';
 import { volumeWindowMs } from '#agent/features/deploy/services/public/volume-spec.ts';
 import { editDistance } from '#core/terminal/suggest.ts';
 

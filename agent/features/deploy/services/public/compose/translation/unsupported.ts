@@ -1,5 +1,5 @@
 /** Reports every key that the translation has not used. */
-import { child, type Field } from '#agent/features/deploy/services/public/compose/parser/field.ts';
+import { child, type Field } from '#agent/lib/compose/field.ts';
 import type { Draft } from './draft.ts';
 
 /**
