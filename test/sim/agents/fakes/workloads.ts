@@ -6,15 +6,18 @@ import { FENCES, sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { type Kill, MEMORY_WATCH, type MemoryWatch } from '#agent/platform/workloads/memory-watch.ts';
 import { type Hold, PORT_HOLDS, type PortHolds } from '#agent/platform/workloads/port-hold.ts';
 import { SERVICE_MANAGER } from '#agent/platform/workloads/service-manager.ts';
+import { SYNC_GATES } from '#agent/platform/workloads/sync-gate/port.ts';
 import { fakeHostPaths, fakeVolumeEditor } from './app-files.ts';
 import { type AskPromiser, FakeFences } from './fences.ts';
 import type { FakeHost } from './host.ts';
 import { memoryFiles, type Program, type ProgramFactory } from './programs.ts';
 import { FakeServiceManager } from './service-manager.ts';
+import { FakeSyncGates } from './sync-gates.ts';
 
 export class FakeWorkloads<Running extends Program = Program> {
   readonly manager: FakeServiceManager<Running>;
   readonly fences: FakeFences;
+  readonly gates: FakeSyncGates;
   readonly hostFolders = new Map<string, Uint8Array>();
   readonly #host: FakeHost;
   /** By service. Null if rules were asked for, but none is in place. */
@@ -31,6 +34,10 @@ export class FakeWorkloads<Running extends Program = Program> {
       },
       askPromiser,
     );
+    this.gates = new FakeSyncGates(host, {
+      runOf: (service) => this.manager.services.get(service),
+      isFrozen: (service) => this.fences.isFrozen(service),
+    });
     this.manager = new FakeServiceManager(host, {
       createProgram,
       isFenceActive: (service) => this.fences.isActiveNow(service),
@@ -45,6 +52,7 @@ export class FakeWorkloads<Running extends Program = Program> {
     const fakes = new Map<unknown, () => object>([
       [SERVICE_MANAGER, () => this.manager.open()],
       [FENCES, () => this.fences],
+      [SYNC_GATES, () => this.gates.connect()],
       [PORT_HOLDS, () => this.#portHolds()],
       [MEMORY_WATCH, () => this.#memoryWatch()],
       [HOST_PATHS, () => fakeHostPaths(this.#host, this.hostFolders)],
@@ -90,6 +98,7 @@ export class FakeWorkloads<Running extends Program = Program> {
     for (const name of this.manager.services.keys()) this.manager.end(name, 'killed');
     this.manager.isSystemStopping = false;
     this.fences.powerCut();
+    this.gates.powerCut();
     this.#holds.clear();
     this.#kills = [];
   }
