@@ -1,8 +1,6 @@
 /** Turns the bytes of a text file into text. No other module decodes a file that a user wrote. */
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 
-export { getBOMEncoding as markedEncoding } from '@exodus/bytes/encoding-lite.js';
-
 /**
  * The replacement character, which marks bytes that are invalid in the file's encoding. A legacy code page cannot be
  * identified, so it is never guessed: a parser refuses this character in a value, and ignores it in a comment.

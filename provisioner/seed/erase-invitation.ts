@@ -1,5 +1,5 @@
 /** Removes the invitation from a seed file without moving any other byte, so that the result can overwrite it on the card. */
-import { markedEncoding } from '#core/node/text-encoding.ts';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 
 /**
  * Matches the `invitation` key in any letter case, outside comments. `VALUE` matches its value, which may be quoted, a
@@ -14,7 +14,7 @@ const INVITATION = new RegExp(`(${KEY.source})(${VALUE.source})(?=(.*))`, 'im');
  * invitation.
  */
 export function withoutInvitation(file: Uint8Array): Buffer | null {
-  const encoding = markedEncoding(file) ?? 'utf-8';
+  const encoding = getBOMEncoding(file) ?? 'utf-8';
   // Latin-1 maps bytes to characters one to one, which preserves comments that are not valid UTF-8.
   const units = encoding === 'utf-8' ? 'latin1' : 'utf16le';
   const ordered = (bytes: Buffer): Buffer => (encoding === 'utf-16be' ? bytes.swap16() : bytes);

@@ -1,8 +1,9 @@
 /** The changes to a Raspberry Pi OS card. What Imager or the user configured stays, unless the seed sets the same thing. */
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { isMap, isSeq } from 'yaml';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { markedEncoding, splitLines } from '#core/node/text-encoding.ts';
+import { splitLines } from '#core/node/text-encoding.ts';
 import type { Seed } from '#provisioner/seed/seed.ts';
 import type { SeedWifi } from '#provisioner/seed/wifi.ts';
 import type { BootPartition } from './boot-partition.ts';
@@ -88,7 +89,7 @@ async function repairedFiles(partition: BootPartition): Promise<ReadonlyMap<stri
   for (const name of ['config.txt', 'meta-data', 'network-config']) {
     const text = await partition.read(name);
     const readableText = name === 'config.txt' ? text : new CloudConfig(name, text).readableText;
-    const isUtf16 = markedEncoding(await partition.readBytes(name))?.startsWith('utf-16') === true;
+    const isUtf16 = getBOMEncoding(await partition.readBytes(name))?.startsWith('utf-16') === true;
     if (isUtf16 || readableText !== text) files.set(name, readableText);
   }
   return files;
