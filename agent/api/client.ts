@@ -15,7 +15,6 @@ import type { EventRecord } from '#mesh/node/state/views.ts';
 import { endWords, lastEnd } from './last-end.ts';
 import { ANSWER_BYTES_MAX, ANSWER_MS_MAX } from './limits.ts';
 import { encodeField, ERROR_TRAILER, INPUT_HEADER, SESSION_HEADER, STREAM_TYPES, WRITE_HEADER } from './protocol.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** The default path of the agent's socket. */
 export const SOCKET_PATH = '/run/robonet/agent.sock';
@@ -116,13 +115,8 @@ export function createClient(
     path,
     remote,
     async checkRole(method, signal) {
-      try {
-        if ((await remote()) !== undefined)
-          await only(exchange(target, `/v1/allowed/${method}`, undefined, { signal, timeoutMs: ANSWER_MS_MAX }));
-      } catch (error) {
-        // An older agent does not support this check.
-        if (!isUnsupportedByPeer(error)) throw error;
-      }
+      if ((await remote()) === undefined) return;
+      await only(exchange(target, `/v1/allowed/${method}`, undefined, { signal, timeoutMs: ANSWER_MS_MAX }));
     },
     originOf: (id) => origins.get(id),
     hasChanged: () => hasChanged,

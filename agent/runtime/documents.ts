@@ -4,12 +4,13 @@ import { count, documentOf, flag, text } from '#agent/platform/documents/shared.
 
 export const documents = {
   'dry-run': documentOf('dry-run', {
-    would: z.array(text),
+    would: z.array(text).describe('empty if there is nothing to do'),
     warnings: z.array(text).optional().describe('what would stop or be left out, and what you must know first'),
     losses: z
       .array(z.strictObject({ id: text, text }))
       .optional()
       .describe('data that may exist nowhere else'),
+    id: text.optional().describe('of the plan, if the command takes it with `--confirm`'),
   }).describe('any command with `--dry-run`'),
   codes: documentOf('codes', { codes: z.array(z.strictObject({ code: text, title: text })) }).describe('`explain`'),
   explanation: documentOf('explanation', {

@@ -142,5 +142,5 @@ test('`node prepare` gives a blank node the packages, private values and certifi
     /install Podman.* read the passwords of jotter.*https-jotter/,
   );
   await sh('podman --version; btrfs --version; arping -V', 'd');
-  await eventually('robonet node prepare d --dry-run | grep "would change nothing"');
+  await eventually('robonet node prepare d --dry-run | grep "nothing to do"');
 }, 900_000);

@@ -11,9 +11,8 @@ import { nameFlag } from '#core/node/command-line/name-flag.ts';
 import { Output } from '#core/node/command-line/output.ts';
 import type { ProgramIo } from '#core/node/command-line/program-io.ts';
 import { reportError } from '#core/node/command-line/report.ts';
-import { findShadowedArgument } from '#core/node/command-line/shadowed-argument.ts';
 import { foreignFault, usageFault } from '#core/node/command-line/usage.ts';
-import type { ProgramSpec, VerbSpec } from '#core/node/command-line/verb.ts';
+import type { ProgramSpec } from '#core/node/command-line/verb.ts';
 
 const CLEAN_UP_MS_MAX = 2_000;
 
@@ -40,7 +39,7 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
       return EXIT.ok;
     }
     // Only the named command is built, because building all of them would add milliseconds to every run.
-    const named = (await claimantOf(spec, io, output)) ?? spec.verbs?.find(({ name }) => name === io.argv[0]);
+    const named = spec.verbs?.find(({ name }) => name === io.argv[0]);
     const command = buildCommand(
       named === undefined ? spec : { ...spec, verbs: [named] },
       (choice) => chosen.push(choice),
@@ -88,17 +87,6 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
     }
     return reportError(nameFlag(error, chosen[0]?.verb, io.argv), output, spec.name);
   }
-}
-
-/** Returns the named command without its subcommands, if the name of one of them is meant as its argument. */
-async function claimantOf(spec: ProgramSpec, io: ProgramIo, output: Output): Promise<VerbSpec | undefined> {
-  const verb = spec.verbs?.find(({ name, claimsArgument }) => claimsArgument !== undefined && io.argv.includes(name));
-  if (verb?.claimsArgument === undefined) return undefined;
-  const shadowed = await findShadowedArgument(spec, verb, io.argv);
-  if (shadowed === undefined) return undefined;
-  const invocation = shadowed.asArgument.invocation.withEnv(io.env);
-  const context = { output, env: io.env, signal: io.signal };
-  return (await verb.claimsArgument(invocation, context, shadowed.isAmbiguous)) ? { ...verb, verbs: [] } : undefined;
 }
 
 /**

@@ -66,11 +66,6 @@ export interface VerbSpec {
   readonly cleanUpMsMax?: number;
   readonly verbs?: readonly VerbSpec[];
   /**
-   * Called when the first argument is also the name of a subcommand. Resolves to true if this command should run with
-   * that argument instead. `isAmbiguous` says that the line is a valid call of the subcommand too.
-   */
-  readonly claimsArgument?: (invocation: Invocation, context: VerbContext, isAmbiguous: boolean) => Promise<boolean>;
-  /**
    * Runs the command; absent for a group of commands. Import heavy modules inside this function. Returns an {@link
    * ExitCode}, or the exit code of a program that the command ran.
    */

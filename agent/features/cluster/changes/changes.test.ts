@@ -163,14 +163,13 @@ test("a change through the API has only its caller's rights", async () => {
   expect(run).toHaveBeenCalled();
 });
 
-test.each([
-  ['store prune --unreferenced', 'free nothing'],
-  ['image prune', 'remove no image'],
-  ['https off domain', 'change nothing'],
-])('the empty dry run of %s lists the step that release 0.5 listed', async (words, step) => {
-  const { out } = await agent.robonet([...words.split(' '), '--dry-run', '--json']);
-  expect(JSON.parse(out).would).toEqual([step]);
-});
+test.each(['store prune --unreferenced', 'image prune', 'https off domain'])(
+  'the empty dry run of %s lists no step',
+  async (words) => {
+    const { out } = await agent.robonet([...words.split(' '), '--dry-run', '--json']);
+    expect(JSON.parse(out).would).toEqual([]);
+  },
+);
 
 test('the API waits for a request that is open, and fails if it expires', async () => {
   const phases = ['open', 'certified', 'done', 'open', 'expired'];

@@ -1,5 +1,4 @@
 import { askMembers } from '#agent/platform/calls/ask-members.ts';
-import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
@@ -36,9 +35,7 @@ export function start(platform: Platform): Service<'holds'> {
     gate.check(interruption, await observe());
 
   const check: Holds['check'] = (node, interruption, signal = platform.signal) =>
-    node === members.self().aid
-      ? checkHere(interruption)
-      : rpc.call(node, 'holds.check', interruption, { signal }).catch(ifUnsupported(null));
+    node === members.self().aid ? checkHere(interruption) : rpc.call(node, 'holds.check', interruption, { signal });
 
   /** A node that misses this forgets the change when its next check is overdue. */
   const withdraw = (node: string, { what }: Interruption): void => {

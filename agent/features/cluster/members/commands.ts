@@ -137,7 +137,6 @@ export const commands: readonly CommandGroup[] = [
             ),
           },
         ],
-        claimsArgument: async (...given) => (await import('./node-command.ts')).meansNode(...given),
         run: async (invocation, context) => (await import('./node-command.ts')).showNode(invocation, context),
       },
     ],

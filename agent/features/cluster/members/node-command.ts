@@ -25,7 +25,6 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import type { Palette } from '#core/terminal/palette.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
-import { nameKey } from '#mesh/admission/names.ts';
 import type { TrustExplanation } from '#mesh/driver/mesh-commands.ts';
 import type { ClosedView, Condition, NodeView } from '#mesh/node/state/views.ts';
 import { spanText } from '#mesh/trust/span-text.ts';
@@ -38,32 +37,6 @@ function findClosed(status: StatusAnswer, text: string): ClosedView | undefined 
   const means = ({ name, aid, fingerprint }: Pick<NodeView, 'name' | 'aid' | 'fingerprint'>): boolean =>
     [name, aid, fingerprint].some((handle) => handle.toLowerCase() === wanted);
   return status.nodes.some(means) ? undefined : status.closed.find(means);
-}
-
-/**
- * Subcommands that need no argument, and that 0.5 did not have. `robonet node NAME` with such a name keeps its released
- * meaning if a node has that name.
- */
-const LATER_SUBCOMMANDS = ['holds'];
-
-/** Whether the argument of `robonet node`, which is also the name of a subcommand, means a node. */
-export async function meansNode(
-  invocation: Invocation,
-  { output, signal }: VerbContext,
-  isAmbiguous: boolean,
-): Promise<boolean> {
-  const name = invocation.argument(0) ?? '';
-  try {
-    const { nodes } = await clientFor(invocation).call('status', {}, { signal });
-    if (!nodes.some((node) => nameKey(node.name) === name)) return false;
-  } catch (error) {
-    // The subcommand reports its own error.
-    if (isFault(error)) return false;
-    throw error;
-  }
-  if (!isAmbiguous || LATER_SUBCOMMANDS.includes(name)) return true;
-  output.note(`A node is also called ${name}. To show that node, run \`robonet node -- ${name}\`.`);
-  return false;
 }
 
 export async function showNode(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
@@ -139,7 +112,7 @@ export async function showNode(invocation: Invocation, { output, signal }: VerbC
   return undefined;
 }
 
-/** Returns a node's daily disk writes, or undefined if the node does not respond or runs release 0.3. */
+/** Returns a node's daily disk writes, or undefined if the node does not respond. */
 async function diskWritesOf(
   client: AgentClient,
   node: NodeView,

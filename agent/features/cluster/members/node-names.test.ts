@@ -8,7 +8,7 @@ let mesh, founder;
 beforeAll(async () => {
   // These nodes join as they did under a release that reserved no name.
   const isReserved = vi.spyOn(RESERVED_NAMES, 'has').mockReturnValue(false);
-  mesh = await startAgents(['home', 'time', 'remote', 'holds']);
+  mesh = await startAgents(['home', 'time', 'holds']);
   isReserved.mockRestore();
   [founder] = mesh.agents;
 });
@@ -19,25 +19,11 @@ test('the reserved names are the subcommands', () => {
   expect([...RESERVED_NAMES]).toEqual(verbs.map(({ name }) => name).sort());
 });
 
-test.each([
-  ['remote --json', 'remote'],
-  ['--json remote', 'remote'],
-  ['holds --json', 'holds'],
-  ['time --ping 1 --json', 'time'],
-  ['--json -- time', 'time'],
-])('`node %s` shows the node', async (line, name) => {
-  const { code, out } = await founder.robonet(['node', ...line.split(' ')]);
-  expect([code, JSON.parse(out).name]).toEqual([0, name]);
-});
-
-test('a line that can mean a released subcommand runs it, and says how to show the node', async () => {
-  const { out, err } = await founder.robonet(['node', 'time']);
-  expect(out).not.toContain('fingerprint');
-  expect(err).toContain('robonet node -- time');
-});
-
-test('without such a node, a subcommand still asks for its argument', async () => {
-  expect(await founder.robonet(['node', 'interfaces'])).toMatchObject({ code: 64 });
+test('a subcommand runs although a node has its name, and the fingerprint shows that node', async () => {
+  const documentOf = async (word) => JSON.parse((await founder.robonet(['node', word, '--json'])).out);
+  const { fingerprint } = founder.node.status().nodes.find(({ name }) => name === 'holds');
+  expect((await documentOf('holds')).type).toBe('node-holds');
+  expect((await documentOf(fingerprint)).name).toBe('holds');
 });
 
 test('a node keeps its reserved name, but no other node can be given one', async () => {

@@ -24,14 +24,13 @@ import { exportAgents, tryOptions } from './colonize/appliance.ts';
 import { ARCHITECTURES, type RoleView } from './colonize/assignment.ts';
 import { ASK_PASSWORD, recipientLines, SUDO_SECRET, takePassword, usesSecret } from './colonize/sudo-password.ts';
 import { netbootSteps } from './public/pcs.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 const START_MS_MAX = 3 * MINUTE;
 
-/** Returns the mesh's colonize role. Returns null if the role is off, or if no agent or an older agent runs here. */
+/** Returns the mesh's colonize role. Returns null if the role is off, or if no agent runs here. */
 export async function readRole(client: AgentClient, signal: AbortSignal): Promise<RoleView | null> {
   return client.call('onboarding.role', {}, { signal }).catch((error: unknown) => {
-    if (isFault(error, ERROR_CODE.agentNotRunning) || isUnsupportedByPeer(error)) return null;
+    if (isFault(error, ERROR_CODE.agentNotRunning)) return null;
     throw error;
   });
 }

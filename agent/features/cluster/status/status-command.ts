@@ -24,7 +24,7 @@ export async function showStatus(invocation: Invocation, { output, signal }: Ver
   // The figures then come from the same answers of the members.
   const status = await readCheckedStatus(client, signal);
   const [overview, availability] = await Promise.all([
-    // An older agent lacks the methods.
+    // The problems are shown even if these figures fail.
     client.call('status.overview', {}, { signal }).catch(() => []),
     client.call('status.availability', {}, { signal }).catch(() => []),
   ]);

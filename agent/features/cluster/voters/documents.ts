@@ -25,7 +25,7 @@ export const documents = {
     entries: count.describe('log entries that are kept'),
     undecided: count.describe('kept entries not known to be committed'),
     stopped: z.array(text).describe('commands that are waiting or running'),
-    repair: text.nullable().describe('its ID in `audit`; null with `--dry-run`'),
+    repair: text.nullable().describe('its ID in `audit`; null in a plan'),
   }).describe('`voters repair`'),
   'log-followed': documentOf('log-followed', {
     id: text.describe('plan ID, for `--confirm`'),
@@ -38,7 +38,7 @@ export const documents = {
     entries: count,
     differences: z.array(text),
     hasQuorum: z.boolean().describe('the previous voters are still reachable'),
-    done: z.boolean().describe('false with `--dry-run`'),
+    done: z.boolean().describe('false in a plan'),
     nodes: z.array(name).optional().describe('those that follow, unless it is this node'),
   }).describe('`voters follow`'),
   'voter-added': documentOf('voter-added', { node: z.strictObject({ aid, fingerprint, name }) }).describe(

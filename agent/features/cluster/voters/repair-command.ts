@@ -2,7 +2,8 @@
 import { confirmed } from '#agent/cli/confirm.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { runChange, type TerminalOptions } from '#agent/features/cluster/changes/public/terminal.ts';
+import type { Plan } from '#agent/platform/changes/change.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
@@ -11,12 +12,32 @@ import { printable, renderPairs } from '#core/terminal/table.ts';
 import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
 import * as changes from './public/repair-changes.ts';
 
+interface Follower {
+  readonly plan: FollowPlan;
+}
+
+/** Returns the options that print each plan with its ID, and that ask the user to confirm the ID of the first. */
+function confirmedById<Resolved>(
+  word: string,
+  plansOf: (resolved: Resolved) => readonly { readonly id: string; readonly lines: readonly string[] }[],
+): Pick<TerminalOptions<Resolved, unknown>, 'asks' | 'planId' | 'printPlan'> {
+  const planId = ({ resolved }: Plan<Resolved>): string => plansOf(resolved)[0]?.id ?? '';
+  const printPlan = ({ resolved }: Plan<Resolved>, { output }: VerbContext): void =>
+    output.line(...plansOf(resolved).flatMap(({ id, lines }) => [`plan ${id}:`, ...lines]));
+  return {
+    planId,
+    printPlan,
+    asks(plan, invocation, context) {
+      printPlan(plan, context);
+      return confirmed(word, planId(plan), invocation, context);
+    },
+  };
+}
+
 export function repairQuorum(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   return runChange(changes.repairQuorum, { reason: invocation.text('reason') ?? '' }, invocation, context, {
     document: 'quorum-repair',
-    dryRunDocument: ({ resolved }) => ['quorum-repair', resolved],
-    planLines: ({ steps, resolved }) => [`plan ${resolved.id}: ${steps.join('; ')}`, ...repairLines(resolved)],
-    asks: ({ resolved }) => confirmed('repair', resolved.id, invocation, context),
+    ...confirmedById('repair', (repair: RepairPlan) => [{ id: repair.id, lines: repairLines(repair) }]),
   });
 }
 
@@ -69,24 +90,16 @@ export async function followLog(invocation: Invocation, context: VerbContext): P
   if (isAwaited || (await client.remote()) !== undefined) return letOthersFollow(node, invocation, context);
   return runChange(changes.followLog, { node }, invocation, context, {
     document: 'log-followed',
-    dryRunDocument: ({ resolved }) => ['log-followed', resolved.plan],
-    planLines: ({ steps, resolved: { plan } }) => [`plan ${plan.id}: ${steps.join('; ')}`, ...followLines(plan)],
-    asks: ({ resolved }) => confirmed('follow', resolved.plan.id, invocation, context),
+    ...confirmedById('follow', ({ plan }: Follower) => [{ id: plan.id, lines: followLines(plan) }]),
   });
 }
 
 function letOthersFollow(node: string, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   return runChange(changes.letOthersFollow, { node }, invocation, context, {
     document: 'log-followed',
-    dryRunDocument: ({ resolved: { followers } }) => [
-      'log-followed',
-      { ...followers[0].plan, nodes: followers.map(({ name }) => name) },
-    ],
-    planLines: ({ steps, skipped = [], resolved: { followers } }) => [
-      ...followers.flatMap(({ plan }, index) => [`plan ${plan.id}: ${steps[index] ?? ''}`, ...followLines(plan)]),
-      ...skipped,
-    ],
-    asks: ({ resolved }) => confirmed('follow', resolved.followers[0].plan.id, invocation, context),
+    ...confirmedById('follow', ({ followers }: { readonly followers: readonly Follower[] }) =>
+      followers.map(({ plan }) => ({ id: plan.id, lines: followLines(plan) })),
+    ),
   });
 }
 

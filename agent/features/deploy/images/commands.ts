@@ -23,12 +23,7 @@ const verbs: readonly VerbSpec[] = [
     run: changeCommand(
       async () => (await import('./public/changes.ts')).setUpNodes,
       (invocation) => ({ on: [...invocation.texts('on')], reason: invocation.text('reason') }),
-      {
-        asks: 'always',
-        document: 'image-setup',
-        dryRunDocument: ({ steps }) =>
-          steps.length === 0 ? ['image-setup', { nodes: [] }] : ['dry-run', { would: steps }],
-      },
+      { asks: 'always', document: 'image-setup' },
     ),
   },
   {
@@ -88,7 +83,7 @@ const verbs: readonly VerbSpec[] = [
     run: changeCommand(
       async () => (await import('./public/changes.ts')).pruneImages,
       (invocation) => ({ image: invocation.argument(0) }),
-      { document: 'image-prune', stepIfEmpty: 'remove no image' },
+      { document: 'image-prune' },
     ),
   },
 ];

@@ -104,8 +104,5 @@ export function turnOff(invocation: Invocation, context: VerbContext): Promise<n
   const kind = keyKind.safeParse(invocation.argument(0)).data;
   if (kind === undefined)
     throw new Fault(ERROR_CODE.invalidCommandLine, 'say `robonet https off domain` or `robonet https off local`');
-  return runChange(turnOffHttps, { kind }, invocation, context, {
-    document: 'https-off',
-    stepIfEmpty: 'change nothing',
-  });
+  return runChange(turnOffHttps, { kind }, invocation, context, { document: 'https-off' });
 }

@@ -43,6 +43,5 @@ export function prepareNode(invocation: Invocation, context: VerbContext): Promi
   return runChange({ ...changes.prepareNode, run }, input, invocation, context, {
     asks: 'always',
     document: 'node-prepared',
-    stepIfEmpty: 'change nothing',
   });
 }

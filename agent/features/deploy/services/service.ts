@@ -18,7 +18,6 @@ import { LocalFolders } from './replicas/local-folders.ts';
 import { LocalReplicas } from './replicas/local-replicas.ts';
 import { readLogs } from './replicas/logs.ts';
 import { Nodes } from './cluster/nodes.ts';
-import { checkExec } from './cluster/older-agents.ts';
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { Obligations } from './replicas/obligations.ts';
 import { overviewOf } from './status/overview.ts';
@@ -202,7 +201,6 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       async *'services.exec'({ node, input, ...command }, { principal, body, signal }) {
         const upload = input === undefined ? body : [Buffer.from(input)];
         const host = node ?? hostsOf(command.name)[0];
-        await checkExec(parts, host, command);
         const spec = records.definitions.local.get(command.name)?.value.spec;
         if (spec !== undefined) await volumes.keepUndoPoint(command.name, spec, principal, members.find(host).aid);
         yield* platform.as(principal).streams.open(host, 'services.exec-here', command, { signal, upload });

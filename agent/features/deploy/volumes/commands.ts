@@ -182,7 +182,7 @@ const verbs: readonly VerbSpec[] = [
     run: changeCommand(
       async () => (await import('./public/data-changes.ts')).recoverVolumes,
       (invocation) => ({ service: invocation.argument(0), on: invocation.text('on') }),
-      { document: 'volume-recover', stepIfEmpty: 'recover nothing' },
+      { document: 'volume-recover' },
     ),
   },
   {
@@ -248,19 +248,15 @@ export const commands: readonly CommandGroup[] = [
         options: [{ flags: '-y, --yes', text: 'confirm that the node is switched off' }, dryRunOption],
         examples: [['robonet node take-over attic-pi', 'attic-pi is the dead node']],
         exits: [
-          [EXIT.failed, 'it was refused, or a service has no usable copy'],
+          [EXIT.failed, 'it was refused'],
+          [EXIT.partlyFailed, 'a service has no usable copy'],
           [EXIT.badInput, 'no such node'],
           agentSilent,
         ],
         run: changeCommand(
           async () => (await import('./public/takeover-change.ts')).takeOverNode,
           (invocation) => ({ node: invocation.argument(0) ?? '' }),
-          {
-            asks: 'always',
-            document: 'node-take-over',
-            stepIfEmpty: 'change nothing',
-            exitCode: (outcome) => (outcome?.skipped?.length ? EXIT.failed : undefined),
-          },
+          { asks: 'always', document: 'node-take-over' },
         ),
       },
     ],

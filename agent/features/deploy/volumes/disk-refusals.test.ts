@@ -19,7 +19,6 @@ import { linuxLogs } from './disk/linux-logs.ts';
 import { packFolder } from './storage/folders.ts';
 import { LocalVolumes } from './node/local-volumes.ts';
 import { Nesting } from './replication/nesting.ts';
-import { NodeLeases } from './lease/node-leases.ts';
 import { Pool } from './storage/pool.ts';
 import { archiveOf, extractEntry } from './public/archive.ts';
 import { missingSupport } from './public/support.ts';
@@ -340,14 +339,6 @@ test.each([
   await removals.carryOut(set);
   await removals.carryOut(set);
   expect(parts.pool.disk.deleteFolder).toHaveBeenCalledTimes(deletions);
-});
-
-test('a renewal that has failed is not repeated as if the standby were of an older release', async () => {
-  const call = vi.fn(async () => ({ snapshots: null, acceptsBatches: true }));
-  const leases = new NodeLeases({ rpc: { call } });
-  await leases.renew('b', { service: 'db' });
-  call.mockRejectedValueOnce(new Error('no response'));
-  await expect(leases.renew('b', { service: 'db' })).rejects.toThrow('no response');
 });
 
 describe('a node without systemd', () => {

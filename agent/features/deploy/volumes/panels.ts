@@ -10,7 +10,7 @@ export const panels: readonly Panel[] = [
     id: 'volumes',
     title: 'Volumes',
     async load({ api }) {
-      const space = await api.call('volumes.space', {}).catch(() => []); // an agent up to 0.3 lacks it
+      const space = await api.call('volumes.space', {}).catch(() => []); // the list is useful without sizes
       const rows = (await api.call('volumes.list', {})).map((volume) => {
         const { service, name, holder, state } = volume;
         const cells: Cell[] = [

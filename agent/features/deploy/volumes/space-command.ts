@@ -33,7 +33,6 @@ export function prune(invocation: Invocation, context: VerbContext): Promise<num
   return runChange(changes.pruneSnapshots, { volume, path, reason: invocation.text('reason') }, invocation, context, {
     asks: 'always',
     document: 'volume-prune',
-    stepIfEmpty: 'delete nothing, unless files were deleted since the last snapshot',
     ...(path === undefined && { prepare: takeSnapshot }),
   });
 }

@@ -35,10 +35,7 @@ function printTable({ output }: VerbContext, headings: readonly string[], rows: 
   output.table(headings, cells);
 }
 
-/**
- * Fetches the space of volumes. Returns an empty list on a `Fault`, because an agent up to release 0.3 lacks the
- * method.
- */
+/** Fetches the space of volumes. Returns an empty list on a `Fault`, because the list is useful without sizes. */
 function spaceOf(invocation: Invocation, signal: AbortSignal): Output<'volumes.space'> {
   return clientFor(invocation)
     .call('volumes.space', { volume: invocation.argument(0) }, { signal })
@@ -108,7 +105,7 @@ export async function listSnapshots(invocation: Invocation, context: VerbContext
   const snapshots = await client.call('volumes.snapshots', { volume }, { signal });
   if (invocation.flag('sizes')) output.note('Measuring the snapshots. With many files this takes minutes.');
   const timeoutMs = invocation.flag('sizes') ? LIMITS.usageMsMax : LIMITS.usageMs;
-  // A 0.2 agent lacks the method.
+  // The list is useful without sizes.
   const usage = await client
     .call('volumes.usage', { volume, timeoutMs }, { signal, timeoutMs: 0 })
     .catch((error: unknown) => (isFault(error) ? [] : Promise.reject(error)));

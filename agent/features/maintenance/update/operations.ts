@@ -56,7 +56,6 @@ const pushSteps = requestedSteps<Input, number>({
   callFor: ({ release }, nodes) => ({ method: 'push-agent', input: { nodes, release } }),
   sequential: {
     schema: z.int().min(0),
-    encode: ({ nodes }) => nodes.length,
     decode: ({ nodes }, count) => ({ requests: [], nodes: nodes.slice(0, count) }),
   },
 });

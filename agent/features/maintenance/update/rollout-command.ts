@@ -38,10 +38,7 @@ export async function showStatus(invocation: Invocation, { output, signal }: Ver
 
 export async function startRollout(invocation: Invocation, context: VerbContext): Promise<number> {
   const start = (source: Source | undefined): Promise<ExitCode> =>
-    runChange(startAndFollow, { source, reason: invocation.text('reason') }, invocation, context, {
-      ...SHOWING_STATUS,
-      dryRunDocument: ({ resolved }) => ['dry-run', { would: [resolved.description] }],
-    });
+    runChange(startAndFollow, { source, reason: invocation.text('reason') }, invocation, context, SHOWING_STATUS);
   const { upload, source } = sourceOf(invocation.argument(0));
   if (upload === undefined) return start(source);
   const client = clientFor(invocation);

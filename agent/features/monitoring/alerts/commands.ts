@@ -54,7 +54,7 @@ const verbs: readonly VerbSpec[] = [
     run: changeCommand(
       async () => (await import('./public/changes.ts')).acknowledge,
       (invocation) => ({ alert: invocation.argument(0) ?? '' }),
-      { document: 'alert', dryRunDocument: ({ resolved }) => ['alert', resolved] },
+      { document: 'alert' },
     ),
   },
   {
@@ -78,7 +78,6 @@ const verbs: readonly VerbSpec[] = [
       },
       {
         document: 'alert-silence',
-        dryRunDocument: ({ resolved }) => ['alert-silence', resolved],
         print: ({ result }, { output }) => result && output.line(`End it with: robonet alerts unsilence ${result.id}`),
       },
     ),
@@ -93,7 +92,7 @@ const verbs: readonly VerbSpec[] = [
     run: changeCommand(
       async () => (await import('./public/changes.ts')).unsilence,
       (invocation) => ({ id: invocation.argument(0) ?? '' }),
-      { document: 'alert-silence', dryRunDocument: ({ resolved }) => ['alert-silence', resolved] },
+      { document: 'alert-silence' },
     ),
   },
   {

@@ -13,14 +13,13 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import { errors } from './errors.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
 import { sendTest, settingsIn } from './operations.ts';
-import { adoptRules, applyRules, restoreRules, withoutRequest } from './public/changes.ts';
+import { adoptRules, applyRules, restoreRules } from './public/changes.ts';
 import { conditionText } from './rules.ts';
 
 type Rules = OutputOf<Api['alerts.rules']>;
 
 const SHOWING_RULES: TerminalOptions<OutputOf<Api['alerts.apply']>, Rules> = {
   document: 'alert-rules',
-  dryRunDocument: ({ resolved }) => ['alert-rules', withoutRequest(resolved)],
   printPlan: ({ resolved }, { output }) => print(resolved, output),
   print: ({ result }, { output }) => result && print(result, output),
 };

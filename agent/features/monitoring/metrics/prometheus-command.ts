@@ -25,7 +25,6 @@ function serve(settings: ListenSettings | null, invocation: Invocation, context:
   const listen = settings && { ...settings, allowedHosts: [...settings.allowedHosts] };
   return runChange(serveEndpoint, { listen }, invocation, context, {
     document: 'prometheus-endpoint',
-    dryRunDocument: ({ resolved }) => ['prometheus-endpoint', resolved],
     print: ({ result }, { output }) => result && print(result, output),
   });
 }

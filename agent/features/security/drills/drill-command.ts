@@ -12,7 +12,6 @@ export function runDrill(fault: FaultName, invocation: Invocation, context: Verb
   return runChange(injectFault, input, invocation, context, {
     asks: 'always',
     document: 'drill-report',
-    dryRunDocument: ({ resolved }) => ['drill-plan', resolved],
     print: ({ result }) => result && printReport(result, context),
   });
 }

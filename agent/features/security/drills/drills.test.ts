@@ -14,7 +14,7 @@ test('a dry run warns that the quorum would be lost', async () => {
   expect((await robonet('drill', 'split', '--dry-run')).out).toContain(
     'loses its quorum and is read-only until a is back',
   );
-  expect(JSON.parse((await robonet('drill', 'split', 'b', '--dry-run', '--json')).out).effects).toContain(
+  expect(JSON.parse((await robonet('drill', 'split', 'b', '--dry-run', '--json')).out).warnings).toContain(
     'The mesh keeps its quorum.',
   );
 });

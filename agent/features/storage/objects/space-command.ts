@@ -52,10 +52,9 @@ async function pruneUnreferenced(invocation: Invocation, context: VerbContext): 
     reason: invocation.text('reason'),
   };
   const step = `delete ${formatBytes(bytes)} of unreferenced data on ${holders.map(({ name }) => name).join(', ')}`;
-  // A plan that is a function is computed only for a dry run, so an empty one asks nothing.
   const plan =
     holders.length === 0
-      ? () => Promise.resolve({ steps: ['free nothing'] })
+      ? { steps: [] }
       : { steps: [step], approval: await client.call('approvals.preview', { kind: 'operation', operation }) };
   const run = async (): Promise<undefined> => {
     if (holders.length > 0) await approvingCaller(client, context)('approvals.request', operation);

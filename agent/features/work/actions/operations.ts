@@ -15,7 +15,6 @@ function stepsOf(kind: OperationKind<RolloutInput>, action: string, verb: string
     ...(action === 'update-packages' && { omissionsIn }),
     sequential: {
       schema: doneRequests,
-      encode: ({ requests }) => requests,
       decode: ({ nodes, nodesPerRequest }, requests) => ({
         requests,
         nodes: nodes.slice(0, requests.length * nodesPerRequest).map(({ aid }) => aid),

@@ -348,7 +348,7 @@ export const commands: readonly CommandGroup[] = [
         run: changeCommand(
           async () => (await import('./public/changes.ts')).markRemote,
           (invocation) => ({ node: invocation.argument(0) ?? '', remote: !invocation.flag('undo') }),
-          { asks: 'always', connect: clientOfOtherMember, document: 'node-remote', stepIfEmpty: 'change nothing' },
+          { asks: 'always', connect: clientOfOtherMember, document: 'node-remote' },
         ),
       },
       {

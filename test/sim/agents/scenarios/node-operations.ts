@@ -293,8 +293,8 @@ export const scenarios: Record<string, Scenario> = {
     const { a, b } = await withDeadVoter(world);
     await world.must('node take-over a --yes', b);
     await returns(world, a, b);
-    const { id, nodes } = JSON.parse(await world.must('voters follow b --dry-run --json', b));
-    assert.deepEqual(nodes, ['a']);
+    const { id, would } = JSON.parse(await world.must('voters follow b --dry-run --json', b));
+    assert.deepEqual(would, ['replace the log of a with that of b']);
     await world.must(`voters follow b --confirm ${id}`, b);
     await assertRejoined(world, a, b);
   },

@@ -16,7 +16,7 @@ import type { Ordered } from '#mesh/node/state/views.ts';
 import { commandText, failureWords, nextOf } from './command-words.ts';
 import { compareOrder } from './intent.ts';
 import { missingQuorum, quorumAdvice } from './quorum.ts';
-import { type Admin, currentAdmin, predatesOperators, sign } from './signing.ts';
+import { type Admin, currentAdmin, sign } from './signing.ts';
 import { requesterText } from '#mesh/approvals/requester.ts';
 
 const POLL_MS = 100;
@@ -206,7 +206,7 @@ export async function cancel(
       ? client.call('approvals.cancel', { request })
       : sign(client, admin, 'cancel', request, () => true));
   } catch (error) {
-    if (!predatesOperators(error)) throw error;
+    if (!isFault(error, ERROR_CODE.meshVersionTooOld)) throw error;
     await client.call('answer', { request, approves: false, reason: 'cancelled' });
   }
   const id = shortId({ id: request });

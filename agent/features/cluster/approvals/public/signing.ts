@@ -10,7 +10,6 @@ import { decodeRequestEntry, hasEncryptedArgs, type Order } from '#mesh/approval
 import { formatPublicKey, loadOperatorKey, operatorSigner } from '#mesh/driver/operator-key.ts';
 import type { Signer } from '#mesh/driver/operator/signer.ts';
 import { describeOrder } from './intent.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 export interface Admin {
   readonly name: string;
@@ -32,7 +31,7 @@ export async function currentAdmin(client: AgentClient, { output, env }: ClientC
     return operator?.role === 'admin' ? { name: operator.name, unlock: () => operatorSigner(env) } : null;
   } catch (error) {
     if (isFault(error, ERROR_CODE.operatorKeyUnavailable)) output.note(`Not signing: ${error.message}.`);
-    else if (!predatesOperators(error)) throw error;
+    else if (!isFault(error, ERROR_CODE.meshVersionTooOld)) throw error;
     return null;
   }
 }
@@ -42,14 +41,6 @@ export async function nameOfCaller(client: AgentClient, context: ClientContext):
   return (
     (await currentAdmin(client, context))?.name ?? (context.env['SUDO_USER'] || context.env['USER'] || 'a local user')
   );
-}
-
-/**
- * Whether an error means that operators are not supported: the running agent lacks the method, or the mesh is still at
- * version 1.
- */
-export function predatesOperators(error: unknown): boolean {
-  return isUnsupportedByPeer(error) || isFault(error, ERROR_CODE.meshVersionTooOld);
 }
 
 /**

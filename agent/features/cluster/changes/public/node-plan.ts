@@ -1,9 +1,8 @@
 /** The parts that every plan for a node shares. */
 import { findNode } from '#agent/cli/find-node.ts';
 import type { Dependant } from '#agent/platform/authority/dependants.ts';
-import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import { type Consequence, type NodeChange, unknownConsequence } from '#agent/platform/health/consequence.ts';
+import type { Consequence, NodeChange } from '#agent/platform/health/consequence.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -22,18 +21,16 @@ export async function findMember(api: ApiCaller, reference: string): Promise<Nod
  */
 export function consequencesOf(
   api: ApiCaller,
-  { aid, name }: Pick<NodeView, 'aid' | 'name'>,
+  { aid }: Pick<NodeView, 'aid' | 'name'>,
   change: NodeChange,
   alsoOff: readonly string[] = [],
 ): Promise<readonly Consequence[]> {
-  const text = `this agent is too old to say what depends on ${name}`;
-  const unknown = unknownConsequence(name, text, 'Run `robonet update --everywhere`.');
   return api
     .call('status.consequences', { node: aid, change, ...(alsoOff.length > 0 && { alsoOff: [...alsoOff] }) })
     .catch((error: unknown) => {
       // Nothing depends on a node that is no member, such as one that leaves before it has finished joining.
       if (isFault(error, NO_SUCH_NODE)) return [];
-      return ifUnsupported([unknown])(error);
+      throw error;
     });
 }
 
@@ -54,7 +51,7 @@ export function dependantWarnings(
 }
 
 /**
- * Whether a consequence already names a dependant. Dependants are released API and have no kind, so their `what` text
+ * Whether a consequence already names a dependant. Dependants have no kind, so their `what` text
  * is compared with the consequence's facts.
  */
 function isNamedBy({ what }: Dependant, { kind, text, facts = [] }: Consequence): boolean {

@@ -11,7 +11,7 @@ export type Client = ApiCaller<ClientOptions> & Partial<Pick<AgentClient, 'check
 
 /**
  * Returns the declared change with this name, loading only the feature that the name begins with. A name without a
- * feature prefix is the name of a method of release 0.1.
+ * feature prefix is the name of an API method that has none.
  */
 export async function findChange(features: readonly Feature[], name: string): Promise<Change> {
   for (const feature of features) {

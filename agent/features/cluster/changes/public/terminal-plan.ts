@@ -26,31 +26,35 @@ interface Question<Plan> {
   readonly client: AgentClient;
   readonly asks: Asking<Plan> | undefined;
   readonly lossError?: DeclaredError | undefined;
-  /** Lines to print in place of the plan's steps and warnings. */
-  readonly lines?: readonly string[] | undefined;
+}
+
+interface DryRunExtras {
+  /** The plan's ID, for `--confirm`. */
+  readonly id?: string | undefined;
+  /** Lines that only the JSON document lists, after the steps. */
+  readonly details?: readonly string[] | undefined;
 }
 
 export async function printDryRun(
   plan: ShownPlan,
   client: AgentClient,
   context: VerbContext,
-  [type, fields]: readonly [string, object] = ['dry-run', dryRunFields(plan)],
-  lines?: readonly string[],
+  { id, details = [] }: DryRunExtras = {},
 ): Promise<ExitCode> {
   const { output } = context;
-  // A folder can have more files than a call can have arguments.
-  for (const step of lines ?? dryRunLines(plan)) output.line(printable(step));
-  printLosses(plan, context);
-  const warnings = lines === undefined ? warningsOf(plan) : [];
-  output.line(...[...warnings, ...(await approvalLines(plan, client, context))].map(printable));
-  output.document(type, fields);
-  return EXIT.ok;
-}
-
-function dryRunFields(plan: ShownPlan): object {
+  const { steps, losses = [] } = plan;
   const warnings = warningsOf(plan);
-  const { steps: would, losses = [] } = plan;
-  return { would, ...(warnings.length > 0 && { warnings }), ...(losses.length > 0 && { losses }) };
+  // A folder can have more files than a call can have arguments.
+  for (const step of dryRunLines(plan)) output.line(printable(step));
+  printLosses(plan, context);
+  output.line(...[...warnings, ...(await approvalLines(plan, client, context))].map(printable));
+  output.document('dry-run', {
+    would: [...steps, ...details],
+    ...(warnings.length > 0 && { warnings }),
+    ...(losses.length > 0 && { losses }),
+    ...(id !== undefined && { id }),
+  });
+  return EXIT.ok;
 }
 
 /**
@@ -59,12 +63,12 @@ function dryRunFields(plan: ShownPlan): object {
  */
 export async function confirmPlan<Plan extends ShownPlan>(
   plan: Plan,
-  { client, asks, lossError, lines }: Question<Plan>,
+  { client, asks, lossError }: Question<Plan>,
   invocation: Invocation,
   context: VerbContext,
 ): Promise<boolean> {
   const { output, signal } = context;
-  const warnings = lines === undefined ? warningsOf(plan) : [];
+  const warnings = warningsOf(plan);
   const lossText = lossTextOf(plan);
   const isConfirmed = invocation.flag('yes');
   const asksAboutLosses = lossText !== undefined && !isConfirmed && typeof asks !== 'function';
@@ -75,8 +79,7 @@ export async function confirmPlan<Plan extends ShownPlan>(
     });
   const hasQuestion = plan.steps.length > 0 && asks !== undefined && asks !== 'if-warned';
   if (!hasQuestion && warnings.length === 0 && lossText === undefined) return false;
-  if (lines === undefined) output.note(...plan.steps.map((step) => printable(`About to ${step}.`)));
-  else output.line(...lines.map(printable));
+  output.note(...plan.steps.map((step) => printable(`About to ${step}.`)));
   printLosses(plan, context);
   output.note(...[...warnings, ...(await approvalLines(plan, client, context))].map(printable));
   if (plan.steps.length === 0) return false;

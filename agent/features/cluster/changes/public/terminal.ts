@@ -21,18 +21,14 @@ export interface TerminalOptions<Resolved, Result> {
   readonly asks?: Asking<Plan<Resolved>>;
   /** The type of the JSON document that holds the outcome's `result`. The default is the document `change`. */
   readonly document?: string;
-  /** Builds the JSON document of a dry run, for a released command that prints another document than `dry-run`. */
-  readonly dryRunDocument?: (plan: Plan<Resolved>) => readonly [type: string, fields: object];
-  /** The step that a dry run lists when there is nothing to do, for a released command that always listed a step. */
-  readonly stepIfEmpty?: string;
-  /** Returns lines that replace the plan's steps and warnings, for a released command whose layout scripts read. */
-  readonly planLines?: (plan: Plan<Resolved>) => readonly string[];
+  /** Returns the ID that `--confirm` takes, for a command that runs only a plan which the user has seen. */
+  readonly planId?: (plan: Plan<Resolved>) => string;
   /** Prints further output, such as a table, after the outcome's message. */
   readonly print?: (outcome: Outcome<Result>, context: VerbContext) => void;
   /** Prints further output after the plan of a dry run. */
   readonly printPlan?: (plan: Plan<Resolved>, context: VerbContext) => void;
   /**
-   * Chooses the exit code of a released command that has its own, or returns undefined for the default. `outcome` is
+   * Chooses the exit code of a command that has its own, or returns undefined for the default. `outcome` is
    * undefined in a dry run.
    */
   readonly exitCode?: (outcome: Outcome<Result> | undefined, plan: Plan<Resolved>) => ExitCode | undefined;
@@ -63,20 +59,12 @@ export async function runChange<Given, Input, Resolved, Result>(
   if (needsPlan) {
     plan = await planChange(client, change, given, signal);
     const { confirmPlan, printDryRun, refuseNewLosses } = await import('./terminal-plan.ts');
-    const lines = options.planLines?.(plan);
     if (isDryRun) {
-      const { stepIfEmpty } = options;
-      const shown = plan.steps.length === 0 && stepIfEmpty !== undefined ? { ...plan, steps: [stepIfEmpty] } : plan;
-      const code = await printDryRun(shown, client, context, options.dryRunDocument?.(plan), lines);
+      const code = await printDryRun(plan, client, context, { id: options.planId?.(plan) });
       options.printPlan?.(plan, context);
       return options.exitCode?.(undefined, plan) ?? code;
     }
-    const hasWaited = await confirmPlan(
-      plan,
-      { client, asks, lossError: change.lossError, lines },
-      invocation,
-      context,
-    );
+    const hasWaited = await confirmPlan(plan, { client, asks, lossError: change.lossError }, invocation, context);
     if (hasWaited) refuseNewLosses(plan, await planChange(client, change, given, signal));
   }
   const outcome = await applyChange(change, given, plan, (ended) =>
@@ -95,8 +83,8 @@ export async function runChange<Given, Input, Resolved, Result>(
 export interface LocalPlan extends ShownPlan {
   /** The exit code of the dry run, if the plan already shows that a part of the work would fail. */
   readonly exitCode?: ExitCode;
-  /** The JSON document of the dry run, for a released command that prints another document than `dry-run`. */
-  readonly document?: readonly [type: string, fields: object];
+  /** Lines that the caller has printed itself. The JSON document of a dry run lists them after the steps. */
+  readonly details?: readonly string[];
 }
 
 /** Work that stays in the client, because it uses this computer's files, terminal or SSH connections. */
@@ -127,7 +115,7 @@ export async function runLocalChange(
     if (method !== undefined) await client.checkRole(method, context.signal);
     const { printDryRun } = await import('./terminal-plan.ts');
     const shown = typeof plan === 'function' ? await plan() : plan;
-    const code = await printDryRun(shown, client, context, shown.document);
+    const code = await printDryRun(shown, client, context, { details: shown.details });
     return shown.exitCode ?? code;
   }
   if (typeof plan === 'function') return (await change.run()) ?? EXIT.ok;

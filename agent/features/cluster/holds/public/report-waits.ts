@@ -32,7 +32,7 @@ export async function reportingWaits<Result>(
       }
     }
   };
-  // The notes are optional, and an older agent has no such method.
+  // The notes are optional.
   report().catch(() => undefined);
   return work.finally(() => ending.abort());
 }

@@ -19,10 +19,7 @@ interface Options {
 }
 
 interface DeparturePlan extends Pick<Plan, 'consequences' | 'warnings' | 'losses' | 'lossText' | 'lossAdvice'> {
-  /**
-   * The part of the call's input that accepts these losses. It is empty for an older agent, which does not refuse a
-   * call over losses.
-   */
+  /** The part of the call's input that accepts these losses. */
   readonly acceptance: Acceptance;
 }
 

@@ -16,7 +16,7 @@ export const errors = defineErrors({
   cannotBeRemoteDevice: {
     code: 'RN-MEMBER-002',
     title: 'the node cannot be a remote device',
-    why: 'A remote device needs a member at the main site, and agents newer than release 0.4 on all members.',
+    why: 'A remote device needs a member at the main site, and an up-to-date agent on all members.',
     effect: 'Nothing was changed.',
     changedNothing: true,
     next: 'Remove the cause that the message names.',

@@ -26,14 +26,14 @@ export async function holdingsOfNode(
       rpc.call(aid, 'members.own-holdings', {}, { signal }),
       workloads.holdings(aid),
     ]);
-    // An older agent, or one without the store's key, does not report its stored files.
+    // An agent without the store's key does not report its stored files.
     const unreported = seen.filter(
       ({ kind }) => kind === 'objects' && !own.holdings.some((each) => each.kind === kind),
     );
     return [...own.holdings, ...unreported];
   } catch (error) {
     if (!isFault(error)) throw error;
-    return workloads.holdings(aid); // it has just gone, or its agent is too old
+    return workloads.holdings(aid); // it has just gone
   }
 }
 

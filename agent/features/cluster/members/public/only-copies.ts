@@ -1,16 +1,12 @@
 /** Asks the agent what a node's removal would lose. */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import { mayBeOnlyCopy, onlyCopiesAmong } from '#agent/platform/workloads/holdings.ts';
+import { mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { DataLoss } from '#core/errors/loss.ts';
-import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 
-/**
- * The part of a call's input that accepts its losses. It is empty for an older agent, which does not refuse a call over
- * losses.
- */
+/** The part of a call's input that accepts its losses. */
 export interface Acceptance {
   readonly acceptLosses?: readonly string[];
 }
@@ -35,18 +31,8 @@ export async function lossesOfDeparture(
   const input = { leave: {}, bar: { node: aid, reason: 'preview' }, close: { node: aid }, forget: { node: aid } }[
     method
   ];
-  const options = signal && { signal };
-  const listed = await client.call('approvals.losses', { method, input }, options).catch(ifUnsupported(undefined));
-  if (listed !== undefined) {
-    const { losses } = listed;
-    return { losses, acceptance: losses.length === 0 ? {} : { acceptLosses: losses.map(({ id }) => id) } };
-  }
-  // An agent up to 0.4 lists only holdings, and one up to 0.3 always asks the node itself.
-  const ask = (more: { readonly distrust?: true }): Promise<{ readonly holdings: readonly Holding[] }> =>
-    client.call('members.holdings', { node: aid, ...more }, options);
-  const distrusted = method === 'bar' ? await ask({ distrust: true }).catch(ifUnsupported(undefined)) : undefined;
-  const { holdings } = distrusted ?? (await ask({}).catch(ifUnsupported({ holdings: [UNKNOWN] })));
-  return { losses: onlyCopiesAmong(holdings, aid), acceptance: {} };
+  const { losses } = await client.call('approvals.losses', { method, input }, signal && { signal });
+  return { losses, acceptance: losses.length === 0 ? {} : { acceptLosses: losses.map(({ id }) => id) } };
 }
 
 const UNKNOWN: Holding = { kind: 'unknown', name: '', text: 'what it holds cannot be determined', blocks: true };

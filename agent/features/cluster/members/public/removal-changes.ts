@@ -4,9 +4,7 @@ import { findNode } from '#agent/cli/find-node.ts';
 import { closedWords } from '#agent/cli/node-text.ts';
 import { dependantsOf } from '#agent/features/cluster/approvals/public/dependants.ts';
 import { findMember } from '#agent/features/cluster/changes/public/node-plan.ts';
-import { removeVote } from '#agent/features/cluster/voters/public/hand-over.ts';
 import { ADOPTIONS, type Dependant } from '#agent/platform/authority/dependants.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import { defineChange, type RunContext } from '#agent/platform/changes/change.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -136,8 +134,8 @@ async function adopt(dependants: readonly Dependant[], { callApproved }: RunCont
 }
 
 /**
- * Waits until this node lists the identity as closed, and returns that entry. An agent of release 0.5, or one that
- * reaches no leader, can report the operation's end before it has applied the closing.
+ * Waits until this node lists the identity as closed, and returns that entry. An agent that reaches no leader
+ * can report the operation's end before it has applied the closing.
  */
 async function closedView(node: NodeView, { api, signal }: RunContext<unknown>): Promise<ClosedView> {
   const deadline = systemClock.mono() + CATCH_UP_MS;
@@ -163,13 +161,6 @@ async function removeVoter(
   context: RunContext<unknown>,
 ): Promise<boolean> {
   if (!hasVoteToRemove(node)) return false;
-  try {
-    await context.operate(removal, { node: node.aid, name: node.name, close }, acceptance);
-    return true;
-  } catch (error) {
-    // A dead voter can block the upgrade of an agent that has no operations.
-    if (!isUnsupportedByPeer(error)) throw error;
-    await removeVote(node, context);
-    return false;
-  }
+  await context.operate(removal, { node: node.aid, name: node.name, close }, acceptance);
+  return true;
 }

@@ -81,9 +81,8 @@ export function unwitnessed(
   const { witnessed, uptimeMs } = check.report;
   const awaited = assessed.filter((each) => each.witness === node.aid && witnessed?.[factOf(each)] === undefined);
   if (witnessed === undefined && awaited.length > 0) {
-    const text = 'it does not confirm that its services work: its agent is older, or has no trust yet';
-    const update = remedy('repairs', 'update --everywhere', null, { role: 'admin-key' });
-    return [{ code: 'HEALTH_UNKNOWN', severity: 'notice', text, ...advise`If it is older, run ${update}.` }];
+    const text = 'it does not confirm that its services work: it has too little trust to send a full report';
+    return [{ code: 'HEALTH_UNKNOWN', severity: 'notice', text, next: `Run \`robonet status\` on ${node.name}.` }];
   }
   return awaited
     .filter(({ unmetMs }) => Math.min(unmetMs, uptimeMs) - (check.ageMs ?? 0) >= QUIET_MS)

@@ -102,11 +102,8 @@ function headline(status: StatusAnswer): string {
   return `mesh ${printable(mesh.name)}${state}: ${nodes}; leader ${printable(leader)}; ${quorumWords(status)}`;
 }
 
-/** Returns the lines that list the problems. `unchecked` is optional because an older agent does not send it. */
-function problemLines(
-  { problems, unchecked = [], nodes, obligations }: Omit<StatusAnswer, 'unchecked'> & Partial<StatusAnswer>,
-  output: Output,
-): readonly string[] {
+/** Returns the lines that list the problems. */
+function problemLines({ problems, unchecked, nodes, obligations }: StatusAnswer, output: Output): readonly string[] {
   const paint = output.palette;
   const unknown = uncheckedText(unchecked);
   const unconfirmed = unconfirmedText(obligations);
@@ -130,16 +127,10 @@ function problemLines(
   return [...lines, ...step('', [unknown, unconfirmed].filter((text) => text !== null).join('; '))];
 }
 
-/**
- * Returns the CONDITION column of a node. A node is not "ok" while it has a problem; an older agent does not report
- * where its problems are.
- */
+/** Returns the CONDITION column of a node. A node is not "ok" while it has a problem. */
 export function healthWords(node: StatusAnswer['self'], { problems }: StatusAnswer, { palette }: Output): string {
   const worst = problems.find(
-    ({ severity, nodes, cause }) =>
-      severity !== 'notice' &&
-      cause === undefined &&
-      (nodes as readonly string[] | undefined)?.includes(node.name) === true,
+    ({ severity, nodes, cause }) => severity !== 'notice' && cause === undefined && nodes.includes(node.name),
   );
   if (
     worst === undefined ||

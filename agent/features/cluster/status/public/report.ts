@@ -54,8 +54,7 @@ const problem = z.object({
 export const healthReport = z.object({
   problems: z.array(problem),
   /**
-   * The states of the obligations that this node is responsible for confirming, by fact. Absent up to release 0.3, and
-   * if they do not fit.
+   * The states of the obligations that this node is responsible for confirming, by fact. Absent if they do not fit.
    */
   witnessed: z.record(z.string(), z.enum(OBLIGATION_STATES).catch('unknown')).optional(),
   /** The number of problems that did not fit into the report. They are the least severe. */

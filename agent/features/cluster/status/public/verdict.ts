@@ -38,7 +38,7 @@ export interface ListedProblem extends Pick<
   Problem,
   'code' | 'severity' | 'text' | 'next' | 'service' | 'summary' | 'remedies' | 'isOutage' | 'isUnreachable'
 > {
-  /** The problem in plain words. For a cause, it also covers the consequences. Absent from agents up to release 0.4. */
+  /** The problem in plain words. For a cause, it also covers the consequences. */
   readonly plain?: Plain | undefined;
   /** For a consequence, the position in the list of its root cause. */
   readonly cause?: number | undefined;
@@ -56,7 +56,7 @@ export interface ListedObligation {
 }
 
 export interface Verdict {
-  /** What must be true of apps and backups, and whether it is confirmed. Absent from agents up to release 0.3. */
+  /** What must be true of apps and backups, and whether it is confirmed. */
   readonly obligations?: readonly ListedObligation[] | undefined;
   /** The problems of the whole mesh, worst first. */
   readonly problems: readonly ListedProblem[];

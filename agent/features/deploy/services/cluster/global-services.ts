@@ -4,7 +4,7 @@ import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { mayRunOwn } from '#agent/platform/peers/remote.ts';
 import { canariesOf, selects } from '../records/node-selectors.ts';
-import { isSelected, matches, refusalOf, type Reports } from './nodes.ts';
+import { isSelected, matches, type Reports } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import { refused } from '../public/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
@@ -70,7 +70,7 @@ export async function nodesAwaitingReplica(
     if (node.capabilities === null) return isNew && isSelected(node, spec);
     if (!isMissingOn(parts, node, name, spec) || nodes.obstacles(node, name, spec).length > 0) return false;
     const report = await reports(node.aid);
-    return report === undefined ? isNew : refusalOf(report, spec) === null;
+    return report === undefined ? isNew : report.refusal === null;
   };
   const others = platform.members.online().filter(({ aid }) => !settled.has(aid));
   const names = await Promise.all(others.map(async (node) => ((await isAwaiting(node)) ? [node.name] : [])));
@@ -112,8 +112,7 @@ export async function whyIncomplete(
     missing.map(async (node) => {
       const report = await reports(node.aid);
       // A node that refuses all services is not expected to run this service.
-      const reason =
-        report?.refusal === null && (nodes.obstacles(node, name, spec).join(', ') || refusalOf(report, spec));
+      const reason = report?.refusal === null && nodes.obstacles(node, name, spec).join(', ');
       return typeof reason === 'string' ? [`${node.name}: ${reason}`] : [];
     }),
   );

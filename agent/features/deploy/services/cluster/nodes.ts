@@ -12,7 +12,7 @@ import { serviceName, type ServiceSpec } from '../public/spec.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import type { Assignment, Placement, Records } from '../records/records.ts';
 import { portsOf, versionOf } from '../public/versions.ts';
-import { hasVolumes, type VolumeLink } from '../data/volume-link.ts';
+import type { VolumeLink } from '../data/volume-link.ts';
 import { meetsNeeds } from '#agent/platform/peers/selection.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { RemoteReports } from './remote-reports.ts';
@@ -154,7 +154,7 @@ export class Nodes {
       nodes
         .filter((node) => isSelected(node, spec))
         .map(async (node) => {
-          const reason = this.obstacles(node, name, spec).join(', ') || refusalOf(await reports(node.aid), spec);
+          const reason = this.obstacles(node, name, spec).join(', ') || (await reports(node.aid))?.refusal;
           return reason === null ? null : `${node.name}: ${reason ?? NO_RESPONSE}`;
         }),
     );
@@ -229,18 +229,6 @@ export class Nodes {
       unsubscribe();
     }
   }
-}
-
-/**
- * Returns why a node refuses the service, null if it accepts, or undefined if it did not respond. An agent that is too
- * old counts as refusing, since it would start the service without its volumes.
- */
-export function refusalOf(report: NodeReport | undefined, spec: ServiceSpec): string | null | undefined {
-  if (report?.refusal === null && spec.mode !== undefined && (report.specFormat ?? 1) < 4)
-    return 'its agent is too old; run `robonet update`';
-  return report?.refusal === null && hasVolumes(spec) && report.supportsVolumes !== true
-    ? 'its agent is too old for volumes'
-    : report?.refusal;
 }
 
 function containerObstacles({ name, capabilities, access }: NodeView, { containers }: ServiceSpec): readonly string[] {

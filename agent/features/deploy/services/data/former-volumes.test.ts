@@ -9,7 +9,6 @@ test.each([
   ['it has the host name of the holder', 'attic-abcd', async () => null, 'holder'],
   ['a voter does not answer', 'spare', fails('RN-MESH-023', 'no answer'), 'quorum'],
   ['it is another machine', 'attic-2', async () => null, undefined],
-  ['the voter is an older agent', 'spare', fails('RN-AGENT-008', 'it does not support this request'), undefined],
 ])("the wait of a new node for an offline node's volumes if %s", async (_, name, call, reason) => {
   const members = {
     self: () => ({ aid: 'new', name, fingerprint: 'ABCD-EFGH' }),

@@ -5,7 +5,6 @@
 import type { VolumeState } from '#agent/features/deploy/volumes/public/interfaces.ts';
 import { isNodeSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -62,8 +61,7 @@ export class FormerVolumes {
         return true;
       } catch (error) {
         if (!isFault(error)) throw error;
-        // An older agent lacks this method, which counts as a response.
-        return isUnsupportedByPeer(error);
+        return false;
       }
     };
     const voters = members.online().filter(({ voter }) => voter);

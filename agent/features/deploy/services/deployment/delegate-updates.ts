@@ -9,7 +9,6 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { catalogUpdateOf, followingFile } from './catalog-updates.ts';
 import type { Delegation } from '../records/delegations.ts';
 import { existingVolumes, withoutSnapshots } from './data-effects.ts';
-import { refuseOlder } from '../cluster/older-agents.ts';
 import type { Parts } from '../cluster/parts.ts';
 
 type Method = Api['services.delegate-updates'];
@@ -59,11 +58,10 @@ async function delegationFor(parts: Parts, name: string, { containers = {} }: Se
  */
 export async function confirmUpdate(parts: Parts, name: string, spec: ServiceSpec): Promise<void> {
   const { platform, permissions, nodes, records } = parts;
-  const present = records.find(name).value.spec.containers;
-  const withCatalog = Object.entries(spec.containers ?? {}).some(([key, { image }]) => image !== present?.[key]?.image);
-  if (withCatalog) await refuseOlder(parts, platform.members.online(), `${name} gets other tags unattended`, 3);
   const witnesses = permissions.delegations.activeOf(name)?.witnesses ?? [];
   if (witnesses.length === 0 || !isPrivileged(spec)) return;
+  const present = records.find(name).value.spec.containers;
+  const withCatalog = Object.entries(spec.containers ?? {}).some(([key, { image }]) => image !== present?.[key]?.image);
   const pins = Object.fromEntries(
     Object.entries(spec.containers ?? {}).flatMap(([key, { pin }]) => (pin === undefined ? [] : [[key, pin] as const])),
   );

@@ -131,26 +131,8 @@ test('an existing app, or one that a folder fills, does not become global', asyn
   }
 });
 
-describe('after release 0.2', () => {
+describe('a definition that release 0.2 stored', () => {
   const planOf = (name, target) => client.call('services.plan', { name, target });
-  const reporting = (report) =>
-    vi.spyOn(Nodes.prototype, 'reports').mockReturnValue(async () => ({ refusal: null, replicas: [], ...report }));
-
-  test('a later option is refused while an agent could not read it', async () => {
-    const target = compose({ tmpfs: '/tmp' });
-    expect((await planOf('mixed', target)).change).toBe('created');
-    reporting({});
-    await expect(planOf('mixed', target)).rejects.toThrow('the agent on b is too old');
-    expect((await planOf('mixed', compose())).change).toBe('created');
-  });
-
-  test('a one-off command is not sent to an agent that would run it in the live container', async () => {
-    await deploy('once', compose());
-    reporting({});
-    const output = client.stream('services.exec', { name: 'once', node: 'b', command: ['true'], oneOff: true });
-    await expect(Array.fromAsync(output)).rejects.toThrow('the agent on b is too old');
-  });
-
   test('raised ulimits are reported until the same file is deployed again', async () => {
     const { spec } = await planOf('search', compose({ ulimits: { memlock: -1 } }));
     delete spec.containers.web.hasGrantedUlimits;

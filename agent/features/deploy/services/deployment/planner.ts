@@ -64,7 +64,7 @@ async function planRequest(
   const revision = existing?.revision ?? 0;
   const draft = { ...emptyDraft(parts, name, context), ...undo, current: existing?.value.spec };
   const given = { ...(await wantedSpec(draft, target)), ...(canary !== undefined && { canary }) };
-  // Through JSON, because older agents refuse a field that they do not know, even an undefined one.
+  // Through JSON, so that the definition has no undefined fields, as when it is read from the store.
   const wanted = validate(serviceSpec, JSON.parse(JSON.stringify(given)));
   await parts.volumes.connect(wanted);
   const { by, current, newSecret } = draft;

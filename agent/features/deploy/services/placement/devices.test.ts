@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isTiedToNode, lackedDevices } from './devices.ts';
+import { isTiedToNode } from './devices.ts';
 import { serviceSpec } from '../public/spec.ts';
 
 const STICK = '/dev/serial/by-id/stick';
@@ -20,11 +20,4 @@ test.each([
   [[], ['/run/udev'], true],
 ])('an app with %j and %j is tied to its node: %s', (devices, paths, isTied) => {
   expect(isTiedToNode([owner, node('b', [])], app(devices, paths), undefined)).toBe(isTied);
-});
-
-test('beside an agent of release 0.3, a new app is tied, and one that is tied to that agent stays', () => {
-  const spec = app([STICK]);
-  expect(isTiedToNode([owner, node('old')], spec, undefined)).toBe(true);
-  expect(lackedDevices(node('old'), spec)).toEqual([STICK]);
-  expect(lackedDevices(node('old'), { ...spec, on: ['old'] })).toEqual([]);
 });

@@ -1,8 +1,7 @@
 /** What the devices of a definition mean for its placement. Pure. */
-import { findDevice, isStableName, isUsbId } from '#agent/lib/facts/device-names.ts';
+import { findDevice, isStableName } from '#agent/lib/facts/device-names.ts';
 import { withheldContainers } from '#agent/platform/workloads/container-devices.ts';
 import { nodePathsOf } from '#agent/platform/workloads/container-spec.ts';
-import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { effectiveContainers } from '../public/containers.ts';
 import type { ServiceSpec } from '../public/spec.ts';
@@ -23,14 +22,9 @@ export function devicesOf({ containers, grant }: ServiceSpec): readonly string[]
 
 export const followedDevicesOf = (spec: ServiceSpec): readonly string[] => devicesOf(spec).filter(isStableName);
 
-/**
- * Returns the service's devices with stable names that the node lacks. An agent of release 0.3 announces no devices,
- * and is assumed to have the device paths of a service that names it.
- */
-export function lackedDevices({ aid, capabilities }: NodeView, spec: ServiceSpec): readonly string[] {
-  const followed = followedDevicesOf(spec);
-  if (capabilities?.devices === undefined && spec.on.includes(aid)) return followed.filter(isUsbId);
-  return followed.filter((name) => findDevice(capabilities?.devices, name) === undefined);
+/** Returns the service's devices with stable names that the node lacks. */
+export function lackedDevices({ capabilities }: NodeView, spec: ServiceSpec): readonly string[] {
+  return followedDevicesOf(spec).filter((name) => findDevice(capabilities?.devices, name) === undefined);
 }
 
 /**
@@ -68,9 +62,6 @@ export function whyNotFollowed(
   const added = followedDevicesOf(spec).filter((name) => !known.includes(name));
   if (added.length === 0) return undefined;
   const online = members.filter(({ liveness }) => liveness === 'up');
-  const deciders = online.filter(({ voter, capabilities }) => voter || capabilities?.skills.includes(CONTAINERS_SKILL));
-  const older = deciders.find(({ capabilities }) => capabilities !== null && capabilities.devices === undefined);
-  if (older !== undefined) return `the agent on ${older.name} is too old`;
   // Cheap adapters have no serial number, so a printer can have the name of a Zigbee stick.
   const shared = added.find(
     (name) =>

@@ -28,10 +28,7 @@ export type Condition = 'stable' | 'healthy' | 'trial' | 'recovering' | 'unknown
 export interface ObservedReplica extends PlannedReplica {
   readonly standing: Standing;
   readonly condition: Condition;
-  /**
-   * How often the replica has failed during its probation. Undefined once it has passed the probation, and in reports
-   * from older agents.
-   */
+  /** How often the replica has failed during its probation. Undefined once it has passed the probation. */
   readonly earlyFailures?: number | undefined;
   /** Why the replica's node has abandoned an update to this version. */
   readonly rejection?: { readonly reason: string; readonly isInterrupted?: boolean } | undefined;
@@ -89,8 +86,7 @@ export function conditionOf(status: Omit<ReplicaStatus, 'version'> | undefined):
     return (status.failures ?? 0) > 1 ? 'recovering' : status.isOnTrial === true ? 'trial' : 'healthy';
   }
   if (status?.state !== 'failing') return 'unknown';
-  // Older agents report only restarts.
-  return (status.failures ?? status.restarts) >= LIMITS.crashLoopFailures ? 'looping' : 'failing';
+  return (status.failures ?? 0) >= LIMITS.crashLoopFailures ? 'looping' : 'failing';
 }
 
 export const isHealthyFor = ({ condition, healthyMs = 0 }: ObservedReplica, ms = 0): boolean =>

@@ -1,7 +1,6 @@
 /** The changes of running services. A deployment has a plan of its own, from `services.plan`. */
 import * as z from 'zod';
 import { reportingWaits } from '#agent/features/cluster/holds/public/report-waits.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import { defineChange, methodChange, type Runner } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { findMember } from '#agent/platform/peers/selection.ts';
@@ -20,8 +19,6 @@ export async function conditionOfStop(api: ApiCaller, name: string): Promise<str
     const { needsApproval } = await api.call('services.request-stop', { name, dryRun: true });
     return needsApproval ? ', after approval' : '';
   } catch (error) {
-    // An older agent protects no service.
-    if (isUnsupportedByPeer(error)) return '';
     // A manager may not request an approval, and needs none for the apps that it may stop.
     if (isFault(error, ERROR_CODE.operatorNotPermitted)) return '';
     throw error;

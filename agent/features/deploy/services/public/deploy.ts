@@ -164,7 +164,6 @@ async function showDifference(
   let request = { reason: invocation.text('reason'), canary: invocation.text('canary'), ...given };
   let plan = await planDeployment(client, request, context);
   const canAsk = invocation.flag('yes') || process.stdin.isTTY;
-  // An older agent has no such effect, and would refuse the field.
   if (canAsk && given.target.kind === 'compose' && plan.effects.some(({ kind }) => kind === 'private-port')) {
     request = { ...request, target: { ...given.target, namesLoopback: true } };
     plan = await planDeployment(client, request, context);
@@ -188,8 +187,7 @@ export async function previewDeployment(
   const verb = ['stop', 'start'].includes(given.target.kind) ? given.target.kind : 'deploy';
   const what = lines.length === 0 && !needsApproval ? `leave ${name} unchanged` : `${verb} ${name}${condition}`;
   context.output.line(...remarksOf(plan));
-  const would = [what, ...lines, ...(lines.length === 0 ? [] : remarksOf(plan))];
-  return { steps: [what], document: ['dry-run', { would }] };
+  return { steps: [what], details: lines.length === 0 ? [] : [...lines, ...remarksOf(plan)] };
 }
 
 /** The real run of `runDeployment`. Returns the exit code. */

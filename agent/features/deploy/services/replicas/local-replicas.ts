@@ -167,6 +167,7 @@ export class LocalReplicas {
     const { workloads, redactor } = this.#parts.platform;
     return {
       refusal: workloads.refusal(),
+      // The previous release deploys only to nodes that report these two fields.
       supportsVolumes: true,
       specFormat: 6,
       replicas: [...this.#replicas].map(([name, replica]) => {

@@ -106,7 +106,7 @@ export class Update {
 
   /**
    * Returns the fields that override the replica's own status during an update. A rejection also sets `failures`,
-   * because an older leader acts only on that count.
+   * so that the replica counts as crash-looping.
    */
   statusOf(version: string): Partial<ReplicaStatus> {
     const { rejection, trial, detail = null } = this.#attempt?.assignment.version === version ? this.#attempt : {};

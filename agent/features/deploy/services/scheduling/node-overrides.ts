@@ -5,7 +5,6 @@
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { refuseOlder } from '../cluster/older-agents.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { refused } from '../public/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
@@ -27,8 +26,6 @@ export async function setOnNode(
   if (!isGlobal(records.find(name).value.spec))
     throw refused(`${name} is not global, so its nodes cannot differ`, 'Choose its nodes with `on` under x-robonet.');
   const node = platform.members.find(request.node);
-  const voters = platform.members.online().filter(({ voter }) => voter);
-  await refuseOlder(parts, voters, `this changes ${name} on one node`, 5);
   for (let tries = 0; tries < TRIES_MAX; tries += 1) {
     const { value = UNPLACED, revision = 0 } = (await records.placements.get(name)) ?? {};
     const next = withOverride(value, node, request);

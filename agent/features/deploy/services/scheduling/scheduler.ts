@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
-import { refusalOf, type Reports, isSelected, matches } from '../cluster/nodes.ts';
+import { type Reports, isSelected, matches } from '../cluster/nodes.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { conditionOf, type ObservedReplica, plan, type Standing } from '../placement/plan.ts';
 import { rankNodes } from '../cluster/rank-nodes.ts';
@@ -148,7 +148,7 @@ export class Scheduler {
     ).set(wanted, { name, version: wanted, spec, author });
     const hasReplica = (node: string): boolean => before.replicas.some((replica) => replica.node === node);
     const isWilling = (node: string): boolean =>
-      hasReplica(node) || !responses.has(node) || refusalOf(responses.get(node), spec) === null;
+      hasReplica(node) || !responses.has(node) || responses.get(node)?.refusal === null;
     const order = layouts.replicaOrderOf(name);
     const nodesFor = (each: Assignment): readonly string[] => {
       const refusal = permissions.refusal(name, each.spec, each.author, Math.min(spec.replicas, each.spec.replicas));

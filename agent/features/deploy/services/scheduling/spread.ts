@@ -6,7 +6,6 @@ import { Fault } from '#core/errors/fault.ts';
 import { awaitHealth } from '../status/await-health.ts';
 import { type Move, needsCopy, spread } from '../placement/capacity.ts';
 import { type SpreadMove, spreadMove } from '../public/schemas.ts';
-import { refusalOf } from '../cluster/nodes.ts';
 import type { Parts } from '../cluster/parts.ts';
 import type { App } from '../placement/place.ts';
 import { errors } from '../public/errors.ts';
@@ -60,7 +59,7 @@ async function planMoves(parts: Parts): Promise<readonly Move[]> {
     const view = views.find(({ name }) => name === app.name);
     if (view?.state !== 'healthy') return { ...app, candidates: [] };
     const responses = await Promise.all(app.candidates.map(reports));
-    return { ...app, candidates: app.candidates.filter((_, index) => refusalOf(responses[index], view.spec) === null) };
+    return { ...app, candidates: app.candidates.filter((_, index) => responses[index]?.refusal === null) };
   };
   return spread({ hosts, apps: await Promise.all(apps.map(restrict)) });
 }

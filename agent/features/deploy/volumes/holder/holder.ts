@@ -489,7 +489,7 @@ export class Holder {
 
   /**
    * Has a standby check its copy for damage. A damaged standby then offers no parent, and so gets a full snapshot.
-   * Failures are only logged, because an earlier release lacks the method.
+   * Failures are only logged, so that a check that times out does not prevent the move.
    */
   async #verifyCopyOn(node: string): Promise<void> {
     const { parts, service, fence } = this.#set;

@@ -6,12 +6,6 @@ import { isOnline, reportOf } from '../sets/parts.ts';
 import type { Rescue } from '../public/relocation.ts';
 import { newestOf } from '../model/snapshots.ts';
 
-/**
- * The methods that fetch a file from a standby. Release 0.4 has only the second, which an unverified holder may not
- * call.
- */
-const SENDERS = ['volumes.send-file', 'volumes.pack'] as const;
-
 type Source = () => AsyncIterable<Uint8Array>;
 
 /**
@@ -38,12 +32,10 @@ export async function mendFiles(
     for (const entry of found.map((path) => path.slice('./'.length))) {
       const [name = '', ...rest] = entry.split('/');
       const path = rest.join('/');
-      const fromStandbys = standbys.flatMap(({ node, snapshot }) =>
-        SENDERS.map((method): Source => () => {
-          const request = { service, name, snapshot, path };
-          return parts.platform.streams.open(node, method, request, { signal: rescue.signal });
-        }),
-      );
+      const fromStandbys = standbys.map(({ node, snapshot }): Source => () => {
+        const request = { service, name, snapshot, path };
+        return parts.platform.streams.open(node, 'volumes.send-file', request, { signal: rescue.signal });
+      });
       const fromBackup: Source = () => rescue.fromBackup(`${service}/${entry}`);
       if (await mendFromAny(set, folder, entry, [...fromStandbys, fromBackup])) continue;
       rescue.signal.throwIfAborted();

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { Fault } from '#core/errors/fault.ts';
 import { NodeLeases, renewAll } from './node-leases.ts';
 
 /** A round renews twenty leases at one standby, checks the responses, and returns the number of calls. */
@@ -8,8 +7,7 @@ function holderOf(standby) {
   let calls = 0;
   const call = async (_node, method, input) => {
     calls += 1;
-    if (method === 'volumes.renew') return { ...renew(input), ...(standby.isNew && { acceptsBatches: true }) };
-    if (!standby.isNew) throw new Fault('RN-AGENT-008', 'the agent on b does not support this request');
+    if (method === 'volumes.renew') return renew(input);
     return renewAll(input.renewals, renew);
   };
   const leases = new NodeLeases({ rpc: { call } });
@@ -21,18 +19,13 @@ function holderOf(standby) {
   };
 }
 
-test('one call renews all leases, except at a standby of release 0.3', async () => {
-  const standby = { isNew: false, snapshots: [] };
-  const round = holderOf(standby);
-  expect([await round(), await round()]).toEqual([20, 20]);
-  standby.isNew = true;
-  expect([await round(), await round()]).toEqual([20, 1]);
-  standby.isNew = false;
-  expect([await round(), await round()]).toEqual([21, 20]);
+test('one call renews all leases', async () => {
+  const round = holderOf({ snapshots: [] });
+  expect([await round(), await round()]).toEqual([1, 1]);
 });
 
 test('lists of snapshots that do not fit the response get calls of their own, once', async () => {
-  const standby = { isNew: true, snapshots: [] };
+  const standby = { snapshots: [] };
   const round = holderOf(standby);
   await round();
   standby.snapshots = Array.from({ length: 199 }, (_, index) => `1-${index}-0`);

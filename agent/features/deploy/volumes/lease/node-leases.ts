@@ -9,7 +9,6 @@ import type { BatchedRenewal, BatchedRequest, Renewal, RenewalRequest } from '..
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import { notFound } from '../public/errors.ts';
 import type { VolumeSet } from '../public/records.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 const CALL_OPTIONS = { timeoutMs: LIMITS.latePromiseMsMax };
 
@@ -38,8 +37,6 @@ export function renewAll(
 class Peer {
   readonly #platform: Platform;
   readonly #node: string;
-  /** Whether the peer accepts `volumes.renew-all`. Release 0.3 does not. */
-  #acceptsBatches = false;
   /** The peer's snapshots of each service, as it last listed them. */
   readonly #snapshots = new Map<string, readonly string[]>();
   readonly #enqueue = batched(async (requests: readonly BatchedRequest[]) => {
@@ -60,25 +57,18 @@ class Peer {
     return response;
   }
 
+  /** Returns undefined if the standby's list of snapshots does not fit the response to a batch. */
   async #renewInBatch(request: RenewalRequest): Promise<Renewal | undefined> {
-    if (!this.#acceptsBatches) return undefined;
     const known = this.#snapshots.get(request.service) ?? [];
-    const response = await this.#enqueue({ ...request, digest: digestOf(known) }).catch(ignoreUnsupported);
-    if (response === null) throw notFound(`the standby knows no volumes of ${request.service}`);
-    if (response?.omitted === 'too long') return undefined;
-    return response?.omitted === 'unchanged' ? { ...response, snapshots: known } : response;
+    const response = await this.#enqueue({ ...request, digest: digestOf(known) });
+    if (!response) throw notFound(`the standby knows no volumes of ${request.service}`);
+    if (response.omitted === 'too long') return undefined;
+    return response.omitted === 'unchanged' ? { ...response, snapshots: known } : response;
   }
 
-  async #renewAlone(request: RenewalRequest): Promise<Renewal> {
-    const response = await this.#platform.rpc.call(this.#node, 'volumes.renew', request, CALL_OPTIONS);
-    this.#acceptsBatches = response.acceptsBatches === true;
-    return response;
+  #renewAlone(request: RenewalRequest): Promise<Renewal> {
+    return this.#platform.rpc.call(this.#node, 'volumes.renew', request, CALL_OPTIONS);
   }
-}
-
-/** Ignores the error of a peer that lacks the method, as after a downgrade, and rethrows any other error. */
-function ignoreUnsupported(error: unknown): undefined {
-  if (!isUnsupportedByPeer(error)) throw error;
 }
 
 export class NodeLeases {

@@ -16,8 +16,6 @@ export const VOLUME_LIMITS = {
   burstChanges: 5,
   /** The longest time that the write budget of an SD card delays the copy of a change. */
   windowMsMax: 15 * MINUTE,
-  /** The longest delay of a change's copy while a standby runs release 0.3, in place of `windowMsMax`. */
-  olderStandbyWindowMsMax: 20 * SECOND,
   /** The most streams that a standby logs. A takeover must first replay them. */
   loggedStreamsMax: 24,
   /** The largest stream that a standby logs. */

@@ -77,10 +77,6 @@ export const restored = z.object({
   at: z.number(),
   undo: snapshotId.nullable(),
   isAbandoned: z.boolean().optional().describe('the service had gone on without this snapshot, as after a failover'),
-  closer: z
-    .object({ snapshot: snapshotId, at: z.number(), node: z.string() })
-    .optional()
-    .describe('only from 0.2 agents: a nearer snapshot that a standby has'),
 });
 export const imported = z.object({
   service: serviceName,
@@ -122,6 +118,7 @@ export type RenewalRequest = z.infer<typeof renewalRequest>;
 
 export const renewal = z.object({
   isPromised: z.boolean(),
+  /** Always true. A holder of the previous release sends batches only after it has seen this. */
   acceptsBatches: z.boolean().optional(),
   /** True if the standby knows of a later holder. */
   isSuperseded: z.boolean().optional(),
@@ -129,7 +126,7 @@ export const renewal = z.object({
   snapshots: snapshots.nullable(),
   /** The later snapshots, of which the standby has only logged the streams. */
   logged: snapshots.optional(),
-  /** The replication window that the standby's disk can afford. Release 0.3 reports none, and logs no streams. */
+  /** The replication window that the standby's disk can afford. */
   windowMs,
   failure: z.string().nullable(),
   wall: z.number().optional(),

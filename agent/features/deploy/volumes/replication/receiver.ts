@@ -31,10 +31,7 @@ export class Receiver {
   #matched:
     | { readonly snapshot: string; readonly epoch: number; readonly at: number; readonly wall: number | undefined }
     | undefined;
-  /**
-   * The holder's last renewal of its lease. A holder of release 0.3 reports no window, and does not use the log of
-   * streams.
-   */
+  /** The holder's last renewal of its lease. */
   #renewal: { readonly at: number; readonly windowMs: number | undefined } | undefined;
   /** When the log must be replayed, unless a checkpoint has replaced it. */
   #replayAt = sinceBoot() + LOG_AGE_MS_MAX;
@@ -223,8 +220,7 @@ export class Receiver {
     if (this.#renewal === undefined) return false;
     // The replay then overlaps the wait for the holder's lease.
     const isHolderLost = sinceBoot() - this.#renewal.at >= LIMITS.silenceMsMin && isAbsent(parts, record.holder);
-    const mayTakeOver = isHolderLost && !record.isPinned && !record.isPaused;
-    return mayTakeOver || this.#renewal.windowMs === undefined;
+    return isHolderLost && !record.isPinned && !record.isPaused;
   }
 
   async #replay(wanted?: string): Promise<void> {

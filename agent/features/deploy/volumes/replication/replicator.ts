@@ -27,8 +27,8 @@ interface Peer {
   snapshots: readonly string[] | null;
   /** The later snapshots, of which the standby has only logged the streams. */
   logged: readonly string[];
-  /** The replication window that the standby's disk can afford. Null for release 0.3, which logs no streams. */
-  windowMs?: number | null;
+  /** The replication window that the standby's disk can afford. */
+  windowMs?: number | undefined;
   readonly transfers: TokenBucket;
   readonly checkpoints: TokenBucket;
   /** True if the last difference was too large for the standby's log. */
@@ -181,9 +181,7 @@ export class Replicator {
     const afforded = standby === undefined ? ofSnapshots : Math.max(ofSnapshots, affordedBy(standby));
     if (afforded === LIMITS.roundMs) return afforded;
     const demanded = Object.values(parts.plans.get(service)?.volumes ?? {}).flatMap(({ windowMs }) => windowMs ?? []);
-    // Release 0.3 takes over only with a copy from the last minute.
-    const hasOlder = record.standbys.some((node) => this.#peer(node).windowMs === null);
-    return Math.min(afforded, ...demanded, hasOlder ? LIMITS.olderStandbyWindowMsMax : Infinity);
+    return Math.min(afforded, ...demanded);
   }
 
   /**
@@ -222,7 +220,7 @@ export class Replicator {
     const peer = this.#peer(node);
     const before = { ...peer };
     const onResponse = ({ snapshots, logged = [], windowMs, failure, wall }: Renewal): void => {
-      peer.windowMs = windowMs ?? null;
+      peer.windowMs = windowMs;
       peer.diskFailure = failure;
       peer.clockBase = wall === undefined ? undefined : wall - sinceBoot();
       if (snapshots === null) return;
@@ -338,7 +336,7 @@ export class Replicator {
     const isPacedBySnapshots = windowMs === this.#windowOf();
     if (peer.logged.includes(id) || !(isPacedBySnapshots || peer.transfers.hasToken(now, windowMs))) return undefined;
     peer.transfers.take();
-    const hasRoom = peer.windowMs !== null && peer.logged.length < LIMITS.loggedStreamsMax;
+    const hasRoom = peer.logged.length < LIMITS.loggedStreamsMax;
     const canContinue = this.#set.copy.snapshots.includes(peer.logged.at(-1) ?? parent);
     return hasRoom && canContinue && peer.wasLarge !== true ? 'log' : 'apply';
   }

@@ -385,7 +385,7 @@ export class LocalSet {
     const { value, revision } = await this.read();
     const corrected = withCorrection(value, stated, last === stated.snapshot ? 0 : endedBy - stated.since);
     const written = await swapRecord(parts, service, { revision, value: corrected }).catch((error: unknown) => {
-      // A leader of release 0.3 refuses this from an invited member. The stated loss then stays.
+      // If the leader refuses the correction, the stated loss stays.
       if (!isFault(error, ERROR_CODE.volumeChangeRefused)) throw error;
     });
     if (written === null) await this.#correctLoss(epoch);

@@ -13,7 +13,7 @@ import { find, findAll } from '../sets/views.ts';
 
 type Method = 'space' | 'set-limit' | 'delete-file' | 'prune';
 
-/** Turns a `Fault` into an empty list, for a node that does not respond or runs release 0.3. */
+/** Turns a `Fault` into an empty list, for a node that does not respond. */
 const noneIfFault = (error: unknown): never[] | Promise<never> => (isFault(error) ? [] : Promise.reject(error));
 
 export function spaceMethods(parts: Parts): Pick<ApiHandlers, `volumes.${Method}`> {

@@ -97,14 +97,6 @@ test('a logged snapshot can be read', async () => {
   expect(String(await bytesOf(receiver.pack('data', idOf(2))))).toContain('write 2');
 });
 
-test('a holder of release 0.3 learns only of applied snapshots', async () => {
-  const { receiver } = await standby(2);
-  const renew = () => receiver.onRenewal({ epoch: 1, newest: idOf(2), ageMs: 0 }, true).snapshots;
-  expect(renew()).toBeNull();
-  await receiver.round();
-  expect(renew()).toEqual([1, 2].map(idOf));
-});
-
 test('the log takes no gap, no large stream, no replaced holder, and only so many streams', async () => {
   const last = LIMITS.loggedStreamsMax;
   const { log, record } = await standby(last);

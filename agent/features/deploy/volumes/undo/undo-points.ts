@@ -12,7 +12,6 @@ import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LocalVolumes } from '../node/local-volumes.ts';
 import type { Parts } from '../sets/parts.ts';
 import { isEmpty, volumesOfKind } from '../public/records.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 type Request = ParsedInputOf<Rpc['volumes.edit-undo-points']>;
 
@@ -56,12 +55,7 @@ export async function editUndoPoints({ platform, sets }: Parts, request: Request
   if (sets.local.get(request.service) === undefined) return;
   const record = (await sets.get(request.service))?.value;
   if (record === undefined || isEmpty(record)) return;
-  try {
-    await platform.rpc.call(record.holder, 'volumes.edit-undo-points', request, { timeoutMs: LIMITS.stallMsMax });
-  } catch (error) {
-    const isOlderAgent = isUnsupportedByPeer(error);
-    if (!isOlderAgent) throw error;
-  }
+  await platform.rpc.call(record.holder, 'volumes.edit-undo-points', request, { timeoutMs: LIMITS.stallMsMax });
 }
 
 export async function editOnHolder(local: LocalVolumes, { service, edit }: Request, from: string): Promise<null> {

@@ -20,7 +20,7 @@ export const startUpdate = defineChange({
       steps: isNeeded ? [description] : [],
       warnings: isNeeded ? [...failures, safety] : [`All nodes already run roboNet ${version}.`],
       comparedBy: build,
-      resolved: { build, description, isNeeded },
+      resolved: { build, isNeeded },
     };
   },
   async run({ build, isNeeded }, { input, callApproved }) {

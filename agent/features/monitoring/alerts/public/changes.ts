@@ -32,7 +32,7 @@ export const unsilence = methodChange({
   outcome: (ended) => ({ message: `Ended the silence of ${scopeOf(ended)}.` }),
 });
 
-export function withoutRequest({ request: _request, ...rules }: AppliedRules): Rules {
+function withoutRequest({ request: _request, ...rules }: AppliedRules): Rules {
   return rules;
 }
 

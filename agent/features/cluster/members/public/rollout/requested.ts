@@ -1,5 +1,4 @@
 /** A rollout whose nodes act on high-risk requests, such as a reboot. The mesh runs a request on one node at a time. */
-import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import type { Call, OperationKind } from '#agent/platform/contract/operation.ts';
 import type { OperationSteps, Platform } from '#agent/platform/feature.ts';
@@ -34,13 +33,9 @@ export interface RequestedRollout<Input, Sequential> {
   callFor(input: Input, nodes: readonly string[]): Call;
   /** A noun phrase for each part that a node's outcome says it left out. */
   readonly omissionsIn?: (outcome: string) => readonly string[];
-  /**
-   * Converts to and from the checkpoint format of release 0.5, from which agents of that release continue. It cannot
-   * express a node that was passed over.
-   */
+  /** Reads the shorter checkpoint that the previous release writes while it has passed no node over. */
   readonly sequential: {
     readonly schema: z.ZodType<Sequential>;
-    encode(progress: RequestProgress): Sequential;
     decode(input: Input, checkpoint: Sequential): RequestProgress;
   };
 }
@@ -54,10 +49,6 @@ export function requestedSteps<Input, Sequential>(rollout: RequestedRollout<Inpu
   const decode = (input: Input, checkpoint: RequestProgress | Sequential | undefined): RequestProgress => {
     if (checkpoint === undefined) return { requests: [], nodes: [] };
     return progressSchema.safeParse(checkpoint).data ?? sequential.decode(input, checkpoint as Sequential);
-  };
-  const encode = (input: Input, progress: RequestProgress): RequestProgress | Sequential => {
-    const checkpoint = sequential.encode(progress);
-    return isDeepStrictEqual(sequential.decode(input, checkpoint).nodes, progress.nodes) ? checkpoint : progress;
   };
   return rolloutSteps<Input, RequestProgress | Sequential>({
     kind,
@@ -87,7 +78,7 @@ export function requestedSteps<Input, Sequential>(rollout: RequestedRollout<Inpu
           if (response === undefined) return;
           const { request } = requested.parse(response);
           const requests = request === null ? done.requests : [...done.requests, request];
-          const next = encode(input, { requests, nodes: [...done.nodes, ...nodes] });
+          const next = { requests, nodes: [...done.nodes, ...nodes] };
           // The request may restart this agent, and the next attempt must not make it again.
           await (request === null ? save(next) : approved(request, origin, next));
         },
