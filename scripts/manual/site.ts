@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { condaProgram } from '#scripts/toolchain/conda.ts';
 import { summaryOf, withSiteLinks } from './book.ts';
 
-const SOURCES = ['README.md', 'CONTRIBUTING.md', 'docs', 'images/README.md'];
+const SOURCES = ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'docs', 'images/README.md'];
 
 /** Builds the manual into `out`, an absolute path, and replaces everything there. */
 export function buildManual(root: string, out: string): void {

@@ -11,6 +11,7 @@ import { packagedExecutablePath, packagedUnitPath } from '#provisioner/target/pa
 import { unitText } from '#provisioner/plan/unit.ts';
 import { applianceUnit, PACKAGED_APPLIANCE } from '#provisioner/watch/unit.ts';
 import { inputKey, type Made, madeFrom } from '#scripts/executable/stamp.ts';
+import { debianChangelog, debianVersion, MAINTAINER, type Release, releasesUpTo } from './changelog.ts';
 import { type DebianPackage, type PackageFile, writeDebianPackage } from './debian-package.ts';
 import { MANUAL_SECTION, manPage, type PageFrame } from './man-page.ts';
 
@@ -103,14 +104,12 @@ export async function buildPackages({
   progress,
 }: PackagesOptions): Promise<readonly Made[]> {
   const folder = join(root, 'scripts/packages');
-  const changelog = await readFile(join(folder, 'changelog'), 'utf8');
-  const { date, newest } = newestChange(changelog);
-  if (newest !== version)
-    throw new Error(`scripts/packages/changelog begins with ${newest}, and package.json says ${version}: add an entry`);
+  const releases = releasesUpTo(await readFile(join(root, 'CHANGELOG.md'), 'utf8'), version);
+  const { date } = releases[0];
   const notices = await readFile(join(output, 'THIRD-PARTY-NOTICES.txt'), 'utf8');
   const made: Made[] = [];
   for (const plan of PLANS) {
-    const common = await commonFiles(plan, { root, version, date, changelog, notices });
+    const common = await commonFiles(plan, { root, version, date, releases, notices });
     const scripts = new Map(
       await Promise.all(
         plan.scripts.map(async (name) => [name, await readFile(join(folder, plan.name, name), 'utf8')] as const),
@@ -125,7 +124,7 @@ export async function buildPackages({
           ['Package', plan.name],
           ['Version', debianVersion(version)],
           ['Architecture', debian],
-          ['Maintainer', 'The roboNet authors <robonet@localhost>'],
+          ['Maintainer', MAINTAINER],
           ['Section', 'net'],
           ['Priority', 'optional'],
           ...plan.fields,
@@ -148,29 +147,17 @@ export async function buildPackages({
   return made;
 }
 
-/** Converts a version to Debian's form, with a tilde, so that `0.2.0~rc.1` sorts before `0.2.0`. */
-function debianVersion(version: string): string {
-  return version.replace('-', '~');
-}
-
-function newestChange(changelog: string): { readonly newest: string; readonly date: Date } {
-  const newest = /^\S+ \(([^)]+)\)/.exec(changelog)?.[1] ?? 'nothing';
-  const date = new Date(/^ -- .+?>  (.+)$/m.exec(changelog)?.[1] ?? '');
-  if (Number.isNaN(date.getTime())) throw new Error('scripts/packages/changelog has no date under its first entry');
-  return { newest, date };
-}
-
 interface Common {
   readonly root: string;
   readonly version: string;
   readonly date: Date;
-  readonly changelog: string;
+  readonly releases: readonly Release[];
   readonly notices: string;
 }
 
 async function commonFiles(
   { name, program, files, page }: Plan,
-  { root, version, date, changelog, notices }: Common,
+  { root, version, date, releases, notices }: Common,
 ): Promise<ReadonlyMap<string, PackageFile>> {
   const word = program.name;
   const main = join(root, name === 'robonet' ? 'agent/main.ts' : 'provisioner/main.ts');
@@ -182,7 +169,7 @@ async function commonFiles(
     [`usr/share/bash-completion/completions/${word}`, text(await completion(main, 'bash'))],
     [`usr/share/zsh/vendor-completions/_${word}`, text(await completion(main, 'zsh'))],
     [`usr/share/fish/vendor_completions.d/${word}.fish`, text(await completion(main, 'fish'))],
-    [`usr/share/doc/${name}/changelog.gz`, text(packed(changelog.replace(/^robonet /gm, `${name} `)))],
+    [`usr/share/doc/${name}/changelog.gz`, text(packed(debianChangelog(name, releases)))],
     [
       `usr/share/doc/${name}/copyright`,
       text(
