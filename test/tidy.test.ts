@@ -1,7 +1,7 @@
 /**
  * The house rules, checked on the repository as it is. That each check can fail is shown in scripts/tidy/*.test.ts.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, globSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { features } from '#agent/features.ts';
@@ -9,7 +9,7 @@ import { allErrors } from '#agent/runtime/declarations.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { checkCommandTypes } from '#scripts/tidy/command-types.ts';
 import { checkCycles } from '#scripts/tidy/cycles.ts';
-import { checkLimits, checkLinks, checkRules } from '#scripts/tidy/documents.ts';
+import { checkFileNames, checkLimits, checkLinks, checkRules } from '#scripts/tidy/documents.ts';
 import { checkFloors } from '#scripts/tidy/floors.ts';
 import { checkFolderCycles } from '#scripts/tidy/folder-cycles.ts';
 import { type Finding, readTree } from '#scripts/tidy/source-tree.ts';
@@ -48,6 +48,10 @@ describe('the repository keeps its own rules', () => {
     const named = Object.values(ERROR_CODE);
     expect(named.filter((code) => !declared.includes(code))).toEqual([]);
     expect(new Set(named).size).toBe(named.length);
+  });
+  test('the source files that documents name exist', () => {
+    const scripts = globSync('{agent,images,test}/**/*.{tsx,pl,sh}', { cwd: root });
+    expectTidy(checkFileNames(tree, [...tree.keys(), ...scripts]), 50);
   });
   test('links in documents lead somewhere', () => {
     expectTidy(

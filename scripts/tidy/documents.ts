@@ -1,9 +1,12 @@
 /**
- * Checks the documentation: every link has a target, every numbered rule of a protocol is named by a test, and every
- * named limit is in docs/reference/limits.md.
+ * Checks the documentation: every link has a target, every named source file exists, every numbered rule of a protocol
+ * is named by a test, and every named limit is in docs/reference/limits.md.
  */
 import { lineAt } from '#scripts/tidy/code-text.ts';
 import { type Finding, type SourceTree, isTest, look } from '#scripts/tidy/source-tree.ts';
+
+const DEVELOPER_PAGE = /^(?:docs\/internals\/.*|CONTRIBUTING|(?:agent|core|mesh|provisioner)\/(?:.*\/)?README)\.md$/;
+const SOURCE_FILE_NAME = /`(\w[\w./-]*\.(?:tsx?|mjs|sh|pl))`/g;
 
 /**
  * Reports each relative link in a Markdown file whose target file or heading is missing. `exists` checks for files that
@@ -28,6 +31,22 @@ export function checkLinks(tree: SourceTree, exists: (path: string) => boolean):
       return [`${path}:${lineAt(text, match.index)}: ${target} has no heading #${anchor}`];
     });
   });
+}
+
+/**
+ * Reports each source file that a page for developers names in backticks, unless one of `files` ends with that
+ * name. The other pages also name the user's own files.
+ */
+export function checkFileNames(tree: SourceTree, files: readonly string[]): Finding {
+  const pages = new Map([...tree].filter(([path]) => DEVELOPER_PAGE.test(path)));
+  const paths = files.map((path) => `/${path}`);
+  return look(pages, (path, text) =>
+    [...text.matchAll(SOURCE_FILE_NAME)].flatMap(({ 1: name = '', index }) => {
+      const isPattern = /[A-Z]{2}/.test(name);
+      const exists = paths.some((known) => known.endsWith(`/${name}`));
+      return isPattern || exists ? [] : [`${path}:${lineAt(text, index)}: there is no file ${name}`];
+    }),
+  );
 }
 
 /**
