@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { serveApi } from '#agent/api/server.ts';
 import { chooseBinding } from '#agent/features/cluster/hardware/binding/choose-binding.ts';
+import { hasPendingUpdate } from '#agent/features/maintenance/update/install/pending.ts';
 import { openFacts } from '#agent/lib/facts/facts-root.ts';
 import { checkClockRate } from '#agent/platform/config/clock-rate.ts';
 import { LiveSettings } from '#agent/platform/config/live-settings.ts';
@@ -129,9 +130,14 @@ async function startParts(
     stateRegistry,
     binding: () => binding,
   });
+  // Loaded before the node starts, because a peer's call could start a feature while this function waits.
+  const checkUpdate = hasPendingUpdate(stateDirectory)
+    ? await import('#agent/features/maintenance/update/install/skipped-release.ts')
+    : undefined;
   await node.start();
   stops.push(() => node.stop());
   checkClockRate(settings, node.status());
+  checkUpdate?.refuseSkippedRelease(node, stateDirectory);
 
   stateRegistry.start();
   stops.push(() => stateRegistry.stop());

@@ -1,6 +1,6 @@
 /** Carries out service plans: systemctl where systemd runs the machine, a supervised process elsewhere. */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { createClient } from '#agent/api/client.ts';
 import { endWords, forgetEnd, lastEnd } from '#agent/api/last-end.ts';
 import {
@@ -45,14 +45,8 @@ export async function installPlan(start: boolean): Promise<readonly ServiceStep[
   const command = serviceCommand();
   const [path = ''] = command;
   const unit = facts.packaged && facts.unit !== null ? facts.unit : unitText(command, deviceGroups());
-  const copy: readonly ServiceStep[] =
-    facts.packaged || (isThisProgram(path) && !isPrivate(path)) ? [] : [{ kind: 'copy-program', path }];
+  const copy: readonly ServiceStep[] = facts.packaged || isThisProgram(path) ? [] : [{ kind: 'copy-program', path }];
   return [...copy, ...accessPlan(), ...planInstall(facts, { unitPath: UNIT_PATH, unitName: UNIT_NAME, unit, start })];
-}
-
-/** Whether other users may not run the executable, as release 0.1.0 leaves it after a signed update. */
-function isPrivate(path: string): boolean {
-  return buildIdentity.packaged && (statSync(path).mode & 0o001) === 0;
 }
 
 /**

@@ -196,6 +196,10 @@ class RunningNode extends MeshCommands implements MeshNode {
     return this.#loop.swarm?.linkedHost(aid) ?? null;
   }
 
+  softwareOf(aid: string): string | null {
+    return this.#loop.swarm?.softwareOf(aid) ?? null;
+  }
+
   async found(options: FoundOptions): Promise<StatusView> {
     if (this.#env.clock.rate !== 1 && options.trustProfile !== 'lab')
       throw new Fault(

@@ -23,7 +23,7 @@ export interface MeshNodeOptions {
   readonly borderPort?: number;
   /** Addresses to listen on; all of the machine's by default. */
   readonly listenHosts?: readonly string[];
-  /** The software name and version to record in the boot event, such as `robonet 0.1.0`. */
+  /** The software name and version to record in the boot event, such as `robonet 1.2.3`. */
   readonly software?: string;
   readonly capabilities?: Capabilities;
   /** Addresses of members that the user has configured, to be tried at startup. */

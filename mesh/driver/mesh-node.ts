@@ -70,6 +70,8 @@ export interface MeshNode extends Pick<MeshCommands, keyof MeshCommands> {
   leaseMs(): Millis;
   /** The remote host of the link to a member, as observed by this node; null without a link. */
   linkedHost(aid: string): string | null;
+  /** The software that a member ran at its last link, such as `robonet 1.2.3`. It is stored, and null if unknown. */
+  softwareOf(aid: string): string | null;
   /** Returns the latest `limit` events, newest first. */
   recentEvents(limit: number): readonly EventRecord[];
   /** Calls back for every new event until the returned function is called. */

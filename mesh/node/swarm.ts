@@ -109,6 +109,11 @@ export class Swarm {
     return peer?.restriction === null && this.#layers.access.rightsOf(peer).fullSpeed ? this.linkedHost(aid) : null;
   }
 
+  /** The software that a member's newest known boot event names; null if this node never had a link to it. */
+  softwareOf(aid: string): string | null {
+    return this.#node.peers.get(aid)?.boot?.software ?? null;
+  }
+
   /** Whether this node or the member `aid` is a remote device. False if `aid` is this node. */
   isRemoteLink(aid: string): boolean {
     const { mesh, self } = this.#node;

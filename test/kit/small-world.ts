@@ -25,7 +25,7 @@ import type { Access } from '#mesh/trust/rights.ts';
 
 /** Facts of a machine that nobody looks at. */
 export const SOME_CAPABILITIES: Capabilities = {
-  agentVersion: '0.1.0',
+  agentVersion: '1.0.0',
   arch: 'x64',
   os: 'Debian',
   kernel: '6.1',

@@ -206,6 +206,7 @@ export const contract = {
     SECRET_REVEALED: 'a call returned a key or a secret',
     METHOD_CALLED: 'somebody asked for a change or an export; the request may have failed',
     CHECK_FAILED: 'a feature could not check its own health',
+    AGENT_TOO_OLD: 'a member runs a release that is too old to work beside this one',
     HEALTH_UNKNOWN:
       'a member is online, but did not report its problems: it is frozen, unreachable from here or runs an older version',
     PROBLEMS_OMITTED: 'a member has more problems than fit in its report; `robonet status` on it lists all',

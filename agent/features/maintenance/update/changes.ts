@@ -51,8 +51,8 @@ function outcomeOf(status: UpdateStatus): Outcome<UpdateStatus> {
 }
 
 /**
- * Waits until the rollout has ended, and returns its status. Polls the status rather than the operation, because a
- * leader of release 0.5 starts no operation.
+ * Waits until the rollout has ended, and returns its status. Polls the status rather than the operation, which
+ * the leader starts later, and again after each pause.
  */
 async function waitForRollout({ api, output, signal }: Runner): Promise<UpdateStatus> {
   const told = new Set<string>();

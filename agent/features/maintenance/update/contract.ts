@@ -117,7 +117,7 @@ export const contract = {
       risk: 'high',
       touches: 'unprotected',
       safeguard: {
-        none: 'It changes only a mesh of release 0.1, which has no admins, and would do it by itself within a day.',
+        none: 'It changes only a mesh of version 1, which has no admins, and would do it by itself within a day.',
       },
       timeline: 'raise the mesh version',
       input: z.strictObject({ dryRun: z.boolean().default(false) }),

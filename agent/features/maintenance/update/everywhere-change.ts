@@ -1,16 +1,11 @@
 /** `update --everywhere`: installs the newest release in the mesh on every node, one at a time. */
 import * as z from 'zod';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
-import { defineChange, type Runner } from '#agent/platform/changes/change.ts';
-import { isTransient } from '#agent/platform/operations/rules.ts';
-import { systemClock } from '#agent/platform/time/clock.ts';
+import { defineChange } from '#agent/platform/changes/change.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { SECOND } from '#core/time/time.ts';
 import type { Release } from './install/release.ts';
 import { archOf, planRollout, type RolloutPlan } from './install/rollout-plan.ts';
 import { agentUpdate } from './operations.ts';
-import { UPDATE_MS_MAX } from './public/limits.ts';
 
 type Skipped = RolloutPlan['skipped'][number];
 
@@ -51,10 +46,7 @@ export const pushEverywhere = defineChange({
     const { release, nodes } = result;
     if (aids.length === 0)
       return { message: `nothing to do: all nodes already run version ${release.version}.`, result };
-    await context.operate(agentUpdate, { release, nodes: aids }).catch((error: unknown) => {
-      if (!isUnsupportedByPeer(error)) throw error;
-      return pushInOneRequest({ nodes: aids, release }, context);
-    });
+    await context.operate(agentUpdate, { release, nodes: aids });
     return { message: `${nodes.join(', ')} ${nodes.length === 1 ? 'runs' : 'run'} ${named(release)} now.`, result };
   },
 });
@@ -72,26 +64,4 @@ function refusal(release: Release, outdated: readonly Skipped[]): Fault {
         : 'Run it again when those nodes are online.',
     },
   );
-}
-
-/**
- * Updates the nodes with one request, for an agent from before release 0.5, which has no operations. That agent
- * restarts during the request, so the wait is retried.
- */
-async function pushInOneRequest(
-  input: { readonly nodes: string[]; readonly release: Release },
-  { api, approved, signal }: Runner,
-): Promise<void> {
-  const { request } = await api.call('push-agent', input);
-  if (request === null) return;
-  let lostAt: number | undefined;
-  for (;;) {
-    try {
-      return await approved(request, { method: 'push-agent', input });
-    } catch (error) {
-      lostAt ??= systemClock.mono();
-      if (!isTransient(error) || systemClock.mono() - lostAt > UPDATE_MS_MAX) throw error;
-    }
-    await systemClock.sleep(SECOND / 2, { signal });
-  }
 }

@@ -1,10 +1,9 @@
 /** `robonet update --self`: this executable replaces the installed one. Root already runs it, so it needs no signature. */
 import { existsSync, rmSync } from 'node:fs';
 import { createClient, SOCKET_PATH } from '#agent/api/client.ts';
-import { answering } from '#agent/api/answering.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { copyThisProgram, serviceExecutable } from '#agent/service/executable.ts';
-import { installPlan, perform, requireRoot } from '#agent/service/service.ts';
+import { requireRoot } from '#agent/service/service.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
@@ -14,7 +13,7 @@ import { packagedExecutablePath } from '#provisioner/target/paths.ts';
 import { refuseOlder } from './install/offer.ts';
 import { freshPath } from './install/place.ts';
 import { askRelease } from './install/release.ts';
-import { installRelease, refuseIncompatible, statusOf } from './install/update.ts';
+import { installRelease } from './install/update.ts';
 
 export async function upgradeAgent(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
@@ -24,22 +23,13 @@ export async function upgradeAgent(invocation: Invocation, context: VerbContext)
       next: 'Run `sudo robonet agent install`.',
     });
   const client = createClient(SOCKET_PATH);
-  const installed = await askRelease(executable, executable);
-  // Release 0.1.0 ran its service from npm's folder, where npm replaces the file under the running agent.
-  const isInPlace = installed.build === buildIdentity.build;
-  const running = isInPlace ? (await statusOf(client, signal))?.agent : undefined;
-  const from = running === undefined ? installed : { version: running.version, build: running.build };
+  const from = await askRelease(executable, executable);
   const to = { version: buildIdentity.version, build: buildIdentity.build };
   refuseOlder({ ...to, signedAt: 0 }, { ...from, signedAt: 0 });
   const changed = from.build !== to.build;
   const change = `${from.version} (${from.build}) to ${to.version} (${to.build})`;
   const run = async (): Promise<undefined> => {
-    if (changed && isInPlace) {
-      await refuseIncompatible(executable, client, signal);
-      output.note('restarting the agent, whose executable was replaced; there is no previous release to roll back to');
-      for (const warning of await perform(await installPlan(true), () => undefined)) output.note(warning);
-      await answering(client, signal);
-    } else if (changed) {
+    if (changed) {
       output.note(`upgrading ${change}; the old agent is restored if the new one does not work`);
       try {
         copyThisProgram(freshPath(executable));

@@ -107,6 +107,16 @@ describe('problems', () => {
     expect(codes({})).toEqual([]);
     expect(quorumMargin(healthy)).toBe(0);
   });
+  it.each([
+    ['0.5.3', ['warning AGENT_TOO_OLD']],
+    ['0.6.0', []],
+    ['0.10.0', []],
+    ['1.0.0', []],
+    ['0.0.0', []],
+  ])('name a member of release %s if it is too old', (agentVersion, expected) => {
+    const returned = { ...other, capabilities: { ...SOME_CAPABILITIES, agentVersion } };
+    expect(codes({ nodes: [node, returned] })).toEqual(expected);
+  });
   it('come worst first', () => {
     const hot = {
       kind: 'hot',

@@ -2,6 +2,7 @@
 import type { OnlyCopies } from '../plain/data-safety.ts';
 import { hasJustStopped } from '#agent/platform/peers/absence.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
+import { isTooOld, OLDEST_SUPPORTED } from '#agent/platform/peers/supported-releases.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
@@ -335,6 +336,16 @@ export function memberProblems(
         'critical',
         node.contest.text,
         settleAdvice(node, 'Decide which machine is the copy. Then, on a voter, run '),
+      ),
+    );
+  const version = node.capabilities?.agentVersion ?? '';
+  if (isTooOld(version))
+    problems.push(
+      problem(
+        'AGENT_TOO_OLD',
+        'warning',
+        `${node.name} runs roboNet ${version}, and this release works only beside ${OLDEST_SUPPORTED} or newer; apps and data on it may not work`,
+        `Update it with \`robonet update start\`. If that skips it, run \`sudo robonet update --file FILE\` on ${node.name}.`,
       ),
     );
   if (node.trust?.standing === 'frozen')

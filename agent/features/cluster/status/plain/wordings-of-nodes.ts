@@ -197,6 +197,7 @@ export const NODE_WORDINGS: Wordings = {
   OPERATION_STOPPED: ['{text}', UNKNOWN],
   OPERATION_STUCK: ['{text}', UNKNOWN],
 
+  AGENT_TOO_OLD: ['roboNet on {nodes} is too old for the other nodes', UNKNOWN, 'Update roboNet.'],
   UPGRADE_REQUIRED: [
     'roboNet on {nodes} is too old for this mesh',
     'The data there may be out of date.',

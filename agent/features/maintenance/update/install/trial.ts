@@ -55,9 +55,8 @@ export function settleUpdate(parts: TrialParts): () => void {
   }
   removeFile(returnedPath);
 
-  const trial = noteAt(trialPath);
-  // The build differs if power failed before the new executable was installed.
-  if (trial?.to.build !== buildIdentity.build) {
+  const trial = ownTrial(stateDirectory);
+  if (trial === undefined) {
     removeFile(trialPath);
     return () => undefined;
   }
@@ -89,18 +88,27 @@ export function settleUpdate(parts: TrialParts): () => void {
         });
         return;
       }
-      replaceFile(
-        trialPath,
-        utf8(
-          `${textOf(readWholeFile(trialPath, SIGNATURE_BYTES_MAX) ?? new Uint8Array(0)) ?? ''}bad: ${verdict.bad}\n`,
-        ),
-      );
-      onFatal(new Fault(ERROR_CODE.releaseRolledBack, `rolling back release ${named(trial.to)}: ${verdict.bad}`));
+      onFatal(failTrial(stateDirectory, trial, verdict.bad));
     })
     .unref();
   return () => {
     clearInterval(timer);
   };
+}
+
+/** Returns the trial of the running release, if it has one. */
+export function ownTrial(stateDirectory: string): TrialNote | undefined {
+  const trial = noteAt(join(stateDirectory, TRIAL_NAME));
+  // The build differs if power failed before the new executable was installed.
+  return trial?.to.build === buildIdentity.build ? trial : undefined;
+}
+
+/** Marks the trial as failed, and returns the fault with which the agent must exit. The next start rolls back. */
+export function failTrial(stateDirectory: string, { to }: TrialNote, cause: string): Fault {
+  const path = join(stateDirectory, TRIAL_NAME);
+  const text = textOf(readWholeFile(path, SIGNATURE_BYTES_MAX) ?? new Uint8Array(0)) ?? '';
+  replaceFile(path, utf8(`${text}bad: ${cause}\n`));
+  return new Fault(ERROR_CODE.releaseRolledBack, `rolling back release ${named(to)}: ${cause}`);
 }
 
 /**

@@ -113,7 +113,7 @@ async function ownTurn(
 }
 
 /** The status of the running agent; undefined if none runs. */
-export async function statusOf(client: AgentClient, signal: AbortSignal): Promise<StatusAnswer | undefined> {
+async function statusOf(client: AgentClient, signal: AbortSignal): Promise<StatusAnswer | undefined> {
   try {
     return await client.call('status', {}, { signal });
   } catch (error) {

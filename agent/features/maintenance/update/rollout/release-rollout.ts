@@ -1,7 +1,4 @@
-/**
- * The rollout of an approved release. Its progress keeps the key and the format of release 0.5, whose leaders advance it
- * without an operation. Every write checks the revision, so both can work on one rollout.
- */
+/** The rollout of an approved release. Every write of its progress checks the revision. */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import type { ApprovedRollout } from '#agent/features/cluster/members/public/rollout/approved.ts';
@@ -15,7 +12,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
 import { describeStop, describeUpdate } from './describe.ts';
-import { isActive, isKnownOutdated, isOutdated, participantsOf, RELEASE_POLICY, turnsOf } from './participants.ts';
+import { isActive, isOutdated, participantsOf, RELEASE_POLICY, turnsOf } from './participants.ts';
 import { PROGRESS_KEY, readRecords, type Records, type Turn } from './records.ts';
 
 const input = z.object({ rollout: z.string().max(32), version: z.string().max(64) });
@@ -78,26 +75,6 @@ export const releaseRollout: ApprovedRollout<Input> = {
     if (!isDeepStrictEqual(turns, records.turns)) await saveTurns(platform, records, turns);
     return reports.flatMap(({ turn, isStalled }) => (isStalled === true && turn !== undefined ? turn.node : []));
   },
-
-  /**
-   * Records a failed step for the next outdated node. Agents of release 0.5 do not see the cancellation, but a failed
-   * step stops them too.
-   */
-  async onCancel(platform, { version }) {
-    const records = readRecords(platform.store);
-    const hasRestarted = (aid: string): boolean =>
-      records.turns.some(({ node, phase }) => node === aid && phase !== 'downloading');
-    const next = platform.members.list().find((node) => isKnownOutdated(node, version) && !hasRestarted(node.aid));
-    if (next === undefined || records.turns.some(({ phase }) => phase === 'failed')) return;
-    const cancelled: Turn = {
-      node: next.aid,
-      phase: 'failed',
-      detail: 'it was cancelled',
-      since: platform.clock.wall(),
-    };
-    const turns = [...records.turns.filter(({ node }) => node !== next.aid), cancelled];
-    await platform.store.put(PROGRESS_KEY, { rollout: records.rollout?.id, version, turns });
-  },
 };
 
 /** Stores the rollout's steps. Returns false if another node has changed the progress since `records` was read. */
@@ -134,7 +111,11 @@ async function askNode(
   } catch (error) {
     if (isUnsupportedByPeer(error))
       return {
-        turn: { ...turn, phase: 'skipped', detail: 'its agent is older than 0.5, and needs one update by hand' },
+        turn: {
+          ...turn,
+          phase: 'skipped',
+          detail: 'its agent is too old to update itself, and needs one update by hand',
+        },
       };
     // A node that restarts does not respond.
     if (isTransient(error) || signal.aborted) return { turn };

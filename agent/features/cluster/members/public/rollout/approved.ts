@@ -26,8 +26,6 @@ type Named = z.output<typeof rolloutId>;
 export interface ApprovedRollout<Input extends Named> extends Rollout<Input> {
   /** Returns the input of the rollout that is approved now, or undefined if there is none. */
   current(platform: Platform): Input | undefined;
-  /** Runs before a cancellation is recorded, and may be repeated. */
-  onCancel?(platform: Platform, input: Input): Promise<void>;
 }
 
 /** Whether an admin has cancelled an operation of this rollout. */
@@ -102,7 +100,6 @@ async function recordCancellation<Input extends Named>(
   if (operation?.state !== 'cancelled') return;
   // The start of a new operation also cancels one that has stopped.
   if ((await runningOperation(platform, rollout, input)) !== undefined) return;
-  await rollout.onCancel?.(platform, input);
   await platform.store.transact({
     checks: [{ kind: 'revision', key: OPERATION_KEY, equals: entry.revision }],
     writes: [{ kind: 'put', key: OPERATION_KEY, value: { ...entry.value, isCancelled: true } }],
