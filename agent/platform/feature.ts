@@ -29,7 +29,6 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import type { StartLoop } from './control/loops.ts';
 import type { DataDisk, DataMover } from './state/data-disk.ts';
 import type { Health, HealthRegistry, Problem } from './health/health.ts';
-import type { Consequence, NodeChange } from './health/consequence.ts';
 import type { Obligation } from './health/obligation.ts';
 import type { Advice } from './health/remedy.ts';
 import type { InstrumentedIo } from './host/instrumented-io.ts';
@@ -51,12 +50,16 @@ import type { LogFeed, Spans } from './health/telemetry.ts';
 import type { Clock, MeshClock } from './time/clock.ts';
 import type { TopicClient } from './calls/topics.ts';
 import type { Vocabulary } from './contract/vocabulary.ts';
-import type { Holding, Workloads } from './workloads/workloads.ts';
+import type { Workloads } from './workloads/workloads.ts';
 
 import type * as z from 'zod';
 import type { FeatureStore } from './store/store.ts';
 import type { JsonOf } from './documents/shared.ts';
-import type { overviewItem, serviceAvailability } from './documents/status.ts';
+import type { overviewItem } from './documents/status.ts';
+import type { Holder } from './authority/dependants.ts';
+import type { Item } from './inventory/item.ts';
+import type { NodeEdit } from './inventory/node-edit.ts';
+import type { Outlook } from './inventory/outlook.ts';
 
 /** The help topics in order: each heading, and its word in `robonet help TOPIC`. */
 export const HELP_TOPICS = {
@@ -224,9 +227,6 @@ export interface Sample {
 /** A mesh-wide figure under the headline of `robonet status`, such as `{ name: 'tasks', value: 3, text: '3 tasks running' }`. */
 export type OverviewItem = JsonOf<typeof overviewItem>;
 
-/** Which node failures a service survives, for `robonet status`. */
-export type Availability = JsonOf<typeof serviceAvailability>;
-
 export interface NodeApp {
   readonly name: string;
   /** True if the app is meant for this node, which may therefore have its data, secrets and images. */
@@ -260,11 +260,10 @@ interface ServiceHooks {
    */
   obligations?(): readonly Obligation[];
   /**
-   * Returns this feature's things that depend on the node, and how the change would affect them. The node may be this
-   * one, or be offline. `status` calls it for each offline node, so it must be cheap (docs/internals/dependencies.md).
-   * `alsoOff` holds the identities of the nodes that go off with it, which can take nothing over.
+   * Lists what this feature has on the nodes of a change, and what the change would do to it. Plans, drains, the check
+   * for losses and `status` all read this list (docs/internals/dependencies.md). It must not wait for an offline node.
    */
-  consequences?(node: NodeView, change: NodeChange, alsoOff: readonly string[]): readonly Consequence[];
+  inventory?(outlook: Outlook): Promise<readonly Item[]> | readonly Item[];
   /** How to restore a service's data from outside the mesh, if this feature can. A clause, such as "restore … with COMMAND". */
   restoreAdvice?(service: string, state: 'lost' | 'damaged'): Advice | undefined;
   /** Where the mesh's backups are. `host` is a node's name. */
@@ -275,12 +274,6 @@ interface ServiceHooks {
    * down.
    */
   overview?(): Promise<readonly OverviewItem[]> | readonly OverviewItem[];
-  availability?(): Promise<readonly Availability[]>;
-  /**
-   * Lists the work and data that this feature still has on a node. Called often while this node drains, and also for
-   * other nodes, which may be offline.
-   */
-  drain?(node: string): Promise<readonly Holding[]> | readonly Holding[];
   stop?(): Promise<void> | void;
 }
 
@@ -308,7 +301,9 @@ export type Losses<Name extends keyof Contracts> = ListersOf<Name, { readonly lo
 export type Service<Name extends keyof Contracts> = ServiceHooks &
   ([keyof Touches<Name>] extends [never] ? unknown : { readonly touches: Touches<Name> }) &
   ([keyof Losses<Name>] extends [never] ? unknown : { readonly losses: Losses<Name> }) &
-  (Contracts[Name] extends { api: infer Specs } ? { readonly api: Handlers<Specs, ApiContext> } : unknown) &
+  (Contracts[Name] extends { api: infer Specs }
+    ? { readonly api: Handlers<Omit<Specs, `${Name}.dependants`>, ApiContext> }
+    : unknown) &
   (Contracts[Name] extends { rpc: infer Specs } ? { readonly rpc: Handlers<Specs, RpcContext> } : unknown) &
   (Contracts[Name] extends { streams: infer Specs } ? { readonly streams: StreamHandlers<Specs> } : unknown) &
   (Contracts[Name] extends { operations: infer Specs } ? { readonly operations: OperationHandlers<Specs> } : unknown) &
@@ -408,15 +403,14 @@ export interface Platform extends AgentEnvironment {
   problems(only?: string): readonly Problem[];
   obligations(): readonly Obligation[];
   /**
-   * Collects from this agent's features how a change of the node would affect them. A plan calls `status.consequences`
-   * instead, which adds data with no other copy and queries the node itself.
+   * Collects the inventories of this agent's features for a change of nodes, or for the end of `holder`'s rights. A plan
+   * calls `status.difference` instead, which also asks the nodes themselves.
    */
-  consequences(node: NodeView, change: NodeChange, alsoOff?: readonly string[]): readonly Consequence[];
+  inventory(edits: readonly NodeEdit[], holder?: Holder): Promise<readonly Item[]>;
   restoreAdvice(service: string, state: 'lost' | 'damaged'): Advice | undefined;
   backupFolders(): readonly { readonly host: string; readonly path: string }[];
   metrics(): readonly Sample[];
   overview(): Promise<readonly OverviewItem[]>;
-  availability(): Promise<readonly Availability[]>;
   /** Returns the names of the features that have started on this node, or have keys in the replicated store. */
   featuresInUse(): readonly string[];
 }

@@ -38,7 +38,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { findDeclaration } from './declarations.ts';
 import { CallRecorder } from './call-recorder.ts';
-import { type Answerers, askFeatures } from './consequences.ts';
+import { collectInventory, withDependants } from './inventory.ts';
 import { START_SLOW_MS, StartFailures, withinStartLimit } from './start-failures.ts';
 import { type Stop, stopAll } from './stop-all.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
@@ -53,6 +53,10 @@ import { isPairedManager, isProtected, isReserved } from '#agent/platform/defini
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { reportMissingKeys } from '#agent/platform/store/missing-keys.ts';
 import { audienceOf } from '#agent/platform/store/audiences.ts';
+import type { Holder } from '#agent/platform/authority/dependants.ts';
+import { holdingsIn, type Item } from '#agent/platform/inventory/item.ts';
+import type { NodeEdit } from '#agent/platform/inventory/node-edit.ts';
+import { type Outlook, outlookOf } from '#agent/platform/inventory/outlook.ts';
 
 export class FeatureHost {
   readonly route: ApiRouter = (method) => this.#routeApi(method);
@@ -153,7 +157,7 @@ export class FeatureHost {
       dataDisk: this.#dataDisk,
       isSelf: (aid) => aid === this.#members.self().aid,
       hooks: async (aid) =>
-        (await Promise.all([...this.#running.values()].map(async (service) => service.drain?.(aid) ?? []))).flat(),
+        this.#members.get(aid) === undefined ? [] : holdingsIn(await this.#inventory([{ node: aid, change: 'drain' }])),
     });
     setMaxListeners(0, this.#stopping.signal);
     for (const feature of features)
@@ -230,7 +234,7 @@ export class FeatureHost {
       announce: (part) => this.#announcer.set(feature.name, part),
       problems: (only) => this.#problems(only),
       obligations: () => this.#obligations(),
-      consequences: (member, change, alsoOff) => askFeatures(this.#answerers(), member, change, alsoOff),
+      inventory: (edits, holder) => this.#inventory(edits, holder),
       backupFolders: () => [...this.#running.values()].flatMap((service) => service.backupFolders?.() ?? []),
       restoreAdvice: (name, state) =>
         [...this.#running.values()].flatMap((service) => service.restoreAdvice?.(name, state) ?? [])[0],
@@ -242,8 +246,6 @@ export class FeatureHost {
           )
           .map(({ name }) => name),
       metrics: () => [...this.#running.values()].flatMap((service) => service.metrics?.() ?? []),
-      availability: async () =>
-        (await Promise.all([...this.#running.values()].map(async (service) => service.availability?.() ?? []))).flat(),
       overview: async () =>
         (await Promise.all([...this.#running.values()].map(async (service) => service.overview?.() ?? []))).flat(),
     };
@@ -387,13 +389,27 @@ export class FeatureHost {
     });
   }
 
-  #answerers(): Answerers {
+  #outlook(edits: readonly NodeEdit[], holder?: Holder): Outlook {
+    return outlookOf({ node: this.#environment.node, members: this.#members }, edits, holder);
+  }
+
+  async #inventory(edits: readonly NodeEdit[], holder?: Holder): Promise<readonly Item[]> {
+    const sources = {
+      features: this.#environment.features,
+      running: this.#running,
+      unavailable: () => this.#unavailable(),
+      start: (feature: Feature) => this.#service(feature),
+      self: this.#members.self().name,
+    };
+    return collectInventory(sources, this.#outlook(edits, holder));
+  }
+
+  #unavailable(): readonly string[] {
     // A feature without background work starts only to answer a call, so nothing of it depends on a node yet.
     const starting = [...this.#starting.keys()].filter(
       (each) => each.background !== undefined && !this.#running.has(each),
     );
-    const unavailable = [...new Set([...starting.map(({ name }) => name), ...this.#failures.features()])];
-    return { running: this.#running, unavailable, self: this.#members.self().name };
+    return [...new Set([...starting.map(({ name }) => name), ...this.#failures.features()])];
   }
 
   #watch(feature: Feature): void {
@@ -435,7 +451,8 @@ export class FeatureHost {
     this.#attempts.set(feature, attempt);
     const slow = systemClock.after(START_SLOW_MS, () => this.#failures.recordSlow(feature.name)).unref();
     try {
-      const service = (await (await feature.service?.())?.start(this.platformFor(feature, signal))) ?? {};
+      const own = (await (await feature.service?.())?.start(this.platformFor(feature, signal))) ?? {};
+      const service = withDependants(feature.name, own, (holder) => this.#outlook([], holder));
       this.#running.set(feature, service);
       if (this.#isReady) await service.ready?.();
       this.#failures.clear(feature.name);

@@ -39,6 +39,7 @@ import { NodeLifecycle } from './node-lifecycle.ts';
 import { OperatorGateway, type OperatorHandler } from './operator/gateway.ts';
 import type { PortAnswer } from './port-probe.ts';
 import { createDeviceKeys, type DeviceKeys } from './device-keys.ts';
+import type { Supposition, VoterForecast } from '#mesh/node/voters/voter-forecast.ts';
 
 /** Creates a mesh node, which does nothing until `start` is called. */
 export function createMeshNode(options: MeshNodeOptions): MeshNode {
@@ -184,6 +185,10 @@ class RunningNode extends MeshCommands implements MeshNode {
   memberView(aid: string): NodeView | undefined {
     const { swarm } = this.#loop;
     return swarm === null ? this.status().nodes.find((node) => node.aid === aid) : swarm.memberView(aid);
+  }
+
+  forecastVoters(supposed: ReadonlyMap<string, Supposition>): VoterForecast {
+    return this.#loop.swarm?.forecastVoters(supposed) ?? { voters: [], quorum: 1 };
   }
 
   leaseMs(): Millis {

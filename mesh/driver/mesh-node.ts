@@ -32,6 +32,7 @@ import type { Topics } from './streams/topics.ts';
 import type { NodeStore } from './store/node-store.ts';
 import type { Store } from './store/store.ts';
 import type { DeviceKeys } from './device-keys.ts';
+import type { Supposition, VoterForecast } from '#mesh/node/voters/voter-forecast.ts';
 
 /** An unverified address of a node, as from mDNS. */
 export interface AddressHint {
@@ -66,6 +67,8 @@ export interface MeshNode extends Pick<MeshCommands, keyof MeshCommands> {
   ownStatus(): OwnStatusView;
   /** Returns one member's entry of `status().nodes` without building the whole status; undefined if it is unknown. */
   memberView(aid: string): NodeView | undefined;
+  /** Returns the voters that the mesh would choose if these members, by identity, changed as supposed. */
+  forecastVoters(supposed: ReadonlyMap<string, Supposition>): VoterForecast;
   /** The remaining leader lease: 0 without one, unlimited for a sole voter. */
   leaseMs(): Millis;
   /** The remote host of the link to a member, as observed by this node; null without a link. */

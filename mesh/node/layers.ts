@@ -99,6 +99,7 @@ export interface Layers {
   readonly lobby: LobbyProtocol;
   readonly departures: Departures;
   readonly views: StatusViews;
+  readonly growth: VoterSelection;
   readonly commands: CommandRouter;
   /** The components with timed work, in the order in which they are ticked. */
   readonly timers: readonly Timer[];
@@ -389,6 +390,7 @@ export function createLayers(node: NodeContext): Layers {
     lobby,
     departures,
     views,
+    growth,
     commands,
     timers,
   };

@@ -23,6 +23,7 @@ import type { RpcMethod } from '#mesh/wire/rpc-method.ts';
 import { PeerMonitor } from '#mesh/node/links/peer-monitor.ts';
 import { createLayers, type Layers } from './layers.ts';
 import type { HeldKey, Keyring } from '#mesh/encryption/keyring.ts';
+import type { Supposition, VoterForecast } from '#mesh/node/voters/voter-forecast.ts';
 
 export class Swarm {
   readonly monitor: PeerMonitor;
@@ -177,6 +178,10 @@ export class Swarm {
   /** Returns the remaining time of this node's leader lease (C-60), or 0 if it has no lease. */
   leaseMs(now: Instant): Millis {
     return this.#node.mesh?.log.leaseMs(now) ?? 0;
+  }
+
+  forecastVoters(supposed: ReadonlyMap<string, Supposition>): VoterForecast {
+    return this.#layers.growth.forecast(supposed);
   }
 
   /** A read-only view of the committed log, not a copy; null without a mesh. */

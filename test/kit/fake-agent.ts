@@ -24,7 +24,7 @@ const DEFAULTS: Partial<ApiHandlers> = {
   'approvals.losses': () => ({ losses: [] }),
   'approvals.operators': () => [],
   'approvals.preview': () => ({ what: '', needed: 1, voters: 1, needsPerson: false, waitingFor: null }),
-  'status.consequences': () => [],
+  'status.difference': () => ({ consequences: [], dependants: [], adopted: [] }),
   // The client then computes the plan from the test's answers.
   'changes.plan': () => Promise.reject(new Fault('RN-AGENT-008', 'no method plans the change')),
 };

@@ -1,4 +1,4 @@
-/** What depends on an operator's or a node's rights. `operator revoke`, `node bar`, `node forget` and `leave` ask each feature's `FEATURE.dependants`. */
+/** What depends on an operator's or a node's rights. */
 import * as z from 'zod';
 import type { Author } from './author.ts';
 import type { ApiMethodSpec } from '../contract/contract.ts';
@@ -22,11 +22,12 @@ const dependant = z.strictObject({
     .optional()
     .describe('the call that makes the caller its author'),
 });
+export const dependantList = z.array(dependant);
 export type Dependant = z.output<typeof dependant>;
 
 /**
- * The API method with which a feature lists what depends on an operator's or a node's rights. It is called before those
- * rights are revoked.
+ * A feature declares this method as `FEATURE.dependants` if its inventory has dependants. The runtime answers it from
+ * that inventory, and starts the feature before anybody's rights end.
  */
 export const dependantsMethod = {
   summary: "What depends on an operator's or a node's rights.",
@@ -34,7 +35,7 @@ export const dependantsMethod = {
   risk: 'read',
   touches: 'unprotected',
   input: holder,
-  output: z.array(dependant),
+  output: dependantList,
 } as const satisfies ApiMethodSpec;
 
 /** Whether `authority.rightsOf` ends this author's rights together with the holder's. */

@@ -16,7 +16,7 @@ export interface Plan<Resolved = unknown> {
    * do.
    */
   readonly steps: readonly string[];
-  /** The effects on whatever depends on the node that the change removes. */
+  /** The difference that the change makes to whatever depends on its nodes, from `effectsOf`. */
   readonly consequences?: readonly Consequence[] | undefined;
   /** Whole sentences that the person must read first. */
   readonly warnings?: readonly string[] | undefined;

@@ -1,4 +1,4 @@
-/** What happens to the things that depend on a node when it is taken out (docs/internals/dependencies.md). Pure. */
+/** What a change of nodes does to the things that depend on them (docs/internals/dependencies.md). Pure. */
 import * as z from 'zod';
 
 /**
@@ -13,7 +13,7 @@ export const NODE_CHANGES = ['stop', 'drain', 'remove', 'ban', 'readdress'] as c
 export type NodeChange = (typeof NODE_CHANGES)[number];
 
 /** The possible impacts of a node's change, worst first. */
-export const IMPACTS = ['loses', 'unknown', 'stops', 'degrades', 'moves'] as const;
+export const IMPACTS = ['loses', 'unknown', 'stops', 'degrades', 'moves', 'starts'] as const;
 
 export const consequenceSchema = z.object({
   kind: z.string().max(64).describe('what depends on the node, such as `volume`, `backup`, `relay` or `vote`'),
@@ -21,7 +21,7 @@ export const consequenceSchema = z.object({
   impact: z
     .enum(IMPACTS)
     .describe(
-      '`loses`: gone for good; `unknown`: a feature could not answer; `stops`: until the node returns or you act; `degrades`: works with less protection; `moves`: another node takes over',
+      '`loses`: gone for good; `unknown`: a feature could not answer; `stops`: until the node returns or you act; `degrades`: works with less protection; `moves`: another node takes over; `starts`: it is new',
     ),
   text: z.string().describe('a whole statement, without a full stop'),
   next: z.string().optional().describe('what you can do about it, as whole sentences'),
@@ -43,7 +43,7 @@ export function unknownConsequence(name: string, text: string, next: string): Co
 }
 
 /** Identifies what a consequence is about, in the same way in every plan. */
-export const subjectOf = ({ kind, name }: Consequence): string => `${kind} ${name}`;
+export const subjectOf = ({ kind, name }: Pick<Consequence, 'kind' | 'name'>): string => `${kind} ${name}`;
 
 /** Keeps the worst consequence of each kind and name, or the first of equal ones. The result is worst first. */
 export function mergedConsequences(consequences: readonly Consequence[]): readonly Consequence[] {

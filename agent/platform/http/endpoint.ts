@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { basename, join } from 'node:path';
 import * as z from 'zod';
 import { type Author, authorSchema } from '../authority/author.ts';
-import { type Dependant, dependsOn, type Holder } from '../authority/dependants.ts';
+import { dependsOn } from '../authority/dependants.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { endOfHolders, withHolder } from '../authority/key-holders.ts';
 import type { Principal } from '../contract/principal.ts';
@@ -17,8 +17,8 @@ import { hasToken, newToken } from './guards.ts';
 import { HTTP_LIMITS } from './limits.ts';
 import type { HttpApplication, HttpListener } from './server.ts';
 import { type EndpointStatus, listenSchema, type ListenSettings } from './settings.ts';
-import type { Consequence, NodeChange } from '../health/consequence.ts';
-import type { NodeView } from '#mesh/node/state/views.ts';
+import { dependantItems, type Item } from '../inventory/item.ts';
+import type { Outlook } from '../inventory/outlook.ts';
 
 /** The request handling of an endpoint. Without `authenticate`, requests need the endpoint's own bearer token. */
 export type EndpointApplication = Omit<HttpApplication, 'authenticate'> &
@@ -42,7 +42,7 @@ const savedSchema = z.object({ listen: listenSchema, token: z.string(), keys: z.
 
 /**
  * An HTTP endpoint whose settings persist across restarts. The owning service calls `restore` when it starts, and
- * forwards `problems`, `consequences` and `stop`.
+ * forwards `problems`, `inventory` and `stop`.
  */
 export class HttpEndpoint {
   readonly #platform: Pick<Platform, 'authority' | 'directory' | 'state' | 'log'>;
@@ -90,16 +90,6 @@ export class HttpEndpoint {
     if (holders !== found.holders)
       this.#save({ ...saved, keys: [...saved.keys.filter((each) => each !== found), { ...valid, holders }] });
     return this.tokenOf(user);
-  }
-
-  /**
-   * Lists the tokens that stop working when the holder loses their rights. `next` is the command that issues a new one.
-   */
-  dependants(holder: Holder, next: string): Dependant[] {
-    const keys = (this.#saved?.keys ?? []).filter(
-      ({ holders }) => holder.key !== undefined && holders.some((author) => dependsOn(author, holder)),
-    );
-    return keys.map(({ user }) => ({ what: `the ${this.#subjectOf(user)}`, ends: true, next }));
   }
 
   /**
@@ -158,14 +148,22 @@ export class HttpEndpoint {
   }
 
   /**
-   * Returns how a change of the node affects the endpoint's clients. Empty for other nodes, because only the serving
-   * node knows of the endpoint.
+   * Lists the endpoint if this node goes out, and the tokens that end with their holder's rights. Only the serving node
+   * knows of either. `next` is the command that issues a new token.
    */
-  consequences(node: NodeView, change: NodeChange): readonly Consequence[] {
-    if (!node.self || this.#saved === undefined) return [];
-    const fate = change === 'readdress' ? 'need its new address, unless they use a name' : 'cannot reach it';
-    const text = `the clients of the ${this.#name} endpoint on ${node.name} ${fate}`;
-    return [{ kind: 'endpoint', name: this.#name, impact: 'stops', text }];
+  inventory(outlook: Outlook, next: string): readonly Item[] {
+    if (this.#saved === undefined) return [];
+    const { keys } = this.#saved;
+    const tokens = dependantItems(outlook, (holder) =>
+      keys
+        .filter(({ holders }) => holder.key !== undefined && holders.some((author) => dependsOn(author, holder)))
+        .map(({ user }) => ({ what: `the ${this.#subjectOf(user)}`, ends: true, next })),
+    );
+    const outage = outlook.outages.find(({ node }) => node.self);
+    if (outage === undefined) return tokens;
+    const fate = outage.change === 'readdress' ? 'need its new address, unless they use a name' : 'cannot reach it';
+    const text = `the clients of the ${this.#name} endpoint on ${outage.node.name} ${fate}`;
+    return [{ kind: 'endpoint', name: this.#name, impact: 'stops', text }, ...tokens];
   }
 
   problems(): readonly Problem[] {

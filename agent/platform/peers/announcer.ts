@@ -2,10 +2,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import { parseAddress } from '#mesh/membership/address-policy.ts';
-import type { Capabilities, Condition } from '#mesh/node/state/views.ts';
+import { type Capabilities, type Condition, NODE_CLASSES, type NodeView } from '#mesh/node/state/views.ts';
 import type { LiveSettings } from '../config/live-settings.ts';
 import type { EffectiveSettings } from '../config/load-config.ts';
 import { failedFeatureSkill } from '../health/health.ts';
+import { entriesOf, flatten, type Values } from '../config/values.ts';
 
 export interface Announcement {
   /** The machine's capabilities. Nothing is announced until a feature has supplied them. */
@@ -27,11 +28,43 @@ const INFERENCE_SKILL = new RegExp(
 /** Whether a skill or label marks the node for AI inference, such as `skill=ai-inference`, `role=ai` or `ai=true`. */
 const isForInference = (skill: string): boolean => INFERENCE_SKILL.test(skill);
 
+const withInference = (skills: readonly string[]): string[] => [
+  ...new Set([...skills, ...(skills.some(isForInference) ? ['ai-inference'] : [])]),
+];
+
 /** Applies the setting `class`, which overrules what the hardware suggests. */
 function withClass(machine: Capabilities, setting: EffectiveSettings['class']): Capabilities {
   if (setting === 'auto') return machine;
   const { sleeps: _detected, ...others } = machine;
   return { ...others, class: setting, ...(setting === 'laptop' && { sleeps: true }) };
+}
+
+/** Returns the skill that announces a setting, if any. `key` is flat, as in `labels.room`. */
+function skillOf(key: string, value: unknown): readonly string[] {
+  const [, map, entry = ''] = /^(labels|folders|skills)\.(.+)$/.exec(key) ?? [];
+  if (typeof value !== 'string' && map !== 'folders' && map !== 'skills') return [];
+  if (key === 'class') return value === 'auto' ? [] : [`class=${String(value)}`];
+  if (map === 'labels') return [`${entry}=${String(value)}`];
+  return map === undefined ? [] : [`${map === 'skills' ? 'skill' : 'folder'}=${entry}`];
+}
+
+/** Returns a member as it would announce itself with these flat settings changed. Null stands for the default. */
+export function withSettings(member: NodeView, changed: Values): NodeView {
+  const name = typeof changed['name'] === 'string' ? changed['name'] : member.name;
+  if (member.capabilities === null) return { ...member, name };
+  const { class: present = 'auto', ...machine } = member.capabilities;
+  const { sleeps: _announced, ...awake } = machine;
+  const before = flatten({ class: present, labels: machine.labels ?? {} });
+  const after = { ...before, ...changed };
+  const dropped = Object.keys(changed).flatMap((key) => skillOf(key, before[key]));
+  const added = Object.entries(changed).flatMap(([key, value]) => (value === null ? [] : skillOf(key, value)));
+  const setting = NODE_CLASSES.find((each) => each === after['class']) ?? 'auto';
+  const capabilities = {
+    ...withClass(present === 'auto' ? machine : awake, setting),
+    skills: withInference([...machine.skills.filter((skill) => !dropped.includes(skill)), ...added]),
+    labels: Object.fromEntries(Object.entries(entriesOf(after, 'labels')).map(([key, value]) => [key, String(value)])),
+  };
+  return { ...member, name, capabilities };
 }
 
 export class Announcer {
@@ -70,22 +103,21 @@ export class Announcer {
     if (machine === undefined) return;
     const { name, class: setting, labels, folders, skills } = this.#settings;
     const drain = parts.find((part) => part.drain !== undefined)?.drain;
-    const all = new Set([
+    const skillsOf = (settings: object): readonly string[] =>
+      Object.entries(flatten(settings)).flatMap(([key, value]) => skillOf(key, value));
+    const all = [
       // First, because a list that is too long is cut at its end.
       ...parts.flatMap((part) => part.failed ?? []).map(failedFeatureSkill),
-      ...(setting === 'auto' ? [] : [`class=${setting}`]),
+      ...skillsOf({ class: setting }),
       ...machine.skills,
       ...parts.flatMap((part) => part.skills ?? []),
-      ...Object.keys(skills).map((skill) => `skill=${skill}`),
-      ...Object.keys(folders).map((folder) => `folder=${folder}`),
-      ...Object.entries(labels).map(([key, value]) => `${key}=${value}`),
-    ]);
-    if ([...all].some(isForInference)) all.add('ai-inference');
+      ...skillsOf({ skills, folders, labels }),
+    ];
     this.#node.announceSelf({
       name,
       capabilities: {
         ...withClass(machine, setting),
-        skills: [...all],
+        skills: withInference(all),
         labels: { ...labels },
         ...(drain === undefined ? {} : { drain }),
       },

@@ -1,7 +1,7 @@
 /** The member list, cached: building a full status for every call is too slow for hot paths. */
 import { systemClock } from '../time/clock.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { NodeView } from '#mesh/node/state/views.ts';
+import type { NodeView, OwnStatusView, StatusView } from '#mesh/node/state/views.ts';
 import { isRemote } from './remote.ts';
 import { findMember, membersOf } from './selection.ts';
 
@@ -30,7 +30,9 @@ interface Snapshot {
   all: readonly NodeView[] | null;
 }
 
-type Source = Pick<MeshNode, 'status' | 'ownStatus' | 'memberView' | 'onEvent'>;
+interface Source extends Pick<MeshNode, 'ownStatus' | 'memberView' | 'onEvent'> {
+  status(): Pick<StatusView, 'nodes' | 'self'>;
+}
 
 export class Members {
   readonly #node: Source;
@@ -43,6 +45,16 @@ export class Members {
   constructor(node: Source) {
     this.#node = node;
     this.onChange(() => this.refresh());
+  }
+
+  /** Returns a list of these members that never changes, for a mesh that a plan supposes. */
+  static supposing(own: OwnStatusView, nodes: readonly NodeView[]): Members {
+    return new Members({
+      status: () => ({ nodes, self: { ...own.self, self: false, liveness: 'left' } }),
+      ownStatus: () => own,
+      memberView: (aid) => nodes.find((node) => node.aid === aid),
+      onEvent: () => () => undefined,
+    });
   }
 
   /** Drops the cache, so that the next read sees every change, even one that had no event. */

@@ -18,12 +18,30 @@ export function membersOf({ nodes, self }: Pick<StatusView, 'nodes' | 'self'>): 
   return nodes.length === 0 ? [self] : nodes;
 }
 
-/** The member of this name, fingerprint or identity. */
-export function findMember(members: readonly NodeView[], typed: string): NodeView {
+/** The start of the skill with which a node announces a name that it had before. */
+export const FORMER_NAME_SKILL = 'formerly=';
+
+export function wasCalled({ capabilities }: Pick<NodeView, 'capabilities'>, name: string): boolean {
+  return capabilities?.skills.includes(FORMER_NAME_SKILL + name.toLowerCase()) === true;
+}
+
+/**
+ * Returns the member of this name, fingerprint or identity. A name that no member has now still means the one member
+ * that had it, so that apps and workflows follow a renaming.
+ */
+export function memberNamed(members: readonly NodeView[], typed: string): NodeView | undefined {
   const wanted = typed.toLowerCase();
   const found = members.find(({ aid, name, fingerprint }) =>
     [aid, name.toLowerCase(), fingerprint.toLowerCase()].includes(wanted),
   );
+  if (found !== undefined) return found;
+  const [renamed, rival] = members.filter((member) => wasCalled(member, typed));
+  return rival === undefined ? renamed : undefined;
+}
+
+/** Returns `memberNamed`, or throws with a suggestion. */
+export function findMember(members: readonly NodeView[], typed: string): NodeView {
+  const found = memberNamed(members, typed);
   if (found !== undefined) return found;
   const hint = didYouMean(
     typed,

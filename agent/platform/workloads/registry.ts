@@ -18,7 +18,7 @@ interface Host {
   readonly runDirectory: string;
   readonly settings: { readonly tasks: boolean };
   isSelf(node: string): boolean;
-  /** Calls the `drain` hook of every running feature. */
+  /** Returns the holdings in the inventories of the running features. */
   hooks(node: string): Promise<readonly Holding[]>;
 }
 

@@ -27,7 +27,8 @@ import type { Refusal } from '#mesh/node/state/step.ts';
 import type { Capabilities, ConditionKind } from '#mesh/node/state/views.ts';
 import { TRUST_PROFILES } from '#mesh/trust/profiles.ts';
 import { thetaEffective } from '#mesh/trust/young-mesh.ts';
-import { givesWay, traitsOf } from './voter-traits.ts';
+import { givesWay, placeOf, traitsOf } from './voter-traits.ts';
+import { forecastVoters, type Supposition, type VoterForecast } from './voter-forecast.ts';
 
 /** Conditions that disqualify a voter, which needs reliable storage and power. */
 const UNSOUND: ReadonlySet<ConditionKind> = new Set([
@@ -159,6 +160,29 @@ export class VoterSelection {
     );
   }
 
+  /** Returns the voters that automatic selection would end with, if the members changed as supposed. */
+  forecast(supposed: ReadonlyMap<string, Supposition>): VoterForecast {
+    const { mesh, now, options } = this.#node;
+    if (mesh === null) return { voters: [], quorum: 1 };
+    const members = [...mesh.registry.members.values()];
+    this.#trackLiveness(members);
+    const standards = this.#criteria(mesh);
+    const { voters, quorum } = mesh.log.config;
+    const choosesVoters = options.choosesVoters !== false;
+    return forecastVoters(
+      members.map((member) => this.#candidate(member, mesh, standards.scoreMin)),
+      {
+        ...standards,
+        voters,
+        quorum,
+        pinned: choosesVoters && hasAdmin(mesh.approvals.operators) ? [...mesh.ledger.approvers.witnesses] : voters,
+        coming: [],
+        grownMs: now.wall - (mesh.registry.votedAt ?? mesh.mesh.genesis.foundedAt),
+      },
+      supposed,
+    );
+  }
+
   /** Whether this voter would automatically approve making the member a voter. */
   mayVote(text: AidText): boolean {
     const { mesh } = this.#node;
@@ -225,10 +249,4 @@ export class VoterSelection {
       place: placeOf(capabilities),
     };
   }
-}
-
-/** A node's failure domain, from its labels. */
-function placeOf(capabilities: Capabilities | null): string | null {
-  const { place, power, network } = capabilities?.labels ?? {};
-  return place ?? power ?? network ?? null;
 }

@@ -23,3 +23,9 @@ export function traitsOf(capabilities: Capabilities | null | undefined): Traits 
 export function givesWay({ sleeps, isEdge, weakness, keepsVote }: Traits): boolean {
   return sleeps || isEdge || (weakness > 0 && !keepsVote);
 }
+
+/** A node's failure domain, from its labels. */
+export function placeOf(capabilities: Capabilities | null): string | null {
+  const { place, power, network } = capabilities?.labels ?? {};
+  return place ?? power ?? network ?? null;
+}

@@ -12,6 +12,7 @@ export const api: Examples = {
   ),
   'status.absences': {},
   'status.consequences': { node: 'd', change: 'remove' },
+  'status.difference': { nodes: [{ node: 'd', settings: { class: 'edge' } }] },
   'status.features': {},
   'status.overview': {},
   'status.public-addresses': {},

@@ -1,19 +1,17 @@
 /** The approvals feature inside the running agent. */
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { explainRequest, stagedFor } from '#agent/lib/requests/explain-request.ts';
-import type { Dependant, Holder } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import { messageOf } from '#core/node/command-line/report.ts';
 import { encodeOperator } from '#mesh/approvals/operators.ts';
 import { formatPublicKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
 import type { HighRiskCommand } from '#mesh/node/state/step.ts';
 import type { OperatorView } from './contract.ts';
+import { dependantsIn } from '#agent/platform/inventory/item.ts';
 
 export function start(platform: Platform): Service<'approvals'> {
   const { node, approvals } = platform;
   return {
     api: {
-      'approvals.all-dependants': (holder, { principal }) => allDependants(platform.as(principal), holder),
+      'approvals.all-dependants': async (holder) => dependantsIn(await platform.inventory([], holder)),
       'approvals.preview': (command) => {
         if (command.kind === 'operation') return approvals.preview(command.operation);
         return node.approvals.preview('operator' in command ? operatorOrder(command.kind, command.operator) : command);
@@ -48,25 +46,6 @@ export function start(platform: Platform): Service<'approvals'> {
     // A drill exercises approval and rollout; the step itself does nothing.
     wire: { 'turn.drill': () => new Uint8Array(0) },
   };
-}
-
-async function allDependants({ features, api }: Platform, holder: Holder): Promise<Dependant[]> {
-  const call = (method: string): Promise<Dependant[]> =>
-    (api.call as (name: string, input: Holder) => Promise<Dependant[]>)(method, holder);
-  const lists: Promise<Dependant[]>[] = [];
-  for (const { name, contract } of features) {
-    // Loading all features in one event-loop turn would block for so long that other nodes suspect this node has
-    // failed.
-    await nextTurn();
-    const method = `${name}.dependants`;
-    if ((await contract?.())?.contract.api?.[method] === undefined) continue;
-    lists.push(
-      call(method).catch((error: unknown) => [
-        { what: `${name} could not be checked (${messageOf(error)})`, ends: false, next: 'robonet status' },
-      ]),
-    );
-  }
-  return (await Promise.all(lists)).flat();
 }
 
 function operatorOrder(

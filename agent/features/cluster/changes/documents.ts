@@ -26,7 +26,10 @@ export const outputs = defineOutputs({
     id: text.describe('for `changes.apply`'),
     lines: texts.describe('the whole plan, as text to show'),
     steps: texts.describe('each completes "would"; empty if there is nothing to do'),
-    consequences: z.array(consequenceSchema).optional().describe('what depends on the node that it takes out'),
+    consequences: z
+      .array(consequenceSchema)
+      .optional()
+      .describe('the difference that it makes to apps, votes, failover and backups'),
     warnings: texts.optional(),
     skipped: texts.optional().describe('the parts of the request that it would leave undone'),
     losses: z

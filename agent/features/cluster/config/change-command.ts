@@ -11,6 +11,7 @@ import { changeRequestOf, type Wanted } from './public/submit-change.ts';
 import { settingsTable } from './show-command.ts';
 
 const document = 'config-change';
+const asks = 'if-warned';
 
 export async function setOrUnset(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const [key = '', text] = invocation.arguments;
@@ -27,7 +28,7 @@ export async function setOrUnset(invocation: Invocation, context: VerbContext): 
   };
   const input = await changeRequestOf(invocation, context, wanted);
   const print = (): void => context.output.line(...valuesInEffect);
-  return runChange({ ...changeSettings, run }, input, invocation, context, { document, print });
+  return runChange({ ...changeSettings, run }, input, invocation, context, { asks, document, print });
 }
 
 export function rollback(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
@@ -62,5 +63,5 @@ export function label(invocation: Invocation, context: VerbContext): Promise<Exi
 
 async function change(invocation: Invocation, context: VerbContext, wanted: Wanted): Promise<ExitCode> {
   const input = await changeRequestOf(invocation, context, wanted);
-  return runChange(changeSettings, input, invocation, context, { document });
+  return runChange(changeSettings, input, invocation, context, { asks, document });
 }

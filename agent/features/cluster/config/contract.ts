@@ -3,6 +3,7 @@ import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { key, layer, value, changeView, delivery, changeRequest } from './public/schemas.ts';
 import { errors } from './public/errors.ts';
+import { nodeEdit } from '#agent/platform/inventory/node-edit.ts';
 
 const settingView = z.object({
   key: z.string(),
@@ -59,6 +60,7 @@ export const contract = {
         change: changeView.nullable(),
         request: z.string().nullable(),
         digest: z.string().optional().describe('of what it does, for the signature of an operation'),
+        nodes: z.array(nodeEdit).readonly().optional().describe('in a dry run, the input of `status.difference`'),
       }),
     },
     'config.await': {

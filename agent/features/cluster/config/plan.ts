@@ -17,6 +17,8 @@ import { assignmentOf, restoration } from './requested-edits.ts';
 import { showValue } from './public/diff-lines.ts';
 import { viewSettings } from './views.ts';
 import { stagesOf } from '#agent/platform/control/stages.ts';
+import type { NodeEdit } from '#agent/platform/inventory/node-edit.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 /** The settings that can cut a node off the network. Changes to them are always staged. */
 const NETWORK_KEYS: readonly string[] = ['port', 'interfaces', 'discovery', 'peers'];
@@ -70,6 +72,38 @@ export async function planChange(platform: Platform, history: History, request: 
   if (Buffer.byteLength(JSON.stringify(change)) > LIMITS.changeBytesMax)
     throw invalid(`the change is larger than ${LIMITS.changeBytesMax / 1024} KiB`, 'Split it into several changes.');
   return change;
+}
+
+/** Returns the settings that a change would give each node. The file of an offline or remote node is taken as last seen. */
+export async function nodeEditsOf(platform: Platform, history: History, change: Change): Promise<readonly NodeEdit[]> {
+  const before = entriesAt(history);
+  const after = fold(before, [change]);
+  const members = platform.members.list();
+  const valuesOf = (entries: readonly Entry[], aid: string, local: Values): Values => ({
+    ...local,
+    ...overlayOf(resolve(entries, { aid, local })),
+  });
+  const changedOn = (member: NodeView, local = lastKnownLocal(member, before)): Values => {
+    const present = valuesOf(before, member.aid, local);
+    const wanted = valuesOf(after, member.aid, local);
+    const keys = Object.keys({ ...present, ...wanted }).filter((key) => !isDeepStrictEqual(present[key], wanted[key]));
+    return Object.fromEntries(keys.map((key) => [key, wanted[key] ?? null]));
+  };
+  const isAffected = (member: NodeView): boolean => Object.keys(changedOn(member)).length > 0;
+  const locals = await localValues(
+    platform,
+    platform.members.online().filter((each) => !isRemote(each) && isAffected(each)),
+  );
+  return members
+    .map((member) => ({ node: member.aid, settings: changedOn(member, locals.get(`node:${member.aid}`)) }))
+    .filter(({ settings }) => Object.keys(settings).length > 0);
+}
+
+/** Returns what a node's config.yaml is known to set: the labels that it announces, and what its layer overrides. */
+function lastKnownLocal({ aid, capabilities }: NodeView, entries: readonly Entry[]): Values {
+  const own = entries.filter(({ scope }) => scope === `node:${aid}`);
+  const overridden = Object.fromEntries(own.map(({ key, overrides }) => [key, overrides]));
+  return flatten({ ...flatten({ labels: capabilities?.labels }), ...overridden });
 }
 
 function rollbackTarget(history: History, wanted: number | 'previous'): number {

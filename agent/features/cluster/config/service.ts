@@ -59,13 +59,13 @@ export function start(platform: Platform): Service<'config'> {
       'config.change': async (request, { principal }) => {
         await store.sync();
         const history = store.local();
-        const change = await (
-          await import('./plan.ts')
-        ).planChange(platform, history, { ...request, by: fixedName(principal) ?? request.by });
+        const { nodeEditsOf, planChange } = await import('./plan.ts');
+        const change = await planChange(platform, history, { ...request, by: fixedName(principal) ?? request.by });
         if (change === null) return { change, request: null };
         return {
           change: viewChange(history, change, members.list()),
           digest: digestOf(change),
+          ...(request.dryRun && { nodes: await nodeEditsOf(platform, history, change) }),
           request: request.dryRun ? null : await store.propose(history, change, summarize(change, members.list())),
         };
       },

@@ -16,6 +16,7 @@ import { overrideCommand } from './public/describe-wait.ts';
 import { interruptionByMove } from './public/interruptions.ts';
 import type { Interruption, Postponement } from './public/schemas.ts';
 import { rulesOf, settings } from './settings.ts';
+import { holdingItem } from '#agent/platform/inventory/item.ts';
 
 export function start(platform: Platform): Service<'holds'> {
   const { members, rpc, clock, config } = platform;
@@ -109,7 +110,8 @@ export function start(platform: Platform): Service<'holds'> {
       },
       'holds.override-here': async (input) => ({ node: members.self().name, ...gate.override(input, await observe()) }),
     },
-    drain: (node) => (node === members.self().aid ? gate.waiting(clock.mono()).flatMap(holdingOf) : []),
+    inventory: ({ outages }) =>
+      outages.some(({ node }) => node.self) ? gate.waiting(clock.mono()).flatMap(holdingOf).map(holdingItem) : [],
     problems: () => {
       const now = clock.mono();
       return gate.waiting(now).map((change) => problemOf(change, members.self().name, now));

@@ -11,6 +11,7 @@ import { revertAdmissions } from './undo.ts';
 import { holdingsOfNode } from './public/node-losses.ts';
 import { lossesOf, touchesOf } from './rights.ts';
 import { borrowInAdvance, catchUp, lendKeys } from '#agent/platform/remote/borrowed-keys.ts';
+import { dependantItems } from '#agent/platform/inventory/item.ts';
 
 export async function start(platform: Platform): Promise<Service<'members'>> {
   const { node, settings, liveSettings, api, use, fatal, members, workloads } = platform;
@@ -31,6 +32,19 @@ export async function start(platform: Platform): Promise<Service<'members'>> {
     touches: touchesOf(platform),
     losses: lossesOf(platform),
     problems: () => remoteProblems(platform),
+    inventory: async (outlook) => {
+      // An invitation does not record who made it or saw it.
+      const invitations = outlook.holder === undefined ? [] : await node.invitations();
+      return dependantItems(outlook, () =>
+        invitations
+          .filter(({ standing }) => standing === 'open')
+          .map(({ tokenId, label }) => ({
+            what: `the open invitation ${label ?? tokenId}, if they know it`,
+            ends: false,
+            next: `robonet invite revoke ${tokenId}`,
+          })),
+      );
+    },
     rpc: {
       'members.own-holdings': async () => ({ holdings: await workloads.holdings(members.self().aid) }),
       'members.lend-keys': async ({ key, revision }, { from }) => {
@@ -42,15 +56,6 @@ export async function start(platform: Platform): Promise<Service<'members'>> {
       'members.holdings': async ({ node: reference, distrust }, { signal }) => ({
         holdings: await holdingsOfNode(platform, reference, { distrust, signal }),
       }),
-      // An invitation does not record who made it or saw it.
-      'members.dependants': async () =>
-        (await node.invitations())
-          .filter(({ standing }) => standing === 'open')
-          .map(({ tokenId, label }) => ({
-            what: `the open invitation ${label ?? tokenId}, if they know it`,
-            ends: false,
-            next: `robonet invite revoke ${tokenId}`,
-          })),
       'members.revert-node': (request) => revertAdmissions(platform, request),
       init: async (request) => {
         if (settings.clock_rate !== 1 && request.trustProfile !== 'lab') {

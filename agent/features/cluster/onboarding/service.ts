@@ -102,7 +102,7 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
       'report.update': reports.receive('update'),
     },
     ready: () => void newcomer.settle().catch(platform.fatal),
-    consequences: (member, change) => role.consequences(member, change),
+    inventory: ({ outages }) => outages.flatMap(({ node: member, change }) => role.consequences(member, change)),
     problems: () => [...cards.problems(), ...role.problems()],
     stop: async () => {
       newcomer.stop();

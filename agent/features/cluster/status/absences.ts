@@ -2,22 +2,35 @@
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { systemClock } from '#agent/platform/time/clock.ts';
 import { mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
-import { type Absence, isAsleep, isGone, UNKNOWN_COPIES } from './health/problems.ts';
+import { type Absence, isAsleep, isGone } from './health/problems.ts';
+import type { Consequence } from '#agent/platform/health/consequence.ts';
+import { consequencesIn, holdingsIn, type Item } from '#agent/platform/inventory/item.ts';
 
 const FRESH_MS = 5 * SECOND;
-const HOLDINGS_MS_MAX = 600;
 
 export class Absences {
   /** The result of the last `read`. */
   known: ReadonlyMap<string, Absence> = new Map();
+  /** What depends on each offline member, by identity, as of the last `readInventories`. */
+  consequences: ReadonlyMap<string, readonly Consequence[]> = new Map();
   readonly #platform: Platform;
   #probes = new Map<string, { readonly at: Millis; readonly answer: Promise<Absence> }>();
 
   constructor(platform: Platform) {
     this.#platform = platform;
+  }
+
+  async readInventories(): Promise<void> {
+    // Nothing but its own apps depends on a remote device, and a fleet may have hundreds offline.
+    const gone = this.#platform.members.list().filter((member) => isGone(member) && !isRemote(member));
+    const lists = gone.map(async ({ aid }) => [aid, consequencesIn(await this.#inventoryOf(aid))] as const);
+    this.consequences = new Map(await Promise.all(lists));
+  }
+
+  #inventoryOf(node: string): Promise<readonly Item[]> {
+    return this.#platform.inventory([{ node, change: 'stop' }]);
   }
 
   /** Probes the offline nodes, and returns what is known of each, by node ID. Takes under a second. */
@@ -37,6 +50,7 @@ export class Absences {
         ];
       }),
     );
+    await this.readInventories();
     this.known = new Map(
       await Promise.all([...this.#probes].map(async ([aid, { answer }]) => [aid, await answer] as const)),
     );
@@ -44,16 +58,15 @@ export class Absences {
   }
 
   async #examine(member: NodeView, address: string): Promise<Absence> {
-    const { node, workloads } = this.#platform;
+    const { node } = this.#platform;
     // An address at another site may belong to any machine here.
     const isElsewhere = isRemote(member) || isRemote(node.ownStatus().self);
-    const [port, holdings] = await Promise.all([
+    const [port, items] = await Promise.all([
       isElsewhere ? ('unreachable' as const) : node.probePort(address),
-      Promise.race([workloads.holdings(member.aid), systemClock.sleep(HOLDINGS_MS_MAX, { ref: false })]),
+      this.#inventoryOf(member.aid),
     ]);
     // Unreplicated changes have their own line beneath the node's problem.
-    const held = holdings?.filter((each) => mayBeOnlyCopy(each) && each.kind !== 'snapshot');
-    if (held === undefined) return { port, onlyCopies: UNKNOWN_COPIES };
+    const held = holdingsIn(items).filter((each) => mayBeOnlyCopy(each) && each.kind !== 'snapshot');
     const byKind = {
       volumes: held.filter(({ kind }) => kind === 'volume').map(({ name }) => name),
       others: held

@@ -4,8 +4,8 @@ import { EVENTS_MAX } from '#agent/api/limits.ts';
 import type { StatusAnswer } from './public/status-answer.ts';
 import type { DoctorReport, Finding } from './doctor/report.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
-import type { Availability, OverviewItem } from '#agent/platform/feature.ts';
-import { consequenceSchema, NODE_CHANGES } from '#agent/platform/health/consequence.ts';
+import type { OverviewItem } from '#agent/platform/feature.ts';
+import { consequenceSchema } from '#agent/platform/health/consequence.ts';
 import { address, nothing, nodeReference, skipRemote } from '#agent/platform/contract/inputs.ts';
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
@@ -14,6 +14,9 @@ import { type HealthReport, healthReport, expectedAbsences } from './public/repo
 import { publicProbes } from './public/public-probes.ts';
 import type { Check, ListedObligation, Located } from './public/verdict.ts';
 import { DAY } from '#core/time/time.ts';
+import { dependantList } from '#agent/platform/authority/dependants.ts';
+import type { Availability } from '#agent/platform/inventory/item.ts';
+import { nodeEdit } from '#agent/platform/inventory/node-edit.ts';
 
 /** The mesh-wide list of problems, for other features. */
 export interface HealthInterface {
@@ -33,9 +36,7 @@ export interface HealthInterface {
   agreedWall(): Promise<number>;
 }
 
-const change = z
-  .enum(NODE_CHANGES)
-  .describe('`stop` is for a while, as in a reboot; `readdress` gives it a new IP address');
+const change = nodeEdit.shape.change.unwrap();
 const consequences = z.array(consequenceSchema).readonly();
 
 export const contract = {
@@ -125,6 +126,21 @@ export const contract = {
       touches: 'unprotected',
       input: nothing,
       output: expectedAbsences,
+    },
+    'status.difference': {
+      summary: 'What a change of nodes would do to where apps run, who votes, what fails over and what is backed up.',
+      role: 'viewer',
+      risk: 'read',
+      touches: 'unprotected',
+      input: z.strictObject({
+        nodes: z.array(nodeEdit).max(1_000).readonly(),
+        adopts: z.boolean().default(false).describe("you take over what would end with a node's rights"),
+      }),
+      output: z.object({
+        consequences: consequences.describe('worst first'),
+        dependants: dependantList.describe("what else ends with a node's rights, and the keys to replace"),
+        adopted: dependantList.describe('what you can take over, with `adopts`'),
+      }),
     },
     'status.consequences': {
       summary: 'What depends on a node, and what happens to it after a change to that node. Worst first.',

@@ -9,12 +9,12 @@ import { SECOND } from '#core/time/time.ts';
 import type { StatusAnswer } from './public/status-answer.ts';
 import { pairFindings, unreachedOf } from './doctor/pairs.ts';
 import type { Finding } from './doctor/report.ts';
-import { collectConsequences, localConsequences } from './dependencies/collect.ts';
+import { differenceOf, ownConsequences } from './dependencies/collect.ts';
 import { Relays } from './dependencies/relays.ts';
 import { voteConsequences } from './dependencies/votes.ts';
 import { HealthChecks } from './health-checks.ts';
 import { agreedWall } from './public/clocks.ts';
-import { isGone, ownProblems } from './health/problems.ts';
+import { ownProblems } from './health/problems.ts';
 import { fitted, type HealthReport } from './public/report.ts';
 import { Absences } from './absences.ts';
 import { acceptedOverview, acceptRisks } from './accept.ts';
@@ -30,6 +30,7 @@ import { ExpectedAbsences } from './expected-absences.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { OftenOffVoters } from './often-off.ts';
+import { announceFormerNames } from './former-names.ts';
 
 /** The age up to which a node's health report is reused, so that several views share one request. */
 const FRESH_MS = SECOND;
@@ -67,6 +68,7 @@ export function start(platform: Platform): Service<'status'> {
     return discovery?.presence.discovery.verdicts().map(({ name, used, text }) => ({ name, used, text }));
   };
   interfaces();
+  const stopAnnouncing = announceFormerNames(platform);
   const checks = new HealthChecks(platform);
   const expected = new ExpectedAbsences(platform);
   platform.loop('timing expected absences', { every: VALID_MS }, () => expected.record().catch(ignoreLostQuorum));
@@ -75,12 +77,16 @@ export function start(platform: Platform): Service<'status'> {
   platform.loop('recording which remote devices connect here', { every: VALID_MS, wakeOn }, () =>
     relays.record().catch(ignoreLostQuorum),
   );
-  const findings = (obligations: readonly Assessed[]): Findings => {
-    // Nothing but its own apps depends on a remote device, and a fleet may have hundreds offline.
-    const gone = platform.members.list().filter((member) => isGone(member) && !isRemote(member));
-    const consequences = new Map(gone.map((member) => [member.aid, platform.consequences(member, 'stop')]));
-    return { obligations, consequences, cutOff: relays.cutOff(), excused: expected.excused() };
-  };
+  const offline = new Absences(platform);
+  platform.loop('listing what depends on offline nodes', { every: VALID_MS / 2, wakeOn }, () =>
+    offline.readInventories(),
+  );
+  const findings = (obligations: readonly Assessed[]): Findings => ({
+    obligations,
+    consequences: offline.consequences,
+    cutOff: relays.cutOff(),
+    excused: expected.excused(),
+  });
   const oftenOff = new OftenOffVoters();
   platform.loop('counting the absences of voters', { every: VALID_MS }, () =>
     oftenOff.observe(platform.members.list(), clock.mono()),
@@ -131,7 +137,6 @@ export function start(platform: Platform): Service<'status'> {
       problems: locateProblems(node.status(), answers, systemClock.wall(), findings(obligations)),
     };
   };
-  const offline = new Absences(platform);
   const answer = async (maxAgeMs: number, absences?: Findings['absences']): Promise<StatusAnswer> => {
     const status = await withExplainedRequests(platform, node.status());
     return {
@@ -195,14 +200,13 @@ export function start(platform: Platform): Service<'status'> {
       },
     },
     overview: () => acceptedOverview(platform),
-    consequences: (member, change, alsoOff) => [
-      ...voteConsequences(platform.members.list(), member, change, alsoOff),
-      ...relays.consequences(member, change, alsoOff),
+    inventory: (outlook) => [
+      ...voteConsequences(platform.members.list(), outlook),
+      ...outlook.outages.flatMap((outage) => relays.consequences(outage, outlook)),
     ],
     rpc: {
       'status.probe-public': async () => (await import('./doctor/public-probe.ts')).probePublicAddresses(platform),
-      'status.own-consequences': ({ change, alsoOff }) =>
-        localConsequences(platform, platform.members.self(), change, alsoOff),
+      'status.own-consequences': ({ change, alsoOff }) => ownConsequences(platform, change, alsoOff),
       'status.report': ({ bytesMax, meshUptimeMs, knownCodes }, { from }) => {
         checks.noteMeshUptime(platform.members.find(from), meshUptimeMs);
         return fitted(ownReport(), bytesMax, knownCodes);
@@ -223,11 +227,18 @@ export function start(platform: Platform): Service<'status'> {
       },
       'status.allow-absence': (input, { principal }) => expected.set(input, principal),
       'status.absences': () => expected.list(),
-      'status.consequences': ({ node: reference, change, alsoOff }, { signal }) =>
-        collectConsequences(platform, reference, change, signal, alsoOff),
+      'status.difference': ({ nodes, adopts }, { signal }) => differenceOf(platform, nodes, adopts, signal),
+      'status.consequences': async ({ node: reference, change, alsoOff = [] }, { signal }) => {
+        const edits = [
+          ...alsoOff.map((other) => ({ node: other, change: 'stop' as const })),
+          { node: reference, change },
+        ];
+        return (await differenceOf(platform, edits, true, signal)).consequences;
+      },
       'status.public-addresses': checkPublicAddresses,
       'status.features': () => platform.featuresInUse(),
-      'status.availability': () => platform.availability(),
+      'status.availability': async () =>
+        (await platform.inventory([])).flatMap(({ availability }) => availability ?? []),
       'status.overview': () => platform.overview(),
       events: ({ limit }) => node.recentEvents(limit),
       'heal-report': async () => ({ report: await node.healReport() }),
@@ -258,6 +269,9 @@ export function start(platform: Platform): Service<'status'> {
         };
       },
     },
-    stop: () => run.stop(),
+    stop: () => {
+      stopAnnouncing();
+      return run.stop();
+    },
   };
 }

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { findNode } from '#agent/cli/find-node.ts';
-import { findMember } from '#agent/features/cluster/changes/public/node-plan.ts';
+import { findMember, effectsOf } from '#agent/features/cluster/changes/public/node-plan.ts';
 import { defineChange } from '#agent/platform/changes/change.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { followLog, letOthersFollow, repairQuorum } from './public/repair-changes.ts';
@@ -25,6 +25,7 @@ export const addVoter = defineChange({
       return { steps: [`do nothing: ${name} is already a voter`], resolved: { node, isVoter: true } };
     return {
       steps: [`make ${name} (${fingerprint}) a voter once it has caught up with the log`],
+      consequences: (await effectsOf(api, [{ node: aid, voter: true }])).consequences,
       warnings: voters === 1 ? [TWO_VOTERS] : [],
       approval: await api.call('approvals.preview', { kind: 'add-voter', who: aid, witness }),
       resolved: { node, isVoter: false },
@@ -49,6 +50,7 @@ export const removeVoter = defineChange({
     const { aid, name, fingerprint } = await findMember(api, input.node);
     return {
       steps: [`remove the vote of ${name} (${fingerprint}); it stays a member`],
+      ...(await effectsOf(api, [{ node: aid, voter: false }])),
       approval: await api.call('approvals.preview', { kind: 'remove-voter', who: aid }),
       resolved: aid,
     };

@@ -1,18 +1,17 @@
 /** The ingress feature inside the running agent. */
 import { isDeepStrictEqual } from 'node:util';
-import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
-import { type Write } from '#mesh/store/types.ts';
+import type { Write } from '#mesh/store/types.ts';
 import { checkPublication, probeHere } from './conflicts.ts';
 import { Directory, HTTPS_KEYS, subjectOf } from './directory.ts';
 import { errors } from './errors.ts';
 import { Gateway } from './gateway.ts';
 import { keyKind } from './https-records.ts';
-import { httpsProblems, viewHttps, keysHeldBy } from './https-views.ts';
+import { httpsProblems, viewHttps } from './https-views.ts';
 import { Promises } from './lease.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { certificateSecret, hostsOf, publicationOf } from './public/publication.ts';
@@ -22,7 +21,7 @@ import { listNames, listObligations, listProblems } from './views.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { touchesOf } from './rights.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
-import { dnsConsequence, nameConsequences } from './consequences.ts';
+import { ingressInventory } from './inventory.ts';
 
 export async function start(platform: Platform): Promise<Service<'ingress'>> {
   const { members, health, store, config, authority, rpc } = platform;
@@ -125,23 +124,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
         const { request } = await store.requestApproval({ writes }, 'change HTTPS for all names');
         return { request };
       },
-      'ingress.dependants': (holder) => [
-        ...keysHeldBy(gateway.keys, holder.node),
-        ...directory.added.local
-          .list('')
-          .entries.filter(
-            ({ value }) => dependsOn(value.author, holder) || value.on.every((node) => node === holder.node),
-          )
-          .map(({ key, value }) => {
-            const staying = value.on.filter((node) => node !== holder.node);
-            const nodes = staying.map((node) => ` --on ${gateway.networks.nameOf(node)}`).join('') || ' --on NODE';
-            return {
-              what: `name ${key}`,
-              ends: true,
-              next: `robonet name add ${key} --port ${String(value.port)}${nodes}`,
-            };
-          }),
-      ],
+
       'ingress.add': async ({ name, port, on, allow = [], dryRun }, { principal }) => {
         const nodes = on.length === 0 ? [members.self()] : on.map((node) => members.find(node));
         const backends = nodes.map(({ aid }) => ({ node: aid, state: 'healthy', detail: '', http: port }) as const);
@@ -195,10 +178,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
       'ingress.key': ({ kind, fingerprint }, { from }) => gateway.keys.share(kind, fingerprint, from),
       'ingress.authority': ({ name }) => gateway.certificates.authorityOf(name),
     },
-    consequences: (node, change, alsoOff) => [
-      ...nameConsequences(directory, node, change, alsoOff),
-      ...(node.self && gateway.servesDns ? [dnsConsequence(node, change)] : []),
-    ],
+    inventory: (outlook) => ingressInventory(directory, gateway, outlook),
     obligations: () => listObligations(platform, gateway),
     problems: () => [...listProblems(platform, directory, gateway), ...httpsProblems(platform, directory, gateway)],
     stop: () => {

@@ -10,7 +10,7 @@ import { compareHere } from './data/deliver-files.ts';
 import { Jobs } from './deployment/jobs.ts';
 import { deploymentMethods } from './deployment/methods.ts';
 import { Handover } from './status/handover.ts';
-import { dismiss, holdingsOn } from './replicas/left-data.ts';
+import { dismiss } from './replicas/left-data.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { execInContainer, imagesInUse, missingPaths, restartContainer } from './replicas/local-containers.ts';
 import { LocalDevices } from './cluster/local-devices.ts';
@@ -34,7 +34,6 @@ import { sendPrivatePart } from './records/stored-source.ts';
 import { supervisorOf } from './replicas/supervisor.ts';
 import { listHistory, listServices } from './status/views.ts';
 import { VolumeLink } from './data/volume-link.ts';
-import { availabilityOf } from './status/availability.ts';
 import { MemoryKills } from './replicas/memory-kills.ts';
 import { Confirmations } from './preparation/confirmations.ts';
 import { Preparation } from './preparation/preparation.ts';
@@ -51,11 +50,10 @@ import { DiskStops } from './records/disk-stops.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { touchesOf } from './rights.ts';
 import { setOnNode } from './scheduling/node-overrides.ts';
-import { passwordsToChange } from './status/readable-passwords.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { reportsViaLeader } from './status/leader-reports.ts';
-import { appConsequences } from './status/consequences.ts';
-import { AppKeys, appKeysFor, definitionsReadableBy } from './cluster/app-keys.ts';
+import { serviceInventory } from './status/inventory.ts';
+import { AppKeys, appKeysFor } from './cluster/app-keys.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
   const { store, members, health } = platform;
@@ -237,11 +235,6 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         path: await dismiss(parts, name, node, principal, dryRun),
       }),
       'services.revert-node': (input, context) => new Revert(parts, registry, input, context).run(changes),
-      'services.dependants': async (holder) => {
-        const readable = await definitionsReadableBy(platform, members.get(holder.node ?? ''));
-        const passwords = readable.flatMap(({ key, value }) => passwordsToChange(key, value.spec));
-        return [...parts.permissions.dependants(holder), ...passwords];
-      },
       'services.list': ({ name, skipRemote }) =>
         listServices(parts, name, skipRemote === true ? reportsViaLeader(parts) : undefined),
       'services.versions': ({ name }) => listVersions(parts, name),
@@ -298,7 +291,6 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         yield* await local.logs(name, lines, after, container);
       },
     },
-    drain: async (node) => [...holdingsOn(parts, node, await foldersOn(node)), ...(await handover.holdings(node))],
     problems: () => [
       ...problems.list(local.report()),
       ...preparation.problems(),
@@ -306,11 +298,10 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       ...forecastProblems(diskGuard.forecasts()),
       ...kills.problems(local.report().replicas.map(({ name }) => name)),
     ],
-    consequences: (node, change, alsoOff) => appConsequences(parts, node, change, alsoOff),
+    inventory: (outlook) => serviceInventory(parts, outlook, { foldersOn, handover }),
     obligations: () => obligations.list(local.report()),
     metrics: () => samples(local.report()),
     operations: { 'services.prepare-node': (input) => preparation.perform(input) },
-    availability: () => availabilityOf(parts),
     overview: () => overviewOf(parts),
     stop: async () => {
       for (const unsubscribe of subscriptions) unsubscribe();

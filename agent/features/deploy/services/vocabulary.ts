@@ -42,12 +42,14 @@ import {
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { DAY } from '#core/time/time.ts';
-import { dependantsOf, nodesWithout, servicesNotOn } from './answers/absence-answer.ts';
+import { nodesWithout, servicesNotOn } from './answers/absence-answer.ts';
 import type { Applied, HistoryEntry, ServiceView } from './public/schemas.ts';
 import { pastAnswer } from './answers/past-answer.ts';
 import { portsOf, portWords } from './answers/port-answer.ts';
 import { byState, stateWord, stoppedServices, replicasWanted } from './public/state-words.ts';
 import { usageAnswer } from './answers/usage-answer.ts';
+import { consequencesOf, findMember } from '#agent/features/cluster/changes/public/node-plan.ts';
+import { warningsOf } from '#agent/features/cluster/changes/public/wording.ts';
 
 const SERVICE: NameType = {
   nouns:
@@ -1088,13 +1090,14 @@ export const vocabulary: Vocabulary = {
       slots: { node: { type: 'node', isRequired: true }, name: { type: SERVICE } },
       input: ({ name }) => ({ name }),
       answer: async (all, { node }, { api }) => {
-        const hasVolumes = all.some(({ spec }) => spec.volumes !== undefined);
-        return dependantsOf(
-          node,
-          all,
-          hasVolumes ? await api.call('volumes.list', {}) : [],
-          await api.call('status', {}),
+        const consequences = await consequencesOf(api, await findMember(api, node), 'stop');
+        const unaffected = all.filter(
+          ({ name }) => !consequences.some((each) => each.kind === 'app' && each.name === name),
         );
+        const lead =
+          unaffected.length === 0 ? [] : [`${node} does not run ${listOf(unaffected.map(({ name }) => name))}.`];
+        const sentences = [...warningsOf({ steps: [], consequences }), ...lead];
+        return { text: sentences.join(' ') || `Nothing depends on ${node}.` };
       },
     }),
   ],

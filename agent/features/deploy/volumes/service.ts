@@ -18,7 +18,7 @@ import { sealLastChanges } from './holder/last-changes.ts';
 import { Nesting, nestingProblems } from './replication/nesting.ts';
 import { NodeLeases, renewAll } from './lease/node-leases.ts';
 import { Pool } from './storage/pool.ts';
-import { holdingsOn, Problems } from './status/problems.ts';
+import { Problems } from './status/problems.ts';
 import { swapFor } from './sets/record-writes.ts';
 import { isEmpty, KEYS, volumeSet, volumesOfKind } from './public/records.ts';
 import { relocationOf } from './node/relocation.ts';
@@ -51,7 +51,7 @@ import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { runsBackups } from '#agent/platform/definitions/backup-runners.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { lostChangesOf } from './model/lost-changes.ts';
-import { volumeConsequences } from './status/consequences.ts';
+import { volumeInventory } from './status/consequences.ts';
 
 export async function start(platform: Platform): Promise<Service<'volumes'>> {
   const { store, members, health } = platform;
@@ -324,7 +324,6 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
         );
       },
     },
-    drain: (node) => holdingsOn(parts, node),
     problems: () => [
       ...problems.list(),
       ...nearLimit(
@@ -334,7 +333,7 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       ...nestingProblems(local.all().map(({ set }) => set)),
       ...recovery.problems(),
     ],
-    consequences: (node, change, alsoOff) => volumeConsequences(parts, node, change, alsoOff),
+    inventory: (outlook) => volumeInventory(parts, outlook),
     obligations: () => problems.obligations(),
     metrics: () => [...samples(parts, local), ...pool.budget.samples()],
     stop: async () => {

@@ -4,6 +4,10 @@ import { cautionsOf, stepSentences } from '#agent/features/cluster/changes/publi
 import type { Feature } from '#agent/platform/feature.ts';
 import { type Fault, isFault } from '#core/errors/fault.ts';
 import { partsOfPlan, type PlanReading } from './reading.ts';
+import { type Graph, stagesOf, stepsOf } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { consequencesOfAction } from '#agent/features/work/actions/public/action-consequences.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
+import { selectedBy } from './outlook.ts';
 
 export interface ShownChanges {
   readonly steps: readonly string[];
@@ -32,4 +36,15 @@ export async function planChanges(
     }
   }
   return { steps, cautions, refusal };
+}
+
+/** Returns what the sentence's actions do to whatever depends on their nodes. A condition may yet spare some of those. */
+export async function actionCautions(graph: Graph, status: StatusAnswer, client: Client): Promise<readonly string[]> {
+  const cautions: string[] = [];
+  for (const stage of stagesOf(graph))
+    for (const { action } of stepsOf(stage, 'act')) {
+      const online = selectedBy(stage, status).filter(({ self, liveness }) => self || liveness === 'up');
+      cautions.push(...cautionsOf({ steps: [], consequences: await consequencesOfAction(client, action, online) }));
+    }
+  return cautions;
 }

@@ -226,7 +226,7 @@ describe('robonet do', () => {
     expect((await said('--dry-run', 'reboot all nodes that are not busy')).err).toContain(
       'skipped cellar: no value for load',
     );
-    expect(agent.calls.at(-2)).toMatchObject(['act', { on: ['rn1shed'] }]);
+    expect(agent.calls.findLast(([method]) => method === 'act')).toMatchObject(['act', { on: ['rn1shed'] }]);
   });
 
   it('sends an order with "except" to the others only, and stops at a step that fails', async () => {

@@ -8,6 +8,8 @@ import type { Millis } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { BUILT_IN, named, type Verbs } from '#agent/features/work/workflows/public/plans/verbs.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { isFault } from '#core/errors/fault.ts';
 
 export interface Outlook {
   /**
@@ -33,6 +35,16 @@ export function targetsOf(stage: Graph, status: StatusAnswer): readonly NodeView
   if (stepOf(stage, 'act') !== undefined)
     for (const name of query.on) select(status, { needs: query.needs.join(','), on: [name] });
   return selectNodes(status, query);
+}
+
+/** Returns `targetsOf`, or no node if none matches. */
+export function selectedBy(stage: Graph, status: StatusAnswer): readonly NodeView[] {
+  try {
+    return targetsOf(stage, status);
+  } catch (error) {
+    if (isFault(error, ERROR_CODE.noNodeMeetsRequirements)) return [];
+    throw error;
+  }
 }
 
 /** Returns a plan's targets, cost and risk. `targets` holds the node names that each stage selects. */

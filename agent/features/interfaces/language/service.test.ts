@@ -53,7 +53,9 @@ describe('the sentence API', () => {
       needsConfirmation: true,
     });
     expect(await plan('update all nodes and then reboot them')).toMatchObject({
-      summary: 'Update the packages on and then reboot 2 nodes: attic and shed.',
+      summary: expect.stringMatching(
+        /^Update the packages on and then reboot 2 nodes: attic and shed. Stops: while attic is off/,
+      ),
     });
     expect(await plan('how hot is shed')).toMatchObject({ kind: 'plan', risk: 'none', needsConfirmation: false });
     expect(await plan('reboot shde')).toMatchObject({ kind: 'choices', choices: ['reboot shed'] });

@@ -6,11 +6,11 @@ import type { ApiCaller, ApiContext } from '#agent/platform/contract/contract.ts
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import type { AskedChange } from '#agent/platform/contract/vocabulary.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
-import { planChanges } from './change-plan.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { planChanges, actionCautions } from './change-plan.ts';
 import type { Interpretation, SentencePlan } from './contract.ts';
 import { loadNames } from './live-names.ts';
-import { outlookOf, targetsOf } from './outlook.ts';
+import { outlookOf, selectedBy } from './outlook.ts';
 import {
   faultOf,
   interpret,
@@ -74,7 +74,8 @@ export function start(platform: Platform): Service<'language'> {
         }
         const plan = planOf(reading, mesh);
         const warnings = (await warningsOf(reading, apiOf(context))).map((warning) => `(${warning})`);
-        return { ...plan, ...asked, summary: [plan.summary, ...sentences, ...warnings].join(' ') };
+        const cautions = await actionCautions(reading.graph, mesh.status, apiOf(context));
+        return { ...plan, ...asked, summary: [plan.summary, ...sentences, ...cautions, ...warnings].join(' ') };
       },
       'language.run': async ({ sentence, confirm }, context) => {
         const { mesh, reading } = await read(sentence, context);
@@ -117,14 +118,7 @@ async function changeOf(
 
 function planOf(reading: PlanReading, { status, lexicon }: Mesh): SentencePlan {
   const { graph } = reading;
-  const namesOf = (stage: Graph): readonly string[] => {
-    try {
-      return targetsOf(stage, status).map(({ name }) => name);
-    } catch (error) {
-      if (isFault(error, ERROR_CODE.noNodeMeetsRequirements)) return [];
-      throw error;
-    }
-  };
+  const namesOf = (stage: Graph): readonly string[] => selectedBy(stage, status).map(({ name }) => name);
   const names = stagesOf(graph).map(namesOf);
   const phrases = partsOfPlan(reading).map(
     (part) => part.intent?.phrase ?? summaryOf(part.graph, stagesOf(part.graph).map(namesOf), lexicon.verbs),

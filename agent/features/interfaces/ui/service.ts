@@ -11,6 +11,7 @@ import { errors } from './errors.ts';
 import { FirstPairing } from './first-pairing.ts';
 import { hostNameOf, type PageRecord, pageRecord, RESERVED_KEYS } from './records.ts';
 import { approveForManagers } from './manager-requests.ts';
+import { dependantItems } from '#agent/platform/inventory/item.ts';
 
 const KEY = 'page';
 
@@ -54,6 +55,17 @@ export function start(platform: Platform): Service<'ui'> {
     return (await records.requestApproval({ writes: [write] }, reason)).request;
   };
   return {
+    inventory: (outlook) =>
+      dependantItems(outlook, ({ key }) =>
+        devices
+          .list()
+          .filter(({ pairedBy }) => key !== undefined && pairedBy === key)
+          .map(({ name }) => ({
+            what: `the pairing of ${name}: revoke it unless you know it`,
+            ends: false,
+            next: `robonet operator revoke ${name}`,
+          })),
+      ),
     api: {
       'ui.status': () => {
         const page = current();
@@ -87,15 +99,6 @@ export function start(platform: Platform): Service<'ui'> {
       'ui.add-device': async ({ key, ...record }, { principal }) => ({
         request: await devices.add(key, { ...record, pairedBy: principal.key }),
       }),
-      'ui.dependants': ({ key }) =>
-        devices
-          .list()
-          .filter(({ pairedBy }) => key !== undefined && pairedBy === key)
-          .map(({ name }) => ({
-            what: `the pairing of ${name}: revoke it unless you know it`,
-            ends: false,
-            next: `robonet operator revoke ${name}`,
-          })),
       'ui.reserve': async ({ name, isOff }) => {
         const key = RESERVED_KEYS + name;
         const write = isOff ? ({ kind: 'delete', key } as const) : ({ kind: 'put', key, value: true } as const);

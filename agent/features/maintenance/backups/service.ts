@@ -64,6 +64,8 @@ import { isRemoteAddress } from './storage/address.ts';
 import { holdLock } from './target/target-lock.ts';
 import { dataPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
 import { backupConsequences, unreachableProblems } from './reports/consequences.ts';
+import type { Item } from '#agent/platform/inventory/item.ts';
+import type { Outlook } from '#agent/platform/inventory/outlook.ts';
 
 const NOTIFICATION_CHARACTERS_MAX = 1_000;
 const CHECK_MS = 10 * SECOND;
@@ -165,6 +167,22 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
   });
   let unsubscribe: (() => void) | undefined;
 
+  const endingSchedules = ({ holder }: Outlook): readonly Item[] =>
+    registry.schedules().flatMap(({ host, hostName, ...settings }): Item[] => {
+      if (holder === undefined || !(dependsOn(settings.author, holder) || host === holder.node)) return [];
+      const what = `the backup to ${settings.path} on ${hostName}`;
+      const next = 'Schedule it again with `robonet backup run FOLDER --on NODE --every 1d`.';
+      const input = { ...scheduleSettings.parse(settings), ...(host !== ANY_NODE && { node: host }) };
+      // Other nodes may have a backup in a folder of the same path.
+      const name = host === holder.node || host === ANY_NODE ? settings.path : what;
+      return [
+        {
+          kind: 'backup',
+          name,
+          dependant: { what, ends: true, next, adoption: { method: 'backups.schedule', input } },
+        },
+      ];
+    });
   return {
     touches: touchesOf({ platform, registry, policy, whereOf, serviceKeys }),
     // A run calls the API, so no run starts before the API is ready.
@@ -194,19 +212,6 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
     },
     api: {
       ...restoring.api,
-      'backups.dependants': (holder) =>
-        registry
-          .schedules()
-          .filter(({ author, host }) => dependsOn(author, holder) || host === holder.node)
-          .map(({ host, hostName, ...settings }) => ({
-            what: `the backup to ${settings.path} on ${hostName}`,
-            ends: true,
-            next: 'Schedule it again with `robonet backup run FOLDER --on NODE --every 1d`.',
-            adoption: {
-              method: 'backups.schedule' as const,
-              input: { ...scheduleSettings.parse(settings), ...(host !== ANY_NODE && { node: host }) },
-            },
-          })),
       'backups.list': () => requireBackupKey(platform).then(() => registry.list()),
       'backups.apps': () => requireBackupKey(platform).then(apps),
       'backups.state': ({ parts }) => listState(platform, parts),
@@ -370,15 +375,18 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       ...missingProblem(holdings(), clock.wall()),
       ...serviceKeys().flatMap((name) => drillProblem(name, registry.drillOf(name))),
     ],
-    consequences: (node, change, alsoOff) => {
-      const runnersOf = (path: string): readonly string[] =>
-        registry
-          .schedules()
-          .filter((schedule) => schedule.path === path && schedule.host === ANY_NODE)
-          .flatMap((schedule) => scheduler.runnersOf(schedule))
-          .filter((aid) => members.get(aid) !== undefined && !alsoOff.includes(aid));
-      return backupConsequences({ all: registry.list(), runnersOf }, node, change);
-    },
+    inventory: (outlook) => [
+      ...outlook.outages.flatMap(({ node, change }) => {
+        const runnersOf = (path: string): readonly string[] =>
+          registry
+            .schedules()
+            .filter((schedule) => schedule.path === path && schedule.host === ANY_NODE)
+            .flatMap((schedule) => scheduler.runnersOf(schedule))
+            .filter((aid) => aid === node.aid || (members.get(aid) !== undefined && !outlook.edits.has(aid)));
+        return backupConsequences({ all: registry.list(), runnersOf }, node, change);
+      }),
+      ...endingSchedules(outlook),
+    ],
     obligations: () => backupObligations(holdings(), clock.wall()),
     backupFolders: () => registry.list(),
     restoreAdvice: (name, state) => {

@@ -51,7 +51,7 @@ export class Trials {
       const last = await this.last();
       if (last?.id === id) return;
       if (last?.state === 'open') throw refusal(`${name} is still testing another change`, 'Wait a few minutes.');
-      const before = await this.#reach(this.#peers(), this.#dependentDevices());
+      const before = await this.#reach(this.#peers(), await this.#dependentDevices());
       const setting = settingOf(name, change, before.state, password);
       await this.#check(name, setting, before);
       this.#run(id, setting, before, verdictOf).catch((error: unknown) => {
@@ -85,9 +85,10 @@ export class Trials {
   }
 
   /** The names of the remote devices that have no other way into the mesh. */
-  #dependentDevices(): readonly string[] {
+  async #dependentDevices(): Promise<readonly string[]> {
     const platform = this.#platform;
-    const relayed = platform.consequences(platform.members.self(), 'readdress').filter(({ kind }) => kind === 'relay');
+    const items = await platform.inventory([{ node: platform.members.self().aid, change: 'readdress' }]);
+    const relayed = items.filter(({ kind }) => kind === 'relay');
     const devices = platform.members.online().filter(isRemote);
     return devices.map(({ name }) => name).filter((device) => relayed.some(({ name }) => name === device));
   }

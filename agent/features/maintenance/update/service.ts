@@ -40,7 +40,8 @@ export function start(platform: Platform): Service<'update'> {
   return {
     provides: installer,
     problems: () => problemsOf(situationOf(platform)),
-    consequences: (target, change) => consequencesOf(situationOf(platform), target, change),
+    inventory: ({ outages }) =>
+      outages.flatMap(({ node: target, change }) => consequencesOf(situationOf(platform), target, change)),
     streams: { 'update.download': (range, { signal }) => streamRelease(platform, range, signal) },
     rpc: { 'update.install-here': ({ rollout }) => installer.request(rollout) },
     api: {

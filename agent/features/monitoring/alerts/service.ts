@@ -14,12 +14,13 @@ import { errors } from './errors.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
 import { MeshWatch } from './mesh-watch.ts';
 import { ProblemWatch } from './problem-watch.ts';
-import { type Alert, type AlertSettings, type Silence } from './records.ts';
+import type { Alert, AlertSettings, Silence } from './records.ts';
 import { Reporter } from './reporter.ts';
 import { CRITICAL_PROBLEM, rulesOf } from './rules.ts';
 import { sendHere } from './sender.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { hidesReceivers, missingReceiver, pendingOf, problemsOf, watchChanges } from './views.ts';
+import { dependantItems } from '#agent/platform/inventory/item.ts';
 
 /** The shortest real time between evaluations, which bounds the work under an accelerated clock. */
 const TIMER_MS_MIN = 100;
@@ -103,6 +104,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
   });
 
   return {
+    inventory: (outlook) => dependantItems(outlook, (holder) => authorship.dependants(holder)),
     api: {
       'alerts.list': async ({ all }) => ({
         alerts: (await current()).filter(({ state }) => all || state === 'firing').map(view),
@@ -181,7 +183,6 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
         const changes = hidden.map(({ rule }) => ({ name: rule, action: 'withdraw its acknowledgement' }));
         return { ...report, reverted: report.reverted + changes.length, changes: [...report.changes, ...changes] };
       },
-      'alerts.dependants': (holder) => authorship.dependants(holder),
     },
     rpc: {
       'alerts.report': ({ breaches, hasNewProblems }, { from }) => {

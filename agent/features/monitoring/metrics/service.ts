@@ -65,7 +65,6 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
         ...(await openEndpoint()).status(),
         token: endpoint?.issue(principal) ?? null,
       }),
-      'metrics.dependants': (holder) => endpoint?.dependants(holder, 'robonet prometheus status') ?? [],
       'metrics.serve': async ({ listen }, { principal }) => {
         const opened = await openEndpoint();
         return {
@@ -124,7 +123,7 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
       },
     },
     overview: async () => (node.ownStatus().mesh === null ? [] : overviewOf(current, copies)),
-    consequences: (node, change) => endpoint?.consequences(node, change) ?? [],
+    inventory: (outlook) => endpoint?.inventory(outlook, 'robonet prometheus status') ?? [],
     problems: () => [
       ...(store.failure === null ? [] : [notStored(store.failure, platform.directory)]),
       ...(endpoint?.problems() ?? []),

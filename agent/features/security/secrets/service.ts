@@ -20,8 +20,8 @@ import { leftoverProblems, leftoverSecrets } from './remote-readers.ts';
 import { Masks } from './masks.ts';
 import { collectReaders } from './readers.ts';
 import { Shares } from './shares.ts';
-import { secretConsequences } from './consequences.ts';
 import { revocationText, secretTitle } from '#mesh/approvals/secret-titles.ts';
+import { secretInventory } from './inventory.ts';
 
 const usesPrefix = (aid: string, name: string): string => `nodes/${aid}/${name}/`;
 
@@ -123,14 +123,7 @@ export function start(platform: Platform): Service<'secrets'> {
       setAt,
     },
     stop: unsubscribe,
-    consequences: (node, change) => {
-      const isOtherMember = (aid: string): boolean => aid !== node.aid && members.get(aid) !== undefined;
-      const readable = readableBy(node.aid).map((name) => ({
-        name,
-        hasOtherReader: readers(name).some(isOtherMember),
-      }));
-      return secretConsequences(readable, node, change);
-    },
+    inventory: (outlook) => secretInventory(platform, { readers, readableBy }, outlook),
     problems: () =>
       secrets.local
         .list('')
@@ -150,18 +143,6 @@ export function start(platform: Platform): Service<'secrets'> {
         })
         .concat(leftovers),
     api: {
-      'secrets.dependants': async ({ node = '', becomesRemote = false }) => {
-        const names = becomesRemote
-          ? await leftoverSecrets(platform, { readableBy }, members.find(node))
-          : readableBy(node);
-        // The versions of an app's passwords share a title, and are listed once.
-        const byTitle = new Map(names.map((name) => [secretTitle(name), name]));
-        return Array.from(byTitle, ([title, name]) => ({
-          what: `${title}, which the node can decrypt`,
-          ends: false,
-          next: `change it where it is used, then ${howToReplace(name)}`,
-        }));
-      },
       'secrets.list': async () =>
         (await secrets.list('')).entries.map(({ key, value }) => ({
           name: key,

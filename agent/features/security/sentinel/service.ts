@@ -12,6 +12,7 @@ import { MODE_KEY, RELEASE_PREFIX, Runner } from './runner.ts';
 import { refuseMassRevert, revertEverywhere } from './undo.ts';
 import { UndoableRecords } from './undoable-records.ts';
 import { peerView, statusView } from './views.ts';
+import { dependantItems } from '#agent/platform/inventory/item.ts';
 
 export function start(platform: Platform): Service<'sentinel'> {
   const { members, store, clock, health, activity } = platform;
@@ -58,6 +59,14 @@ export function start(platform: Platform): Service<'sentinel'> {
   };
 
   return {
+    inventory: (outlook) =>
+      dependantItems(outlook, ({ node, isBan }) => {
+        const name = members.list().find(({ aid }) => aid === node)?.name;
+        const what = 'what it has changed in the mesh';
+        return isBan && name !== undefined
+          ? [{ what, ends: false, next: `robonet sentinel undo ${name} --since 1d --dry-run` }]
+          : [];
+      }),
     api: {
       'sentinel.status': () => {
         includeNewMembers();
@@ -96,13 +105,6 @@ export function start(platform: Platform): Service<'sentinel'> {
           connectedMs: observer.peers.length > 0 && linkedMs < sinceMs ? linkedMs : null,
           ...result,
         };
-      },
-      'sentinel.dependants': ({ node, isBan }) => {
-        const name = members.list().find(({ aid }) => aid === node)?.name;
-        const what = 'what it has changed in the mesh';
-        return isBan && name !== undefined
-          ? [{ what, ends: false, next: `robonet sentinel undo ${name} --since 1d --dry-run` }]
-          : [];
       },
       'sentinel.release': ({ node }) => {
         const { aid, name } = members.find(node);

@@ -6,15 +6,18 @@ import type { Unlocked } from './engine/storage-node.ts';
 const AUDIT_WAIT_MS = 2_000;
 const POLL_MS = 100;
 
-export async function holdingsOn(
-  { clock }: Platform,
-  store: Unlocked | undefined,
-  node: string,
-): Promise<readonly Holding[]> {
-  if (store === undefined) return [];
-  const isDraining = store.cluster.reachable().some((each) => each.id === node && each.isDraining);
-  const awaitsAudit = (): boolean => !isDraining && !store.repair.isCounted;
-  for (let waitedMs = 0; awaitsAudit() && waitedMs < AUDIT_WAIT_MS; waitedMs += POLL_MS) await clock.sleep(POLL_MS);
+const isNodeDraining = (store: Unlocked, node: string): boolean =>
+  store.cluster.reachable().some((each) => each.id === node && each.isDraining);
+
+/** Waits briefly until the copies are counted. A draining node waits for stored files by its own count. */
+export async function awaitAudit({ clock }: Platform, store: Unlocked, node: string): Promise<void> {
+  if (isNodeDraining(store, node)) return;
+  for (let waitedMs = 0; !store.repair.isCounted && waitedMs < AUDIT_WAIT_MS; waitedMs += POLL_MS)
+    await clock.sleep(POLL_MS);
+}
+
+export function holdingsOn(store: Unlocked, node: string): readonly Holding[] {
+  const isDraining = isNodeDraining(store, node);
   const offline = store.cluster.unreachable().flatMap((each) => (each.isDraining ? [] : [each.name]));
   const isOnlyCopy = mayHaveOnlyCopy(store, node);
   const leavesFewer = isDraining && offline.length > 0 && (store.cluster.peer(node).report?.usedBytes ?? 0) > 0;

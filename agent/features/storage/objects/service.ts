@@ -32,7 +32,6 @@ import {
   statusOf,
   unreachable,
 } from './health.ts';
-import { holdingsOn } from './only-copies.ts';
 import { isExposed, KeyRotation } from './key-rotation.ts';
 import { Lifecycle } from './lifecycle.ts';
 import { beginMove, type StoreMove } from './move.ts';
@@ -42,7 +41,7 @@ import { DATA_KEYS } from './store-keys.ts';
 import { serveRequests } from './transport.ts';
 import { KEY_RECORD } from './public/usage.ts';
 import { summary } from './wording.ts';
-import { storeConsequences } from './consequences.ts';
+import { storeInventory } from './inventory.ts';
 
 /** A node looks for its disk this often. */
 const MAINTAIN_MS = 3_000;
@@ -249,14 +248,6 @@ export function start(platform: Platform): Service<'objects'> {
           skips.map(({ name, reason }) => ({ name: shownName(name), reason })),
         );
       },
-      'objects.dependants': ({ node, becomesRemote = false }) => {
-        const next = becomesRemote
-          ? 'It deletes that key, and new data gets a new one: save `robonet store key` again. A card may keep deleted data, and the old key still opens the earlier files and backups, so use a new card if that matters. For later backups, run `robonet backup key --rotate`.'
-          : 'It can still read the data stored so far, if it gets a copy. New data gets a new key, which `robonet store key` prints. Your recovery key still opens the backups.';
-        return lifecycle.engine?.node.contacts.keyHolders().has(node ?? '') === true
-          ? [{ what: "its copy of the store's key", ends: false, next }]
-          : [];
-      },
       'objects.disk': () => {
         const status = dataDisk.status();
         const path = 'path' in status ? status.path : null;
@@ -390,8 +381,7 @@ export function start(platform: Platform): Service<'objects'> {
         ? []
         : [{ name: 'objectsAtRisk', value: status.degraded, text: `store: ${summary(status)}` }];
     },
-    consequences: (node, change, alsoOff) => storeConsequences(lifecycle.engine?.node, node, change, alsoOff),
-    drain: (node) => holdingsOn(platform, lifecycle.engine?.node.unlocked, node),
+    inventory: (outlook) => storeInventory(platform, lifecycle.engine?.node, outlook),
     metrics: () => (lifecycle.engine === undefined ? [] : metricsOf(lifecycle.engine.node)),
     stop: () => {
       for (const unsubscribe of subscriptions) unsubscribe();

@@ -11,6 +11,7 @@ import { S3_LIMITS, S3_PORT } from './public/limits.ts';
 import { NamedKeys } from './named-keys.ts';
 import { RevocationCheck } from './revocations.ts';
 import { S3Error } from './public/s3-error.ts';
+import { dependantItems } from '#agent/platform/inventory/item.ts';
 
 const EXPOSED: Problem = {
   code: 'S3_CREDENTIALS',
@@ -99,13 +100,15 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
         await holders.add(principal, rotate);
         return { ...status, region: REGION, ...(await credentials()) };
       },
-      's3.dependants': (holder) => [...holders.dependants(holder), ...named.dependants(holder)],
       's3.keys': () => named.list(),
       's3.add-key': ({ dryRun, ...wanted }, { principal }) => named.add(wanted, principal, dryRun),
       's3.remove-key': ({ name, dryRun }, { principal }) => named.remove(name, principal, dryRun),
       's3.disable': () => endpoint.disable(),
     },
-    consequences: (node, change) => endpoint.consequences(node, change),
+    inventory: (outlook) => [
+      ...endpoint.inventory(outlook, 'robonet store s3'),
+      ...dependantItems(outlook, (holder) => [...holders.dependants(holder), ...named.dependants(holder)]),
+    ],
     problems: () => [
       ...endpoint.problems(),
       ...(endpoint.status().enabled ? [...holders.problems(), ...named.problems()] : []),

@@ -47,7 +47,7 @@ async function robonet(...words: readonly string[]): Promise<Printed> {
   agent = await startFakeAgent({
     status: () => ({ nodes, self: nodes[0] }) as unknown as StatusAnswer, // as much as is looked at
     act: plan,
-    'status.consequences': () => [],
+    'status.difference': () => ({ consequences: [], dependants: [], adopted: [] }),
     request: () => outcome,
     ask: () =>
       targets.map((one, at): Outcome => ({ kind: 'answered', ...one, left: 0, rows: [{ temperature: HEAT[at]! }] })),

@@ -29,7 +29,8 @@ export async function start({ node, use }: Platform): Promise<Service<'federatio
   return {
     api: apiHandlers(node.federation),
     wire: { [DRILL_VERB]: () => new Uint8Array(0) },
-    consequences: (member, change) => federationConsequences(node.federation, member, change),
+    inventory: ({ outages }) =>
+      outages.flatMap(({ node: member, change }) => federationConsequences(node.federation, member, change)),
   };
 }
 

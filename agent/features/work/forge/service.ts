@@ -100,7 +100,6 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
         const token = endpoint.issue(principal, name);
         return { ...status, key: token === undefined ? null : keyFor(token, name) };
       },
-      'forge.dependants': (holder) => endpoint.dependants(holder, 'robonet forge api --user NAME'),
     },
     rpc: {
       'forge.describe': () => local.all.map(({ report }) => report),
@@ -134,7 +133,7 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
         yield* local.find(work.striker).serve(work, signal);
       },
     },
-    consequences: (node, change) => endpoint.consequences(node, change),
+    inventory: (outlook) => endpoint.inventory(outlook, 'robonet forge api --user NAME'),
     problems: () => [...local.problems(), ...endpoint.problems()],
     metrics: (): readonly Sample[] => [
       {

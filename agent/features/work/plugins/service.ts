@@ -16,6 +16,7 @@ import { Launcher } from './runtime/launcher.ts';
 import { LocalPlugins } from './runtime/local-plugins.ts';
 import { metricNamesOf } from './runtime/rows.ts';
 import type { Parts } from './runtime/supervisor.ts';
+import { dependantItems } from '#agent/platform/inventory/item.ts';
 
 export async function start(platform: Platform): Promise<Service<'plugins'>> {
   const { store, config, rpc, streams } = platform;
@@ -46,12 +47,14 @@ export async function start(platform: Platform): Promise<Service<'plugins'>> {
     config.onChange(local.sync),
   ];
   return {
-    api: {
-      'plugins.dependants': (holder) =>
+    inventory: (outlook) =>
+      dependantItems(outlook, (holder) =>
         records
           .all()
           .filter(({ value }) => dependsOn(value.installer, holder))
           .map(({ key }) => ({ what: `plugin ${key}`, ends: true, next: `robonet plugin resume ${key}` })),
+      ),
+    api: {
       'plugins.list': ({ name }) => reports.list(name),
       'plugins.manifests': manifests,
       'plugins.metrics': () => manifests().flatMap(metricNamesOf),

@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
-import type { Consequence, NodeChange } from '#agent/platform/health/consequence.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import { PATH } from '#agent/platform/sandbox/sandbox.ts';
@@ -13,7 +12,6 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { checkTemplate } from './arguments.ts';
-import { poolConsequences } from './consequences.ts';
 import type { Deployment } from './contract.ts';
 import { errors } from './errors.ts';
 import { commandExecutor } from './executors.ts';
@@ -23,6 +21,9 @@ import { launchInSandbox } from './processes.ts';
 import { deploymentsIn, isTemporary, subjectOf } from './records.ts';
 import { WorkerGrants } from './worker-grants.ts';
 import { type Connect, Worker } from './worker.ts';
+import type { Item } from '#agent/platform/inventory/item.ts';
+import type { Outlook } from '#agent/platform/inventory/outlook.ts';
+import { dependsOn } from '#agent/platform/authority/dependants.ts';
 
 /** How often the deployments are checked, because a node's capabilities and drain state change without an event. */
 const CHECK_MS = 2_000;
@@ -118,18 +119,24 @@ export class Deployments {
       });
   }
 
-  consequences(node: NodeView, change: NodeChange, alsoOff: readonly string[]): readonly Consequence[] {
+  /** Lists the pools with deployed workers. Workers that were started by hand are not known here. */
+  inventory({ members: after, outages, holder, isLasting }: Outlook): readonly Item[] {
     const { store, members } = this.#platform;
-    const pools = deploymentsIn(store)
+    return deploymentsIn(store)
       .local.list('')
-      .entries.filter(({ key }) => !isTemporary(key))
-      .map(({ key: name, value }) => ({
-        name,
-        nodes: members
-          .list()
-          .filter((member) => !alsoOff.includes(member.aid) && obstaclesOf(member, value).length === 0),
-      }));
-    return poolConsequences(pools, node, change);
+      .entries.map(({ key: name, value }): Item => {
+        const isSelected = (member: NodeView): boolean => obstaclesOf(member, value).length === 0;
+        const isAuthorEnding = holder !== undefined && dependsOn(value.author, holder);
+        const next = `robonet worker start ${name} --all -- COMMAND`;
+        const dependant = isAuthorEnding ? { what: `the workers of pool ${name}`, ends: true, next } : undefined;
+        const workers = [...members.online(), ...outages.map(({ node }) => ({ ...node, self: true }))].filter(
+          isSelected,
+        );
+        const stops = !isTemporary(name) && workers.length > 0 && !after.online().some(isSelected);
+        if (!stops) return { kind: 'pool', name, dependant };
+        const text = `the pool ${name} has no deployed workers ${isLasting ? 'afterwards' : 'meanwhile'}, so its jobs wait`;
+        return { kind: 'pool', name, dependant, impact: 'stops', text };
+      });
   }
 
   #reconcile(): void {

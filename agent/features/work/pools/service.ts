@@ -1,7 +1,6 @@
 /** The pools feature inside the running agent. */
 import { randomBytes } from 'node:crypto';
 import type * as z from 'zod';
-import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { fixedName } from '#agent/platform/contract/principal.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
@@ -138,15 +137,6 @@ export function start(platform: Platform): Service<'pools'> {
         });
         return null;
       },
-      'pools.dependants': (holder) =>
-        deployed.local
-          .list('')
-          .entries.filter(({ value }) => dependsOn(value.author, holder))
-          .map(({ key }) => ({
-            what: `the workers of pool ${key}`,
-            ends: true,
-            next: `robonet worker start ${key} --all -- COMMAND`,
-          })),
       'pools.acquire': (request, context) => acquire(platform, request, context),
       'pools.semaphores': () => listSemaphores(platform),
       'pools.barriers': () => listBarriers(platform),
@@ -161,7 +151,7 @@ export function start(platform: Platform): Service<'pools'> {
         ...problem,
         scope: 'mesh',
       })),
-    consequences: (node, change, alsoOff) => deployments.consequences(node, change, alsoOff),
+    inventory: (outlook) => deployments.inventory(outlook),
     metrics: () => (server.local()?.views() ?? []).filter(({ name }) => !isTemporary(name)).flatMap(samplesOf),
   };
 }

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { features } from '#agent/features.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
+import { holdingItem } from '#agent/platform/inventory/item.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
@@ -13,7 +14,9 @@ const notes = {
   background: true,
   service: async () => ({
     start: () => ({
-      drain: () => [{ kind: 'service', name: 'notes', text: 'the data of notes stays', blocks: false, folder: FOLDER }],
+      inventory: () => [
+        holdingItem({ kind: 'service', name: 'notes', text: 'the data of notes stays', blocks: false, folder: FOLDER }),
+      ],
     }),
   }),
 };

@@ -77,11 +77,11 @@ async function perform(step: Step, context: StepContext<Retirement, Phase>): Pro
 const steps: OperationSteps<Retirement, Observed, Step, Phase> = {
   kind: retirement,
   checkpoint: phase,
-  async observe({ input: { node, name }, platform, signal, checkpoint }) {
+  async observe({ input: { node }, platform, signal, checkpoint }) {
     const isMember = platform.members.get(node) !== undefined;
     const stage = isMember ? (await platform.api.call('drain-view', { node }, { signal })).stage : 'in-service';
     const holdings = stage === 'done' ? await holdingsOfNode(platform, node, { signal }) : [];
-    const consequences = stage === 'done' ? await consequencesOf(platform.api, { aid: node, name }, 'remove') : [];
+    const consequences = stage === 'done' ? await consequencesOf(platform.api, { aid: node }, 'remove') : [];
     return { status: platform.node.status(), phase: checkpoint, stage, holdings, consequences };
   },
   nextStep,

@@ -13,7 +13,7 @@ export function workflowConsequences(
   node: NodeView,
   change: NodeChange,
 ): readonly Consequence[] {
-  // The plan of a removal gets them from `workflows.dependants`, and can adopt them.
+  // For a removal they are dependants, which its plan can adopt.
   if (change === 'readdress' || isPermanent(change)) return [];
   return workflows
     .filter(({ origin }) => origin === node.aid)

@@ -32,6 +32,7 @@ import { ELECTION, Runs } from './runs.ts';
 import type { Answers } from './schedule.ts';
 import { type Located, Schedules } from './schedules.ts';
 import { StepGrants } from './step-grants.ts';
+import { dependantItems } from '#agent/platform/inventory/item.ts';
 
 const MIGRATIONS = [
   `CREATE TABLE attempts (id TEXT PRIMARY KEY, run TEXT NOT NULL, handle TEXT, outcome TEXT NOT NULL);
@@ -141,19 +142,6 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
       'workflows.restore': ({ name, dryRun }, { principal }) => registry.restore(name, principal, dryRun),
       'workflows.adopt': ({ name, dryRun }, { principal }) => registry.adopt(name, principal, dryRun),
       'workflows.revert-node': (request, { principal }) => history.revert(request, principal),
-      'workflows.dependants': (holder) =>
-        replicated.saved
-          .list()
-          .filter(
-            ({ value }) =>
-              dependsOn(value.author, holder) || (value.origin === holder.node && privileged.has(value.version)),
-          )
-          .map(({ key, value }) => ({
-            what: `workflow ${key}`,
-            ends: dependsOn(value.author, holder),
-            next: `robonet workflow adopt ${key}`,
-            adoption: { method: 'workflows.adopt' as const, input: { name: key } },
-          })),
       'workflows.list': ({ name }) => ({
         workflows: registry.list().filter((one) => name === undefined || one.name === name),
         runs: runs.list(name),
@@ -205,7 +193,23 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
       ...runs.approvals().map(approvalProblem),
       ...[coordinator, localCoordinator].flatMap(({ stalled }) => (stalled === null ? [] : [stalledProblem(stalled)])),
     ],
-    consequences: (node, change) => workflowConsequences(bound, node, change),
+    inventory: (outlook) => [
+      ...outlook.outages.flatMap(({ node, change }) => workflowConsequences(bound, node, change)),
+      ...dependantItems(outlook, (holder) =>
+        replicated.saved
+          .list()
+          .filter(
+            ({ value }) =>
+              dependsOn(value.author, holder) || (value.origin === holder.node && privileged.has(value.version)),
+          )
+          .map(({ key, value }) => ({
+            what: `workflow ${key}`,
+            ends: dependsOn(value.author, holder),
+            next: `robonet workflow adopt ${key}`,
+            adoption: { method: 'workflows.adopt' as const, input: { name: key } },
+          })),
+      ),
+    ],
     obligations: () => scheduleObligations(replicated, platform.clock.wall()),
     metrics: () => samples(replicated, runs.approvals().length),
     stop: async () => {

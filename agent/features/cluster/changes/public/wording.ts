@@ -11,6 +11,7 @@ const IMPACT_LABELS: Readonly<Record<string, string>> = {
   stops: 'Stops',
   degrades: 'At risk',
   moves: 'Moves',
+  starts: 'New',
 } satisfies Record<Consequence['impact'], string>;
 
 /** Returns the warnings that a person reads before confirming a plan, except those about lost data. */

@@ -2,16 +2,16 @@ import type { Change } from '#agent/platform/changes/change.ts';
 import { awaitChange, type Result, resultLines, UNCHANGED } from './await-change.ts';
 import { diffLines, plannedLines } from './diff-lines.ts';
 import type { ChangeInput } from './schemas.ts';
+import { effectsOf } from '#agent/features/cluster/changes/public/node-plan.ts';
 
 export const changeSettings: Change<ChangeInput, ChangeInput, null, Result> = {
   name: 'config.change',
   summary: 'Change settings, names or labels, and wait until the online nodes have them.',
   method: 'config.change',
-  isDirect: true,
   async plan(input, { api }) {
-    const { change } = await api.call('config.change', { ...input, dryRun: true });
+    const { change, nodes = [] } = await api.call('config.change', { ...input, dryRun: true });
     const steps = change === null ? ['change nothing'] : plannedLines(change).map((line) => `apply ${line}`);
-    return { steps, resolved: null };
+    return { steps, ...(nodes.length > 0 && (await effectsOf(api, nodes))), resolved: null };
   },
   async run(_, context) {
     const { change } = await context.callApproved('config.change', context.input);

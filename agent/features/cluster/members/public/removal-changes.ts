@@ -2,7 +2,6 @@
 import * as z from 'zod';
 import { findNode } from '#agent/cli/find-node.ts';
 import { closedWords } from '#agent/cli/node-text.ts';
-import { dependantsOf } from '#agent/features/cluster/approvals/public/dependants.ts';
 import { findMember } from '#agent/features/cluster/changes/public/node-plan.ts';
 import { ADOPTIONS, type Dependant } from '#agent/platform/authority/dependants.ts';
 import { defineChange, type RunContext } from '#agent/platform/changes/change.ts';
@@ -37,15 +36,12 @@ export const forgetNode = defineChange({
   async plan(input, { api }) {
     const node = await findMember(api, input.node);
     const { aid, name } = node;
-    const dependants = input.adopts ? await dependantsOf(api, { node: aid }, {}) : [];
-    const adopted = dependants.filter(({ ends, adoption }) => ends && adoption !== undefined);
-    const kept = adopted.map(({ what }) => what);
-    const { acceptance, ...departure } = await planDeparture(api, 'forget', node, { ifCopied: input.ifCopied, kept });
+    const { acceptance, adopted, ...departure } = await planDeparture(api, 'forget', node, input);
     const folders = (await holdingsOn(api, node)).filter(({ folder }) => folder !== undefined);
     const kind = hasVoteToRemove(node) ? 'remove-voter' : 'forget';
     return {
       steps: [
-        ...kept.map((what) => `keep ${what} running with your rights, since it was set up on ${name}`),
+        ...adopted.map(({ what }) => `keep ${what} running with your rights, since it was set up on ${name}`),
         `permanently remove ${name} (${node.fingerprint}) from the mesh; its identity cannot rejoin`,
         ...wouldLeave(folders, name),
       ],
@@ -80,7 +76,7 @@ export const closeNode = defineChange({
     const status = await api.call('status', {});
     const node = findNode(status, input.node);
     const successor = input.replacedBy === undefined ? null : findNode(status, input.replacedBy);
-    const { acceptance, ...departure } = await planDeparture(api, 'close', node, input);
+    const { acceptance, adopted: _none, ...departure } = await planDeparture(api, 'close', node, input);
     const replacedBy = successor?.aid ?? null;
     const replacement = successor === null ? '' : `, replaced by ${successor.name} (${successor.fingerprint})`;
     return {

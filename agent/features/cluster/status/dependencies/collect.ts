@@ -1,4 +1,4 @@
-/** Collects what all features, here and on the node itself, say will happen when that node is taken out. */
+/** Turns the inventories, from this agent and from the nodes themselves, into the lines of a plan. */
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import {
@@ -7,59 +7,90 @@ import {
   mergedConsequences,
   type NodeChange,
   unknownConsequence,
+  subjectOf,
 } from '#agent/platform/health/consequence.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { lossOf, mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
-import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
-import type { NodeView } from '#mesh/node/state/views.ts';
+import type { Dependant } from '#agent/platform/authority/dependants.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
+import { consequencesIn, type Item } from '#agent/platform/inventory/item.ts';
+import type { NodeEdit } from '#agent/platform/inventory/node-edit.ts';
+import type { Outage } from '#agent/platform/inventory/outlook.ts';
 
 const ASK_TIMEOUT_MS = 5 * SECOND;
+const COMPUTED_KINDS = ['app', 'failover', 'vote', 'voter'];
+
+type Difference = OutputOf<Api['status.difference']>;
 
 /**
- * Returns the consequences of a change to a node, worst first. Rejects only if the node is not a member, or `signal`
- * aborts.
+ * Returns what a change of nodes would do, with one line for each thing. With `adopts`, the caller takes over what would
+ * end with a node's rights. Rejects only if an edit names no member, or `signal` aborts.
  */
-export async function collectConsequences(
+export async function differenceOf(
   platform: Platform,
-  reference: string,
-  change: NodeChange,
+  edits: readonly NodeEdit[],
+  adopts: boolean,
   signal: AbortSignal,
-  companions: readonly string[] = [],
-): Promise<readonly Consequence[]> {
-  const node = platform.members.find(reference);
-  const alsoOff = companions.map((each) => platform.members.find(each).aid).filter((aid) => aid !== node.aid);
-  const [known, reported] = await Promise.all([
-    localConsequences(platform, node, change, alsoOff),
-    askNode(platform, node, change, alsoOff, signal),
+): Promise<Difference> {
+  const outages = outagesOf(platform, edits);
+  const [items, ...reported] = await Promise.all([
+    localItems(platform, edits),
+    ...outages.map((outage) => askNode(platform, outage, outages, signal)),
   ]);
-  return mergedConsequences([...known, ...reported]);
+  const isForGood = outages.some(({ change }) => isPermanent(change));
+  return reconciled([...items, ...reported.flat()], adopts, isForGood);
 }
 
-/** Returns the consequences of a change to a node that this agent can determine without querying another node. */
-export async function localConsequences(
+/** Returns what this node knows to depend on itself. */
+export async function ownConsequences(
   platform: Platform,
-  node: NodeView,
   change: NodeChange,
   alsoOff: readonly string[] = [],
 ): Promise<readonly Consequence[]> {
-  const holdings = isPermanent(change) ? await platform.workloads.holdings(node.aid) : [];
-  const answers = platform.consequences(node, change, alsoOff);
-  const onlyCopies = holdings.filter(mayBeOnlyCopy).map((holding) => onlyCopyConsequence(holding, node, answers));
-  return mergedConsequences([...onlyCopies, ...answers]);
+  const edits = [platform.members.self().aid, ...alsoOff].map((node) => ({ node, change }));
+  const consequences = mergedConsequences(consequencesIn(await localItems(platform, edits)));
+  // The asking node computes placement and votes itself.
+  return consequences.filter(({ kind, impact }) => impact !== 'starts' && !COMPUTED_KINDS.includes(kind));
 }
 
-/**
- * Returns the consequence of losing the only copy of some data. A holding is worded for a drain, so the feature's own
- * consequence for the same data is preferred.
- */
-function onlyCopyConsequence(holding: Holding, node: NodeView, answers: readonly Consequence[]): Consequence {
-  const { name, text, next } = holding;
-  const kind = holding.kind === 'service' ? 'folder' : holding.kind;
-  const answer = answers.find((each) => each.kind === kind && each.name === name);
-  const impact = kind === 'unknown' ? 'unknown' : 'loses';
-  return { kind, name, text, next, impact, ...answer, loss: lossOf(holding, node.aid).id };
+function outagesOf({ members }: Platform, edits: readonly NodeEdit[]): readonly Outage[] {
+  return edits.flatMap(({ node, change }) => (change === undefined ? [] : [{ node: members.find(node), change }]));
+}
+
+/** Returns this agent's inventory. Data that may exist only on a node that leaves is lost, and has the id of that loss. */
+async function localItems(platform: Platform, edits: readonly NodeEdit[]): Promise<readonly Item[]> {
+  const items = await platform.inventory(edits);
+  const leaving = outagesOf(platform, edits).find(({ change }) => isPermanent(change));
+  if (leaving === undefined) return items;
+  const consequences = consequencesIn(items);
+  const lost = items.flatMap(({ kind, name, holding }): Consequence[] => {
+    if (holding === undefined || !mayBeOnlyCopy(holding)) return [];
+    // A holding is worded for a drain.
+    const worded = consequences.find((each) => each.kind === kind && each.name === name);
+    const { text, next } = holding;
+    return [{ kind, name, text, next, impact: 'loses', ...worded, loss: lossOf(holding, leaving.node.aid).id }];
+  });
+  return [...lost, ...items];
+}
+
+/** Keeps one statement about each thing, so that a plan cannot both keep and end it. */
+function reconciled(items: readonly Item[], adopts: boolean, isForGood: boolean): Difference {
+  const effects = new Map(mergedConsequences(consequencesIn(items)).map((each) => [subjectOf(each), each]));
+  const dependants: Dependant[] = [];
+  const adopted: Dependant[] = [];
+  for (const item of items) {
+    const { dependant } = item;
+    const impact = effects.get(subjectOf(item))?.impact;
+    const endsAnyway = isForGood && (impact === 'loses' || impact === 'stops');
+    if (dependant === undefined || impact === 'unknown' || (dependant.ends && endsAnyway)) continue;
+    const isAdopted = adopts && dependant.ends && dependant.adoption !== undefined;
+    (isAdopted ? adopted : dependants).push(dependant);
+    // What stops with its author's rights does not move.
+    if (dependant.ends && !isAdopted && impact !== 'stops') effects.delete(subjectOf(item));
+  }
+  return { consequences: [...effects.values()], dependants, adopted };
 }
 
 /**
@@ -68,9 +99,8 @@ function onlyCopyConsequence(holding: Holding, node: NodeView, answers: readonly
  */
 async function askNode(
   { members, rpc }: Platform,
-  node: NodeView,
-  change: NodeChange,
-  alsoOff: readonly string[],
+  { node, change }: Outage,
+  outages: readonly Outage[],
   signal: AbortSignal,
 ): Promise<readonly Consequence[]> {
   if (node.self) return [];
@@ -79,6 +109,7 @@ async function askNode(
     return [unknownConsequence(node.name, text, 'Ask a node at the main site.')];
   }
   if (change === 'ban' || node.liveness !== 'up') return [];
+  const alsoOff = outages.map((other) => other.node.aid).filter((aid) => aid !== node.aid);
   try {
     return await rpc.call(
       node.aid,

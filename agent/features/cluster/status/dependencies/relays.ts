@@ -4,13 +4,14 @@
  */
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
-import { type Consequence, type NodeChange } from '#agent/platform/health/consequence.ts';
+import type { Consequence, NodeChange } from '#agent/platform/health/consequence.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { type Millis, MINUTE } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isGone, type LostRelay } from '../health/problems.ts';
+import type { Outage, Outlook } from '#agent/platform/inventory/outlook.ts';
 
 /**
  * The time after which a remote device that is online without any link to this node counts as connecting through
@@ -78,10 +79,9 @@ export class Relays {
     return cutOff;
   }
 
-  consequences(node: NodeView, change: NodeChange, alsoOff: readonly string[]): readonly Consequence[] {
+  consequences({ node, change }: Outage, outlook: Outlook): readonly Consequence[] {
     const { members, settings } = this.#platform;
-    const isOtherWayIn = (relay: string): boolean =>
-      relay !== node.aid && !alsoOff.includes(relay) && isOnline(members.get(relay));
+    const isOtherWayIn = (relay: string): boolean => relay !== node.aid && isOnline(outlook.members.get(relay));
     const devices = [...this.#relaysByDevice()]
       .filter(([, relays]) => relays.includes(node.aid) && !relays.some(isOtherWayIn))
       .flatMap(([aid]) => members.get(aid) ?? []);

@@ -1,45 +1,66 @@
-/** What the quorum loses with a voter. Pure. */
-import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
-import { type Consequence, isPermanent, type NodeChange } from '#agent/platform/health/consequence.ts';
+/** The difference that a change makes to who votes, and to the quorum. Pure. */
+import { listOf } from '#agent/platform/contract/answers.ts';
+import type { Consequence } from '#agent/platform/health/consequence.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
-import { isRemote } from '#agent/platform/peers/remote.ts';
+import { isOnlineIn, type Outlook } from '#agent/platform/inventory/outlook.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
-const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1;
-const isOnline = ({ self, liveness }: NodeView): boolean => self || liveness === 'up';
+const namesOf = (nodes: readonly NodeView[]): string => listOf(nodes.map(({ name }) => name));
 
-export function voteConsequences(
-  members: readonly NodeView[],
-  node: NodeView,
-  change: NodeChange,
-  alsoOff: readonly string[] = [],
+export function voteConsequences(members: readonly NodeView[], outlook: Outlook): readonly Consequence[] {
+  if (members.length === 1) return [];
+  const before = members.filter(({ voter }) => voter);
+  const after = outlook.members.list().filter(({ voter }) => voter);
+  const votesAfter = ({ aid }: NodeView): boolean => after.some((each) => each.aid === aid);
+  const lost = before.filter((node) => !votesAfter(node));
+  const isChosen = ({ aid }: NodeView): boolean =>
+    !before.some((each) => each.aid === aid) && outlook.edits.get(aid)?.voter !== true;
+  const off = outlook.outages
+    .filter(({ node, change }) => change !== 'readdress' && votesAfter(node))
+    .map(({ node }) => node);
+  return [...quorumRisks(lost, off, after, outlook), ...successors(after.filter(isChosen), lost)];
+}
+
+function successors(chosen: readonly NodeView[], lost: readonly NodeView[]): readonly Consequence[] {
+  if (chosen.length + lost.length === 0) return [];
+  if (chosen.length === 0)
+    return [
+      {
+        kind: 'vote',
+        name: namesOf(lost),
+        impact: 'degrades',
+        text: `no other node takes over the vote of ${namesOf(lost)}`,
+      },
+    ];
+  const name = namesOf(chosen);
+  if (lost.length > 0)
+    return [{ kind: 'voter', name, impact: 'moves', text: `the vote of ${namesOf(lost)} goes to ${name}` }];
+  return [{ kind: 'voter', name, impact: 'starts', text: `the mesh gives ${name} a vote` }];
+}
+
+/** `lost` are the voters that lose their vote, and `off` those that keep it while they are off. */
+function quorumRisks(
+  lost: readonly NodeView[],
+  off: readonly NodeView[],
+  voters: readonly NodeView[],
+  outlook: Outlook,
 ): readonly Consequence[] {
-  if (!node.voter || change === 'readdress' || members.length === 1) return [];
-  const others = members.filter(({ voter, aid }) => voter && aid !== node.aid);
-  const online = others.filter(isOnline);
-  const reachable = online.filter(({ aid }) => !alsoOff.includes(aid)).length;
-  const hasSuccessor = members.some((member) => member.aid !== node.aid && isOnline(member) && !isRemote(member));
-  const endsVote = isPermanent(change) || (change === 'drain' && hasSuccessor);
-  // A vote that has ended no longer counts towards the majority.
-  const margin = reachable - majorityOf(others.length + (endsVote ? 0 : 1));
-  // Voters that go off together give the same answer, so that a plan shows it once.
-  const leaving = members.filter(({ voter, aid }) => voter && (aid === node.aid || alsoOff.includes(aid)));
-  const names = namesOf(leaving.map(({ name }) => name));
-  const vote = { kind: 'vote', name: names };
-  if (endsVote && others.length === 0) {
-    const text = `${node.name} is the only voter, so another node must take over its vote`;
-    return [{ ...vote, impact: 'moves', text }];
-  }
-  const when = endsVote
-    ? `without the vote of ${node.name}`
-    : `while ${names} ${leaving.length > 1 ? 'are' : 'is'} off`;
+  if (lost.length + off.length === 0) return [];
+  const vote = { kind: 'vote', name: namesOf([...lost, ...off]) };
+  const when =
+    off.length > 0
+      ? `while ${namesOf(off)} ${off.length > 1 ? 'are' : 'is'} off`
+      : `without the vote of ${namesOf(lost)}`;
+  const online = voters.filter(({ aid }) => isOnlineIn(outlook, aid));
+  const margin = online.length - outlook.quorum;
   if (margin < 0) {
     const text = `${when}, too few voters are online: nothing can be changed, and no app can move`;
-    const hasOfflineVoter = online.length < others.length;
-    const prevention = leaving.length > 1 ? undefined : 'Three voters avoid this: see `robonet voters`.';
+    const hasOfflineVoter = online.length + off.length < voters.length;
+    const prevention = off.length > 1 ? undefined : 'Three voters avoid this: see `robonet voters`.';
     const next = hasOfflineVoter ? 'Bring the other voters online first.' : prevention;
     return [{ ...vote, impact: 'stops', text, next, facts: [fact('quorum')] }];
   }
-  if (margin > 0) return [];
-  return [{ ...vote, impact: 'degrades', text: `${when}, the failure of one more voter stops all changes` }];
+  if (margin === 0)
+    return [{ ...vote, impact: 'degrades', text: `${when}, the failure of one more voter stops all changes` }];
+  return [];
 }

@@ -1,7 +1,8 @@
 import { formatLocal } from '#agent/cli/moment.ts';
 import { withLocalTimes } from '#core/node/command-line/timestamp.ts';
 import { conditionWords, isRestricted, onlineWords, roleWords, trustWords } from '#agent/cli/node-text.ts';
-import type { Availability, OverviewItem } from '#agent/platform/feature.ts';
+import type { OverviewItem } from '#agent/platform/feature.ts';
+import type { Availability } from '#agent/platform/inventory/item.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';

@@ -38,6 +38,11 @@ export class Nodes {
     this.#volumes = volumes;
   }
 
+  /** Returns the same judgements for other members, such as those that a plan supposes. */
+  among(members: Platform['members']): Nodes {
+    return new Nodes({ ...this.#platform, members }, this.#records, this.#secrets, this.#volumes);
+  }
+
   find(id: string): NodeView | undefined {
     const member = this.#platform.members.get(id);
     return member?.liveness === 'left' ? undefined : member;

@@ -1,7 +1,7 @@
 /** Whether a version may run: its author's current rights, and the approval of its grant and secrets. */
 import * as z from 'zod';
 import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
-import { type Dependant, dependsOn, type Holder } from '#agent/platform/authority/dependants.ts';
+import { dependsOn, type Holder } from '#agent/platform/authority/dependants.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import {
@@ -20,6 +20,7 @@ import { isPrivileged, reachesBeyondItself, versionOf, withdraws } from '../publ
 import { hasVolumes } from '../data/volume-link.ts';
 import { coversImage, Delegations } from '../records/delegations.ts';
 import type { Touch } from '#agent/platform/contract/effects.ts';
+import type { Item } from '#agent/platform/inventory/item.ts';
 
 /**
  * The key prefixes of an approval, each followed by `NAME/VERSION`. One approved transaction writes all three keys. Any
@@ -78,16 +79,15 @@ export class Permissions {
   }
 
   /** Returns the services that stop, or need a review, when the holder's rights end. */
-  dependants(holder: Holder): Dependant[] {
-    return this.#records.all().flatMap(({ key: name, value, revision }) => {
+  dependants(holder: Holder): readonly Item[] {
+    return this.#records.all().flatMap(({ key: name, value, revision }): Item[] => {
       const authors = this.#authorsOf(name, value).filter((each) => dependsOn(each, holder));
       if (authors.length === 0) return [];
       const ends = holder.isBan || authors.some((each) => !this.#survivesRevocation(name, value.spec, each));
       const what = ends ? `service ${name}` : `the authorship of ${name}, which keeps running`;
       const input = { name, spec: value.spec, ifRevision: revision, adopt: true };
-      return [
-        { what, ends, next: `robonet service update ${name} --adopt`, adoption: { method: 'services.apply', input } },
-      ];
+      const next = `robonet service update ${name} --adopt`;
+      return [{ kind: 'app', name, dependant: { what, ends, next, adoption: { method: 'services.apply', input } } }];
     });
   }
 

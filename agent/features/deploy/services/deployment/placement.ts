@@ -11,11 +11,12 @@ import { isUsbId } from '#agent/lib/facts/device-names.ts';
 import { isRemote, mayRunOwn } from '#agent/platform/peers/remote.ts';
 import { devicesOf, isTiedToNode, whyNotFollowed } from '../placement/devices.ts';
 import type { Draft } from './draft.ts';
+import { memberNamed } from '#agent/platform/peers/selection.ts';
 
 /** The nodes that may run the app, now or after a failover. */
 export function hostsFor({ acting, name }: Draft, on: readonly string[], isGlobal = false): readonly NodeView[] {
   const isNamed = (node: NodeView): boolean =>
-    on.some((given) => [node.name, node.aid, node.fingerprint].some((id) => id.toLowerCase() === given.toLowerCase()));
+    on.some((given) => memberNamed(acting.members.list(), given)?.aid === node.aid);
   const chosen = acting.members
     .list()
     .filter((node) => (on.length === 0 ? isGlobal || !isRemote(node) : isNamed(node)));

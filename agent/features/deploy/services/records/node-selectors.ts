@@ -3,12 +3,16 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import type { Assignment } from './records.ts';
 import { mapContainers } from './saved-service.ts';
+import { wasCalled } from '#agent/platform/peers/selection.ts';
 
 const labelsOf = (node?: NodeView): [string, string][] => Object.entries(node?.capabilities?.labels ?? {});
 
-/** Whether a selector matches the node. `selector` is a node's name, or a label as KEY=VALUE. */
-export const selects = (selector: string, node: NodeView | undefined): boolean =>
-  selector.toLowerCase() === node?.name.toLowerCase() || labelsOf(node).some((label) => label.join('=') === selector);
+/** Whether a selector matches the node. `selector` is a node's present or former name, or a label as KEY=VALUE. */
+export function selects(selector: string, node: NodeView | undefined): boolean {
+  if (node === undefined) return false;
+  const isNamed = selector.toLowerCase() === node.name.toLowerCase() || wasCalled(node, selector);
+  return isNamed || labelsOf(node).some((label) => label.join('=') === selector);
+}
 
 export const canariesOf = ({ canary }: ServiceSpec): readonly string[] => canary?.match(/[^\s,]+/g) ?? [];
 

@@ -1,10 +1,10 @@
 /** Reports the data that a move of a service leaves, or has left, behind. A service's folder stays on its node. */
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import type { DataFolder } from '../public/schemas.ts';
 import { refused } from '../public/errors.ts';
-import { followedDevicesOf, lackedDevices } from '../placement/devices.ts';
 import type { Parts } from '../cluster/parts.ts';
+import type { Item } from '#agent/platform/inventory/item.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 
 /**
  * Returns the advice for data that a service left on a node. `isExcluded` is true if --on rules that node out, as after
@@ -33,44 +33,13 @@ export function leftBehind(
     );
 }
 
-/** Returns the services and data that a node's removal would affect, for `node drain` and `node forget`. */
-export function holdingsOn(parts: Parts, node: string, folders: readonly DataFolder[]): readonly Holding[] {
-  const { platform, records, nodes, volumes } = parts;
-  const nodeName = nodes.nameOf(node);
-  const others = platform.members.online().filter(({ aid }) => aid !== node);
-  const immovable = nodes.assignedTo(node).flatMap(({ name, spec }): Holding[] => {
-    const hasOnlyDevice =
-      followedDevicesOf(spec).length > 0 && !others.some((each) => lackedDevices(each, spec).length === 0);
-    if (
-      hasOnlyDevice ||
-      spec.on.length === 1 ||
-      spec.mode === 'global' ||
-      volumes.holderOf(name, spec)?.canMove === false
-    )
-      return [
-        {
-          kind: 'service',
-          name,
-          text: `service ${name} is pinned to ${nodeName}, and is down while the node is off`,
-          blocks: false,
-        },
-      ];
-    const taken = records.placementOf(name).replicas.map((replica) => replica.node);
-    if (others.some((other) => !taken.includes(other.aid) && nodes.obstacles(other, name, spec).length === 0))
-      return [];
-    const next = `Make another node suitable, or run \`robonet service update ${name} --replicas ${String(taken.length - 1)}\`.`;
-    return [
-      {
-        kind: 'service',
-        name,
-        text: `service ${name} cannot move: no other node can take it`,
-        blocks: true,
-        isStuck: true,
-        next,
-      },
-    ];
-  });
-  const data = folders.flatMap(({ name, path }): Holding[] => {
+/** Lists the folders with data that stay on a node. */
+export function foldersLeftOn(
+  { records }: Parts,
+  { aid: node, name: nodeName }: NodeView,
+  folders: readonly DataFolder[],
+): readonly Item[] {
+  return folders.flatMap(({ name, path }): Item[] => {
     if (records.placementOf(name).dismissed.includes(node)) return [];
     const definition = records.definitions.local.get(name);
     const text = `${definition === undefined ? 'the stopped ' : ''}service ${name} has data in ${path} on ${nodeName}, which does not move with it`;
@@ -78,9 +47,8 @@ export function holdingsOn(parts: Parts, node: string, folders: readonly DataFol
       definition === undefined || definition.value.spec.on.length === 1
         ? 'Copy what you need.'
         : `Copy what you need, or keep it there with \`robonet service update ${name} --on ${nodeName}\`.`;
-    return [{ kind: 'service', name, text, blocks: false, folder: path, next }];
+    return [{ kind: 'folder', name, holding: { kind: 'service', name, text, blocks: false, folder: path, next } }];
   });
-  return [...immovable, ...data];
 }
 
 /** Stops reporting the data that a service left on a node. Returns the path of that folder. */

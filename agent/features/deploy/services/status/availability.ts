@@ -1,6 +1,6 @@
 /** Which failures of a single node each service survives now, for `status`. */
 import { type Check, serviceState } from '#agent/features/cluster/status/public/verdict.ts';
-import type { Availability } from '#agent/platform/feature.ts';
+import type { Availability } from '#agent/platform/inventory/item.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { ServiceSpec } from '../public/spec.ts';
@@ -8,6 +8,7 @@ import { type Shortfall, shortfalls } from '../placement/capacity.ts';
 import { isSelected, type Reports } from '../cluster/nodes.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { hasVolumes } from '../data/volume-link.ts';
+import { Forecast } from './forecast.ts';
 
 /** The most nodes that are queried about whether they would take over a service. */
 const ASKED_MAX = 4;
@@ -100,27 +101,24 @@ async function describe(
   return { service, survives, text: `${others}stops if ${nodes.nameOf(host)} fails: ${why}` };
 }
 
+/** Adds to the rules of a plan what the other nodes report now. */
 async function whyStopsWith(
-  { platform, records, nodes }: Parts,
+  parts: Parts,
   host: string,
   { service, spec }: Wanted,
   reports: Reports,
 ): Promise<string | null> {
-  const others = platform.members.online().filter(({ aid }) => aid !== host);
-  if (others.length === 0) return 'no other node is online';
-  const allowed = others.filter((node) => isSelected(node, spec));
-  if (allowed.length === 0) return 'no other node that may run it is online';
-  const fitting = allowed.filter((node) => nodes.obstacles(node, service, spec).length === 0);
-  const refusal = await nodes.whyNone(
-    (fitting.length > 0 ? fitting : allowed).slice(0, ASKED_MAX),
-    service,
-    spec,
-    reports,
-  );
+  const { platform, records, nodes } = parts;
+  const app = { name: service, spec };
+  const forecast = new Forecast(parts);
+  const obstacle = forecast.whyNoMove(app, platform.members.find(host), new Set());
+  if (obstacle !== undefined) return obstacle.text;
+  const fitting = platform.members
+    .online()
+    .filter((node) => node.aid !== host && isSelected(node, spec) && nodes.obstacles(node, service, spec).length === 0);
+  const refusal = await nodes.whyNone(fitting.slice(0, ASKED_MAX), service, spec, reports);
   if (refusal !== null) return refusal;
   if (records.foldersOn(host).some(({ name }) => name === service)) return 'it keeps data outside a volume';
   if (hasVolumes(spec)) return (await platform.use('volumes')).whyNoFailover(service);
-  if (spec.failover === 'manual') return 'its failover is manual';
-  const keepsQuorum = others.filter(({ voter }) => voter).length >= (platform.node.ownStatus().mesh?.quorum ?? 1);
-  return keepsQuorum ? null : 'too few voters are online for an automatic failover';
+  return forecast.whyNotAutomatic(app, host) ?? null;
 }

@@ -8,6 +8,17 @@ import { canMove } from '../holder/holder.ts';
 import { isOnline, nameOf, type Parts } from '../sets/parts.ts';
 import { isEmpty, type VolumeSet } from '../public/records.ts';
 import { whyPinned } from '../sets/views.ts';
+import { holdingItem, type Item } from '#agent/platform/inventory/item.ts';
+import type { Outlook } from '#agent/platform/inventory/outlook.ts';
+import { holdingsOn } from './problems.ts';
+
+export function volumeInventory(parts: Parts, { outages }: Outlook): readonly Item[] {
+  const off = outages.filter(({ change }) => change !== 'readdress');
+  return off.flatMap(({ node, change }) => {
+    const alsoOff = off.flatMap((other) => (other.node === node ? [] : [other.node.aid]));
+    return [...volumeConsequences(parts, node, change, alsoOff), ...holdingsOn(parts, node.aid).map(holdingItem)];
+  });
+}
 
 export function volumeConsequences(
   parts: Parts,
@@ -15,7 +26,6 @@ export function volumeConsequences(
   change: NodeChange,
   alsoOff: readonly string[] = [],
 ): readonly Consequence[] {
-  if (change === 'readdress') return [];
   const sets = parts.sets.local.list('').entries.filter(({ value }) => !isEmpty(value));
   const held = sets.filter(({ value }) => value.holder === node.aid);
   const copied = sets.filter(({ value }) => value.standbys.includes(node.aid)).map(({ key }) => key);

@@ -17,7 +17,10 @@ export function renameAction(api: ApiCaller, node: NodeView): Action {
     label: 'Rename',
     subject: node.aid,
     fields: [{ name: 'name', label: 'New name', value: node.name }],
-    warnings: ['Its apps, data and address stay as they are.', ...delayWarnings([node])],
+    warnings: [
+      'Its data and address stay as they are, and whatever names it follows the new name.',
+      ...delayWarnings([node]),
+    ],
     after(outcome) {
       const name = String(outcome.result?.change?.edits[0]?.to);
       return { message: savedText(outcome, `${node.name} is being renamed to ${name}.`), link: { panel: 'nodes' } };
@@ -41,18 +44,15 @@ export function labelAction(api: ApiCaller, chosen: Chosen): Action {
       { name: 'key', label: 'Label', hint: 'Such as room or site.' },
       { name: 'text', label: 'Value', optional: true, value: '', hint: 'Such as attic. Empty removes the label.' },
     ],
-    warnings: async (values) => [
-      'Apps and settings that choose their nodes by this label follow it.',
-      ...delayWarnings(chosenNodes(await api.call('status', {}), chosen, values)),
-    ],
+    warnings: async (values) => delayWarnings(chosenNodes(await api.call('status', {}), chosen, values)),
     after: (outcome) => ({ message: savedText(outcome, 'The change of labels is saved.') }),
   });
 }
 
 const CLASS_EFFECTS: Readonly<Record<string, string>> = {
   server: 'A server may vote, keep copies and run any app. You are alerted when it is offline.',
-  edge: 'An edge node gives up its vote, and keeps only the apps that are meant for it. Other apps restart elsewhere. You are alerted when it stays offline for longer than its expected absence.',
-  laptop: 'A laptop gives its vote to a node that stays on. You are not alerted when it is offline.',
+  edge: 'An edge node gets only the apps that are meant for it. You are alerted when it stays offline for longer than its expected absence.',
+  laptop: 'You are not alerted when a laptop is offline.',
   auto: 'It counts as a laptop if its hardware is one, and otherwise as a server.',
 };
 

@@ -159,7 +159,10 @@ test("the class button shows the agent's plan and what follows, and saves the cl
   const edits = ['b', 'c'].map((aid) => ({ node: aid, key: 'class', text: 'edge' }));
   const { id, steps, warnings } = await preview(values);
   expect(steps).toEqual(['This will apply the class.']);
-  expect(warnings).toEqual([expect.stringContaining('gives up its vote'), 'Offline, and changed only once back: c.']);
+  expect(warnings).toEqual([
+    expect.stringContaining('only the apps that are meant for it'),
+    'Offline, and changed only once back: c.',
+  ]);
   api.call.mockImplementation(async (method) =>
     method === 'changes.plan' ? { steps: ['apply the class'] } : { change: null },
   );

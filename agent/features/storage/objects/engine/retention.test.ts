@@ -54,5 +54,5 @@ test.each([
     cluster: { reachable: members, unreachable: () => [], peer: () => ({ report: { usedBytes } }) },
     repair: { isCounted: true, shortfall: () => ({ single: 1, unavailable: 1 }) },
   };
-  expect(await holdingsOn({}, store, node)).toHaveLength(holdings);
+  expect(holdingsOn(store, node)).toHaveLength(holdings);
 });

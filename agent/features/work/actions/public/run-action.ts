@@ -8,11 +8,15 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import { ACTION_LIMITS as LIMITS } from './limits.ts';
 import { orderOf, performAction, stepsOf, summaryOf } from './perform-action.ts';
 import type { ActAnswer, ActRequest } from './request.ts';
+import { warningsOf } from '#agent/features/cluster/changes/public/wording.ts';
+import { consequencesOfAction } from './action-consequences.ts';
 
 interface Plan extends ActAnswer {
   /** The action as a phrase that can follow "Would". */
   readonly summary: string;
   readonly outlook: string;
+  /** What the action does to whatever depends on its nodes, as whole sentences. */
+  readonly warnings: readonly string[];
 }
 
 /** `--dry-run`: prints the request and each node's preview. */
@@ -20,8 +24,9 @@ export function sayPlan(plan: Plan, { output }: Pick<VerbContext, 'output'>): Ex
   output.line(
     printable(`Would ${plan.summary}. ${plan.outlook}`),
     ...plan.targets.map(({ name, text }) => printable(`  ${name}: ${text}`)),
+    ...plan.warnings.map(printable),
   );
-  output.document('dry-run', { would: stepsOf(plan) });
+  output.document('dry-run', { would: stepsOf(plan), ...(plan.warnings.length > 0 && { warnings: plan.warnings }) });
   return EXIT.ok;
 }
 
@@ -38,7 +43,14 @@ export async function preview(
   const plan = await client.call('act', { ...request, dryRun: true }, { signal, timeoutMs: 2 * LIMITS.lookMsMax });
   for (const { name, why } of plan.left)
     output.note(`${output.notePalette.warn('skipped')} ${printable(`${name}: ${why}`)}`);
-  return { ...plan, summary: summaryOf(plan), outlook: await outlook(client, orderOf(plan, request.words), context) };
+  const consequences = await consequencesOfAction(client, plan.action, plan.targets);
+  const warnings = warningsOf({ steps: [], consequences });
+  return {
+    ...plan,
+    warnings,
+    summary: summaryOf(plan),
+    outlook: await outlook(client, orderOf(plan, request.words), context),
+  };
 }
 
 /** Lists the targets in execution order. */
@@ -50,7 +62,7 @@ export function showPlan(plan: Plan, { output }: Pick<VerbContext, 'output'>): v
     printable(text),
   ]);
   const table = renderTable(['STEP', 'NODE', '', 'NOW'], rows, output.notePalette.dim);
-  output.note(printable(`About to ${plan.summary}. ${plan.outlook}`), ...table);
+  output.note(printable(`About to ${plan.summary}. ${plan.outlook}`), ...table, ...plan.warnings.map(printable));
 }
 
 /** Requests exactly the plan that was shown, and waits until it finishes. */

@@ -1,12 +1,17 @@
 /** The changes that take a node out of service. */
 import * as z from 'zod';
-import { dependantsOf } from '#agent/features/cluster/approvals/public/dependants.ts';
-import { consequencesOf, dependantWarnings, findMember } from '#agent/features/cluster/changes/public/node-plan.ts';
+import {
+  consequencesOf,
+  dependantWarnings,
+  findMember,
+  effectsOf,
+  type NodeEffects,
+} from '#agent/features/cluster/changes/public/node-plan.ts';
 import { holdingsOn, wouldLeave } from '#agent/features/cluster/members/public/holdings.ts';
 import { defineChange, type Outcome, type Plan } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
-import { type Consequence, subjectOf } from '#agent/platform/health/consequence.ts';
+import { subjectOf, mergedConsequences } from '#agent/platform/health/consequence.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -15,6 +20,9 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { awaitDrain, awaitStart, drainOutcome, type DrainView, watchRetirement } from './follow-drain.ts';
 import { marking, planMarking } from './remote-marking.ts';
 import { refusalForData, retirement, retirementResult } from './retirement.ts';
+
+/** The kinds of things of which a remote device keeps none. */
+const HANDED_OVER = ['standby', 'objects', 'relay', 'role'];
 
 export const drainNode = defineChange({
   name: 'tasks.drain',
@@ -77,12 +85,12 @@ export const retireNode = defineChange({
     const staying = (await holdingsOn(api, node)).filter(({ folder }) => folder !== undefined);
     const refusal = refusalForData({ node: aid, name }, staying);
     if (refusal !== undefined) throw refusal;
-    const consequences = await consequencesAfterDrain(api, node);
+    const { consequences, warnings } = await effectsAfterDrain(api, node);
     const announced = consequences.filter(({ impact }) => impact === 'loses').map(subjectOf);
     return {
       steps: [`move the services, data and vote of ${name} to other nodes, and remove it from the mesh for good`],
       consequences,
-      warnings: dependantWarnings(await dependantsOf(api, { node: aid }, {}), consequences),
+      warnings,
       approval: await api.call('approvals.preview', { kind: 'act', operation: 'drain', targets: [aid] }),
       resolved: { ...node, announced },
     };
@@ -115,17 +123,16 @@ export const markRemote = defineChange({
       });
     const isChange = isRemote(node) !== remote;
     const handOver = isChange && remote ? await planMarking(api, node) : undefined;
-    const dependants = remote ? await dependantsOf(api, { node: node.aid, becomesRemote: true }, {}) : [];
+    const { consequences, dependants } = await api.call('status.difference', { nodes: [{ node: node.aid, remote }] });
     const resolved = { node, isChange, handOver, dependants };
     const warnings = dependantWarnings(dependants);
     if (handOver !== undefined) {
-      const consequences = await consequencesOf(api, node, 'drain');
-      const namesStoppedApp = consequences.some(({ kind, impact }) => kind === 'app' && impact === 'stops');
-      const kept = `${node.name} keeps the global apps that match it, and the apps that name only it. Those stop only while it is off.`;
+      // It keeps its own apps, and hands over everything else as in a drain.
+      const drained = (await consequencesOf(api, node, 'drain')).filter(({ kind }) => HANDED_OVER.includes(kind));
       return {
         steps: [handOver.what],
-        consequences,
-        warnings: namesStoppedApp ? [kept, ...warnings] : warnings,
+        consequences: mergedConsequences([...consequences, ...drained]),
+        warnings,
         resolved,
       };
     }
@@ -152,17 +159,18 @@ export const markRemote = defineChange({
  * Returns the consequences of retiring a node: those of its removal, without the losses that the drain prevents. The
  * drain first moves data that has no other copy, and the retirement stops if it cannot.
  */
-async function consequencesAfterDrain(api: ApiCaller, node: NodeView): Promise<readonly Consequence[]> {
+async function effectsAfterDrain(api: ApiCaller, node: NodeView): Promise<NodeEffects> {
   const [ofDrain, ofRemoval] = await Promise.all([
     consequencesOf(api, node, 'drain'),
-    consequencesOf(api, node, 'remove'),
+    effectsOf(api, [{ node: node.aid, change: 'remove' }]),
   ]);
-  return ofRemoval.flatMap((each) => {
+  const consequences = ofRemoval.consequences.flatMap((each) => {
     const moved = ofDrain.find(
       ({ kind, name, impact }) => kind === each.kind && name === each.name && impact === 'moves',
     );
     return moved ?? (each.loss === undefined || each.impact === 'unknown' ? each : []);
   });
+  return { ...ofRemoval, consequences };
 }
 
 function stepsForHoldings(holdings: readonly Holding[], node: string): readonly string[] {

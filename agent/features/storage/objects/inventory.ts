@@ -7,29 +7,44 @@ import {
 } from '#agent/platform/health/consequence.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { StorageNode, Unlocked } from './engine/storage-node.ts';
-import { mayHaveOnlyCopy } from './only-copies.ts';
+import { mayHaveOnlyCopy, awaitAudit, holdingsOn } from './only-copies.ts';
+import { dependantItems, holdingItem, type Item } from '#agent/platform/inventory/item.ts';
+import type { Outlook } from '#agent/platform/inventory/outlook.ts';
+import type { Platform } from '#agent/platform/feature.ts';
 
 /** The kind and name under which a node's holdings list its stored files. */
 const FILES = { kind: 'objects', name: 'store' };
 const WHAT = 'stored files and app images';
 
-/**
- * Returns how a change of the node would affect stored files. `storage` is undefined while the file store is not in
- * use.
- */
-export function storeConsequences(
+/** `storage` is undefined while the file store is not in use. */
+export async function storeInventory(
+  platform: Platform,
   storage: StorageNode | undefined,
-  node: NodeView,
-  change: NodeChange,
-  alsoOff: readonly string[] = [],
-): readonly Consequence[] {
-  if (storage === undefined || change === 'readdress') return [];
-  const store = storage.unlocked;
-  if (store === undefined) {
-    const text = `the node that was asked lacks the store's key, so it cannot say which ${WHAT} are only on ${node.name}`;
-    return [unknownConsequence('objects', text, 'Run `robonet store status` on a verified node.')];
-  }
-  return [...fileConsequences(store, node, change, alsoOff), ...keyConsequences(store, node, change)];
+  outlook: Outlook,
+): Promise<readonly Item[]> {
+  if (storage === undefined) return [];
+  const key = dependantItems(outlook, ({ node = '', becomesRemote = false }) => {
+    const next = becomesRemote
+      ? 'It deletes that key, and new data gets a new one: save `robonet store key` again. A card may keep deleted data, and the old key still opens the earlier files and backups, so use a new card if that matters. For later backups, run `robonet backup key --rotate`.'
+      : 'It can still read the data stored so far, if it gets a copy. New data gets a new key, which `robonet store key` prints. Your recovery key still opens the backups.';
+    return storage.contacts.keyHolders().has(node) ? [{ what: "its copy of the store's key", ends: false, next }] : [];
+  });
+  const outages = outlook.outages.filter(({ change }) => change !== 'readdress');
+  const lists = outages.map(async ({ node, change }): Promise<readonly Item[]> => {
+    const store = storage.unlocked;
+    if (store === undefined) {
+      const text = `the node that was asked lacks the store's key, so it cannot say which ${WHAT} are only on ${node.name}`;
+      return [unknownConsequence('objects', text, 'Run `robonet store status` on a verified node.')];
+    }
+    if (outlook.isLasting) await awaitAudit(platform, store, node.aid);
+    const alsoOff = outages.flatMap((other) => (other.node === node ? [] : [other.node.aid]));
+    return [
+      ...fileConsequences(store, node, change, alsoOff),
+      ...keyConsequences(store, node, change),
+      ...holdingsOn(store, node.aid).map(holdingItem),
+    ];
+  });
+  return [...(await Promise.all(lists)).flat(), ...key];
 }
 
 function fileConsequences(

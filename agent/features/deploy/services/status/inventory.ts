@@ -1,0 +1,204 @@
+/** The apps and folders on a node, and the difference that a change makes to where apps run and what fails over. */
+import { isDeepStrictEqual } from 'node:util';
+import { listOf } from '#agent/platform/contract/answers.ts';
+import { isPermanent, type Consequence } from '#agent/platform/health/consequence.ts';
+import { fact } from '#agent/platform/health/obligation.ts';
+import { dependantItems, holdingItem, type Item } from '#agent/platform/inventory/item.ts';
+import { isOnlineIn, type Outlook } from '#agent/platform/inventory/outlook.ts';
+import type { Holding } from '#agent/platform/workloads/workloads.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import type { Parts } from '../cluster/parts.ts';
+import { followedDevicesOf, lackedDevices } from '../placement/devices.ts';
+import type { DataFolder } from '../public/schemas.ts';
+import { variablesOn } from '../records/node-selectors.ts';
+import { foldersLeftOn } from '../replicas/left-data.ts';
+import { availabilityOf } from './availability.ts';
+import { type App, type Departure, Forecast, type Placement } from './forecast.ts';
+import type { Handover } from './handover.ts';
+import { passwordsToChange } from './readable-passwords.ts';
+import { definitionsReadableBy } from '../cluster/app-keys.ts';
+
+interface Local {
+  foldersOn(node: string): Promise<readonly DataFolder[]>;
+  readonly handover: Handover;
+}
+
+export async function serviceInventory(parts: Parts, outlook: Outlook, local: Local): Promise<readonly Item[]> {
+  const { edits, holder, outages } = outlook;
+  if (edits.size === 0 && holder === undefined)
+    return (await availabilityOf(parts)).map((availability) => ({
+      kind: 'app',
+      name: availability.service,
+      availability,
+    }));
+  const onNodes = outages
+    .filter(({ change }) => change !== 'readdress')
+    .map(async ({ node }) => [
+      ...foldersLeftOn(parts, node, await local.foldersOn(node.aid)),
+      ...(await local.handover.holdings(node.aid)).map(holdingItem),
+    ]);
+  return [
+    ...(edits.size === 0 ? [] : differenceOf(parts, outlook)),
+    ...(await Promise.all(onNodes)).flat(),
+    ...(await rightsOf(parts, outlook)),
+  ];
+}
+
+async function rightsOf({ platform, permissions }: Parts, outlook: Outlook): Promise<readonly Item[]> {
+  const { holder } = outlook;
+  if (holder === undefined) return [];
+  const readable = await definitionsReadableBy(platform, platform.members.get(holder.node ?? ''));
+  const passwords = readable.flatMap(({ key, value }) => passwordsToChange(key, value.spec));
+  return [...permissions.dependants(holder), ...dependantItems(outlook, () => passwords)];
+}
+
+/** An app's placement without the change, and with it. */
+interface Comparison {
+  readonly app: App;
+  readonly before: Placement;
+  readonly after: Placement;
+}
+
+function differenceOf(parts: Parts, outlook: Outlook): readonly Item[] {
+  const present = new Forecast(parts);
+  const supposed = new Forecast(parts, outlook);
+  const comparisons = parts.records
+    .all()
+    .map(({ key: name, value: { spec } }) => ({ name, spec }))
+    .filter(({ spec }) => spec.replicas > 0)
+    .map((app) => ({ app, before: present.placementOf(app), after: supposed.placementOf(app) }));
+  const failoverOf = (forecast: Forecast, app: App, { hosts: [only, second] }: Placement): Failover | undefined => {
+    const host = parts.nodes.find(only ?? '');
+    const hasOneReplica = host !== undefined && second === undefined && app.spec.mode !== 'global';
+    return hasOneReplica ? { obstacle: forecast.whyNoFailover(app, host) } : undefined;
+  };
+  const failovers = (outlook.isLasting ? comparisons : []).map(({ app, before, after }) => ({
+    name: app.name,
+    before: failoverOf(present, app, before),
+    after: failoverOf(supposed, app, after),
+  }));
+  return [...comparisons.flatMap((each) => appItems(parts, outlook, each)), ...failoverItems(failovers)];
+}
+
+function appItems(parts: Parts, outlook: Outlook, { app, before, after }: Comparison): readonly Item[] {
+  const { name, spec } = app;
+  const isCaused = ({ from }: Departure): boolean =>
+    outlook.edits.get(from.aid)?.change !== undefined || before.hosts.includes(from.aid);
+  const departures = after.departures.filter(isCaused);
+  const items = departures.map((departure) => departureItem(outlook, app, departure, after));
+  const nameOf = (node: string): string => outlook.members.get(node)?.name ?? node;
+  const isNew = (node: string): boolean =>
+    !before.hosts.includes(node) && !after.departures.some(({ to }) => to?.aid === node);
+  const added = after.hosts.length > before.hosts.length - departures.length ? after.hosts.filter(isNew) : [];
+  if (added.length > 0)
+    items.push({ kind: 'replica', name, impact: 'starts', text: `${name} starts on ${listOf(added.map(nameOf))}` });
+  const getsOtherVariables = (node: string): boolean => {
+    const now = parts.nodes.find(node);
+    const later = outlook.members.get(node);
+    return (
+      now !== undefined && later !== undefined && !isDeepStrictEqual(variablesOn(now, spec), variablesOn(later, spec))
+    );
+  };
+  const restarting = after.hosts.filter((node) => before.hosts.includes(node) && getsOtherVariables(node));
+  if (restarting.length > 0) {
+    const text = `${name} restarts on ${listOf(restarting.map(nameOf))}, to get the node's new name or labels`;
+    items.push({ kind: 'restart', name, impact: 'starts', text });
+  }
+  return departures.length > 0 ? items : [...items, ...deviceItems(outlook, app)];
+}
+
+function departureItem(outlook: Outlook, app: App, departure: Departure, after: Placement): Item {
+  const { name, spec } = app;
+  const { from, to, obstacle } = departure;
+  const item = { kind: 'app', name, holding: holdingOf(app, departure, after) };
+  if (to !== undefined)
+    return { ...item, impact: 'moves', text: `${name} moves from ${from.name} to ${to.name}, and restarts there` };
+  if (obstacle === undefined || spec.mode === 'global') {
+    const nodes = after.departures.map((each) => each.from.name);
+    return { ...item, impact: 'stops', text: `${name} stops on ${listOf(nodes)}, and goes on wherever else it runs` };
+  }
+  if (after.hosts.some((node) => isOnlineIn(outlook, node)))
+    return { ...item, impact: 'degrades', text: `${name} goes on with one replica fewer: ${obstacle.text}` };
+  return { ...item, ...stopOf(outlook, name, from, obstacle.text) };
+}
+
+function stopOf(
+  { edits }: Outlook,
+  name: string,
+  node: NodeView,
+  why: string,
+): Pick<Consequence, 'facts' | 'impact' | 'text'> {
+  const { change } = edits.get(node.aid) ?? {};
+  let when = `on ${node.name} any more`;
+  if (change !== undefined) when = isPermanent(change) ? `without ${node.name}` : `while ${node.name} is off`;
+  return { impact: 'stops', text: `${name} does not run ${when}: ${why}`, facts: [fact('serving', name)] };
+}
+
+/** Returns what a drain reports of a replica that cannot move. One that can is reported for as long as it runs. */
+function holdingOf(
+  { name }: App,
+  { from, to, obstacle }: Departure,
+  { hosts, departures }: Placement,
+): Holding | undefined {
+  if (to !== undefined) return undefined;
+  const service = { kind: 'service', name };
+  if (obstacle?.isTied !== false)
+    return {
+      ...service,
+      text: `service ${name} is pinned to ${from.name}, and is down while the node is off`,
+      blocks: false,
+    };
+  const replicas = hosts.length + departures.length - 1;
+  const next = `Make another node suitable, or run \`robonet service update ${name} --replicas ${String(replicas)}\`.`;
+  return {
+    ...service,
+    text: `service ${name} cannot move: no other node can take it`,
+    blocks: true,
+    isStuck: true,
+    next,
+  };
+}
+
+/** After a failover, an app may wait on another node for the device that is plugged into the node that goes out. */
+function deviceItems(outlook: Outlook, { name, spec }: App): readonly Item[] {
+  const [device] = followedDevicesOf(spec);
+  const hasDevices = (node: NodeView): boolean => lackedDevices(node, spec).length === 0;
+  if (device === undefined || spec.mode === 'global' || outlook.members.online().some(hasDevices)) return [];
+  return outlook.outages
+    .filter(({ node }) => hasDevices(node))
+    .map(({ node }) => ({
+      kind: 'app',
+      name,
+      ...stopOf(outlook, name, node, `no other node has its device ${device}`),
+    }));
+}
+
+interface Failover {
+  /** Why the app would not fail over, or undefined if it would. */
+  readonly obstacle: string | undefined;
+}
+
+/** Returns one item for the apps that lose their automatic failover for the same reason, and one for those that gain it. */
+function failoverItems(
+  apps: readonly {
+    readonly name: string;
+    readonly before: Failover | undefined;
+    readonly after: Failover | undefined;
+  }[],
+): readonly Item[] {
+  const changed = apps.filter(
+    ({ before, after }) => before && after && (before.obstacle === undefined) !== (after.obstacle === undefined),
+  );
+  return Array.from(
+    Map.groupBy(changed, ({ after }) => after?.obstacle),
+    ([obstacle, alike]) => {
+      const name = listOf(
+        alike.map((app) => app.name),
+        Infinity,
+      );
+      if (obstacle === undefined)
+        return { kind: 'failover', name, impact: 'starts', text: `automatic failover begins for ${name}` };
+      return { kind: 'failover', name, impact: 'degrades', text: `automatic failover ends for ${name}: ${obstacle}` };
+    },
+  );
+}

@@ -1,0 +1,133 @@
+/**
+ * Each fault on each class of node, and each ordinary action. On every healthy node, the first problem names the cause,
+ * and no advice asks the owner to repair a healthy node.
+ */
+import assert from 'node:assert/strict';
+
+import { entriesOf, linesOf } from '#agent/features/cluster/status/public/entries.ts';
+import { mentions } from '#agent/platform/contract/answers.ts';
+import { deployApp, statusOn } from '../dependent-mesh.ts';
+import { inject } from '../faults.ts';
+import { sleep } from '../os/time.ts';
+import { BACKUP, Owner } from '../owner.ts';
+import type { Scenario } from '../world.ts';
+
+/** A mesh in which all is well has these too. */
+const STANDING_CODES = ['ALERT_RECEIVER_MISSING', 'SERVICES_UNEVEN'];
+const REPAIR = /\b(?:restart|reboot|switch (?:it|them|\w+) off|unplug|doctor|forget|check (?:its|their))\b/i;
+const LOOKS_MS = [25_000, 50_000, 120_000];
+
+/** The servers a, b and c, and the edge node d. Each has an app, and c and d have a name. */
+async function setUp(world) {
+  const owner = await Owner.setUp(world, 4, 1);
+  world.faults.begin(world.machines);
+  await world.must('config set class edge --node d --yes');
+  await deployApp(world, 'meter', '', "ports: ['8085:80']\n    deploy: {mode: global}");
+  await deployApp(world, 'kiosk', 'on: [d]', "ports: ['8086:80']");
+  for (const node of ['c', 'd']) await world.must(`name add printer-${node} --port 631 --on ${node} --yes`);
+  await world.must(`backup run ${BACKUP} --system-disk --every 24h --on a`);
+  await sleep(30_000);
+  return owner;
+}
+
+const keyOf = ({ code, service, node }) => `${code} ${service} ${node}`;
+
+async function newEntriesOn(machine, known) {
+  const { problems } = await statusOn(machine);
+  return entriesOf(problems).filter((entry) => !STANDING_CODES.includes(entry.code) && !known.has(keyOf(entry)));
+}
+
+async function knownOn(machine) {
+  return new Set((await statusOn(machine)).problems.map(keyOf));
+}
+
+async function findingsOf(world, victim, known): Promise<string[]> {
+  const healthy = world.members.filter((machine) => machine !== victim);
+  const findings = [];
+  for (const reader of healthy) {
+    const entries = await newEntriesOn(reader, known);
+    const [first] = entries;
+    const namesCause = first === undefined || mentions(`${first.text} ${first.plain?.headline}`, victim.name);
+    if (!namesCause) findings.push(`the first problem is ${first.code}: ${first.text}`);
+    for (const { code, text, next, nodes, plain } of entries.flatMap(linesOf).filter((line) => line.next !== '')) {
+      const repairs = `${next} ${plain?.step ?? ''}`.split(/(?<=\.) /).filter((sentence) => REPAIR.test(sentence));
+      const isNamed = ({ name }) =>
+        nodes.includes(name) || repairs.some((each) => new RegExp(`(?:on|node|forget) ${name}\\b`).test(each));
+      if (repairs.length > 0 && healthy.some(isNamed)) findings.push(`${code} (${text}) advises: ${repairs.join(' ')}`);
+    }
+  }
+  return findings;
+}
+
+function faultsOn(name: string, kinds: readonly string[], looksMs = LOOKS_MS): Scenario {
+  return async (world) => {
+    await setUp(world);
+    const victim = world.machines.find((machine) => machine.name === name);
+    const findings = new Set();
+    for (const kind of kinds) {
+      const known = await knownOn(world.machines[0]);
+      const ended = inject(world, kind, victim, looksMs.at(-1) + 15_000);
+      for (const [index, atMs] of looksMs.entries()) {
+        await sleep(atMs - (looksMs[index - 1] ?? 0));
+        for (const finding of await findingsOf(world, victim, known)) findings.add(`${kind} on ${name}: ${finding}`);
+      }
+      await ended;
+      await sleep(45_000);
+    }
+    assert.deepEqual([...findings], []);
+  };
+}
+
+const ACTIONS = {
+  'an update': (world, owner) => owner.deploy(world.apps[0]),
+  'a backup and its restore': async (world, owner) => {
+    await owner.backUp();
+    await owner.restoreBackup(world.apps[0]);
+  },
+  'a restore through another node': (world, owner) =>
+    owner.rewind(world.apps[0], 'backup restore app1 --yes', undefined, world.machines[2]),
+  'a stop and a start': async (world, owner) => {
+    await owner.stop(world.apps[0]);
+    await owner.start(world.apps[0]);
+  },
+  'a drain that is undone': async (world) => {
+    await world.must('node drain c --yes');
+    await world.must('node drain c --undo');
+  },
+  'a rename': (world) => world.must('node rename d shop --yes'),
+};
+
+export const scenarios: Record<string, Scenario> = {
+  'the first problem names an edge node that is off': faultsOn('d', ['power-cut', 'reboot']),
+  'the first problem names a server that is off': faultsOn('c', ['power-cut']),
+  'the first problem names an edge node that stays off (long)': faultsOn('d', ['power-cut'], [300_000, 700_000]),
+  ...Object.fromEntries(
+    ['a', 'c', 'd'].map((name) => [
+      `the first problem names each fault of ${name} (long)`,
+      faultsOn(name, [
+        'reboot',
+        'unplug',
+        'agent-crash',
+        'agent-restart',
+        'sends-nothing',
+        'disk-full',
+        'disk-missing',
+      ]),
+    ]),
+  ),
+
+  async "the owner's ordinary actions leave no problem"(world) {
+    const owner = await setUp(world);
+    const known = await knownOn(world.machines[0]);
+    const findings = [];
+    for (const [action, perform] of Object.entries(ACTIONS)) {
+      await perform(world, owner);
+      await sleep(70_000);
+      for (const entry of await newEntriesOn(world.machines[0], known)) {
+        known.add(keyOf(entry));
+        findings.push(`${action}: ${entry.code}: ${entry.text}`);
+      }
+    }
+    assert.deepEqual(findings, []);
+  },
+};
