@@ -6,6 +6,7 @@ import { HOST_PATHS } from '#agent/features/deploy/services/data/host-paths.ts';
 import { VOLUME_EDITOR } from '#agent/features/deploy/services/data/volume-editor.ts';
 import type { Machine } from '#agent/platform/machine/machine.ts';
 import { MEMORY_WATCH } from '#agent/platform/workloads/memory-watch.ts';
+import { OUTSIDE_TRAFFIC } from '#agent/platform/workloads/outside-traffic.ts';
 import { PORT_HOLDS } from '#agent/platform/workloads/port-hold.ts';
 import { SERVICE_MANAGER } from '#agent/platform/workloads/service-manager.ts';
 import { PARTLY_STOPPED } from '#agent/platform/workloads/workloads.ts';
@@ -142,16 +143,21 @@ export function workloadCases({ startAgent, sleep, isReached }: Subject): Record
       assert.deepEqual([machine.use(PORT_HOLDS).isActive('shop'), await isReached(PORT)], [false, true]);
     },
 
-    async 'port hold: counts the requests of clients, and not those of the agent'() {
-      const holds = machine.use(PORT_HOLDS);
-      assert.equal(await holds.isUnused('shop'), false);
+    async 'outside traffic: counts the requests of clients, not those of the agent, and outlives the agent'() {
+      const traffic = () => machine.use(OUTSIDE_TRAFFIC);
+      const observed = async () => [traffic().stateOf('shop'), await traffic().hasOccurred('shop')];
       for (let round = 0; round < 2; round += 1) {
-        await holds.countTraffic('shop');
+        assert.deepEqual(await observed(), ['unwatched', true]);
+        await traffic().pause('shop');
+        machine = startAgent();
         const host = await manager().addressOf('shop', 'web');
         const { status } = await manager().probe({ host, port: 8080, http: { path: '/', host }, timeoutMs: 9_000 });
-        assert.deepEqual([status, await holds.isUnused('shop')], [200, true]);
-        await isReached(PORT);
-        assert.equal(await holds.isUnused('shop'), false);
+        assert.deepEqual([status, (await probe()).status, ...(await observed())], [200, 200, 'paused', false]);
+        await traffic().resume('shop');
+        assert.deepEqual(await observed(), ['counted', false]);
+        assert(await isReached(PORT));
+        assert.deepEqual(await observed(), ['counted', true]);
+        await traffic().unwatch('shop');
       }
     },
 

@@ -11,5 +11,7 @@ export function idleUpdate(): Update {
       definitions: { local: new Map() },
     },
   };
-  return new Update(parts as never, 'shop', { isActive: () => false, release: () => undefined } as never);
+  const hold = { isActive: () => false, release: () => undefined };
+  const traffic = { stateOf: () => 'unwatched', unwatch: () => undefined };
+  return new Update(parts as never, 'shop', hold as never, traffic as never, () => undefined);
 }

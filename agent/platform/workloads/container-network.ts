@@ -9,6 +9,9 @@ export const NETWORKS_FOLDER = '/etc/containers/networks';
 
 export const tableOf = (service: string): string => `inet robonet_${service.replaceAll('-', '_')}`;
 
+/** The table of `OutsideTraffic`, which exists only during an update. A service's name has no dot. */
+export const trafficTableOf = (service: string): string => `${tableOf(service)}.traffic`;
+
 /** The service that a file in `NETWORKS_FOLDER` belongs to. */
 export const serviceOfNetwork = (file: string): string | undefined =>
   /^robonet-([a-z\d-]+)\.[\da-f]{8}\.json$/.exec(file)?.[1];
@@ -21,6 +24,7 @@ export function networkScript(service: string, rest: string): string {
   const variables = shellVariables({
     SERVICE: service,
     TABLE: tableOf(service),
+    TRAFFIC_TABLE: trafficTableOf(service),
     SANDBOX_UIDS: `${String(DYNAMIC_UIDS.first)}-${String(DYNAMIC_UIDS.last)}`,
     NETWORKS_FOLDER,
     CONTAINER_DATA,

@@ -6,7 +6,6 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isIP, isIPv4 } from 'node:net';
 import { join } from 'node:path';
 import type { PublishedPort } from './container-spec.ts';
-import { tableOf as networkTableOf } from './container-network.ts';
 import { hostPortsIn } from './listening.ts';
 import { runAsRoot } from './root-script.ts';
 import { MINUTE } from '#core/time/time.ts';
@@ -78,22 +77,6 @@ function rulesOf(service: string, hold: Hold, hostPorts: readonly number[], gate
 `;
 }
 
-/**
- * Returns nftables rules that count the data that reaches a service. They exclude the agent's own requests, which come
- * from the gateway, and a proxy's port checks, which carry no data.
- */
-const counterOf = (service: string, gateway: string): string => `
-add chain ${networkTableOf(service)} received { type filter hook postrouting priority 0; }
-flush chain ${networkTableOf(service)} received
-table ${networkTableOf(service)} {
-  chain received {
-    ip daddr != ${gateway}/24 accept
-    tcp flags & psh == 0 accept
-    ip saddr != ${gateway}/24 meta l4proto != icmp counter
-    ip saddr ${gateway} ct direction reply meta l4proto tcp counter
-  }
-}`;
-
 export interface PortHolds {
   isActive(service: string): boolean;
   /**
@@ -102,17 +85,11 @@ export interface PortHolds {
    */
   apply(service: string, hold: Hold): Promise<void>;
   release(service: string): Promise<void>;
-  /**
-   * Starts counting the data that reaches the service's private network, including over connections that the app opens.
-   */
-  countTraffic(service: string): Promise<void>;
-  /** Whether no data has arrived since `countTraffic`. The count is lost when the whole service stops. */
-  isUnused(service: string): Promise<boolean>;
 }
 
 export const PORT_HOLDS: Port<PortHolds> = {
   name: 'the firewall',
-  deadlines: { apply: 2 * MINUTE, release: 2 * MINUTE, countTraffic: MINUTE, isUnused: MINUTE },
+  deadlines: { apply: 2 * MINUTE, release: 2 * MINUTE },
   linux: ({ runDirectory }) => new NftablesHolds(runDirectory),
 };
 
@@ -150,15 +127,6 @@ class NftablesHolds implements PortHolds {
       await runAsRoot({ script: 'nft "$1" || ! nft list tables >/dev/null 2>&1', words: [removalOf(service)] });
       rmSync(this.#markerOf(service), { force: true });
     });
-  }
-
-  async countTraffic(service: string): Promise<void> {
-    await runAsRoot({ script: 'nft "$1"', words: [counterOf(service, this.#gatewayOf(service))] });
-  }
-
-  async isUnused(service: string): Promise<boolean> {
-    const rules = await runAsRoot({ script: 'nft "list chain $1 received" || true', words: [networkTableOf(service)] });
-    return rules.includes('counter packets 0 ') && !/counter packets [1-9]/.test(rules);
   }
 
   #gatewayOf(service: string): string {

@@ -231,7 +231,8 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'rollback',
     summary: 'return an app to an earlier version, with or without its data',
-    description: 'To keep the version and return only the data to an earlier time, use `robonet volume restore`.',
+    description:
+      'It also ends an update that is under way. To keep the version and return only the data to an earlier time, use `robonet volume restore`.',
     arguments: [app, { form: '[version]', text: 'from `app history` (default: the previous healthy one)' }],
     options: [
       {

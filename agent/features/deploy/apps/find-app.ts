@@ -45,6 +45,6 @@ export function checkContainer(app: ServiceView, name: string | undefined): void
 export function warnIfUpdating({ name, replicas }: ServiceView, { output }: VerbContext): void {
   if (replicas.some(({ isUpdating }) => isUpdating === true))
     output.complain(
-      `${name} is being updated. If the update fails, what this command writes to volumes is undone too.`,
+      `${name} is being updated. This command may write to its volumes, so if the update fails, the app stops until you choose its data.`,
     );
 }

@@ -573,6 +573,8 @@ export const contract = {
     SERVICE_CHANGED: 'a service was created, updated, scaled, stopped or restored',
     SERVICE_STALLED:
       'an update failed and the last healthy version runs instead, or the author or approval of a service is no longer valid',
+    SERVICE_UPDATE_FAILED:
+      'an update failed after it may have exchanged data with the outside, so the app is stopped until the owner chooses its data',
     SERVICE_DATA_LEFT: 'a service no longer runs on a node that has data in its folder',
     SERVICE_FILES_KEPT: "an app lacks some of the owner's files or edits in a writable folder",
     SERVICE_SOURCE_READ: 'the private files of an app were exported',

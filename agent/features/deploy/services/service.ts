@@ -280,7 +280,11 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       async *'services.compare-files'(query, { upload }) {
         for await (const listing of upload) yield await compareHere(platform, query, listing);
       },
-      'services.exec-here': (command, { upload, signal }) => execInContainer(parts, command, upload, signal),
+      async *'services.exec-here'(command, { upload, signal }) {
+        const mayWrite = command.archive?.direction !== 'out';
+        const output = execInContainer(parts, command, upload, signal);
+        yield* mayWrite ? local.whileKeepingData(command.name, output) : output;
+      },
       async *'services.drill-here'(request, { upload, signal }) {
         yield await drills.runHere(request, upload, signal);
       },

@@ -306,11 +306,14 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
         const record = local.find(service)?.set.record;
         if (record === undefined || volumesOfKind(record, 'replicated').length === 0) return undefined;
         const marks = (record.marks ?? []).map((mark) => ({ ...mark, at: parseSnapshot(mark.snapshot).at }));
-        return { id: record.id, committed: record.version, onTrial: record.trial?.to, marks };
+        return { id: record.id, committed: record.version, onTrial: record.trial?.to, kept: record.keptUpdate, marks };
       },
       beginUpdate: async (service, update) => local.holder(service).beginUpdate(update),
       commitUpdate: async (service, version) => local.holder(service).commitUpdate(version),
       undoUpdate: async (service) => local.find(service)?.holder?.undoUpdate(),
+      keepUpdate: async (service, deployment, isCommitted = false) =>
+        local.find(service)?.holder?.keepUpdate(deployment, isCommitted),
+      failUpdate: async (service) => local.holder(service).failUpdate(),
       holdFolder: (service, name, snapshot) => local.holder(service).holdFolder(name, snapshot),
       folderOf: async (service, name) => local.holder(service).folderOf(name),
       attach: async (service, volumes) => {

@@ -132,6 +132,10 @@ create_network() {
   bridge=$(network_field network_interface) || fail 'network not found'
   if [ $lacks_nft = false ]; then
     error=$(isolate 2>&1) || fail "its network cannot be isolated: $error"
+    # During an update, that table pauses the network's outside traffic.
+    if nft "list set $TRAFFIC_TABLE bridges"; then
+      error=$(nft "add element $TRAFFIC_TABLE bridges { \"$bridge\" }" 2>&1) || fail "its traffic cannot be paused: $error"
+    fi
     allow_own_network
     if ! error=$(allow_forwarding 2>&1) && iptables -w -S FORWARD | grep -e '-P FORWARD DROP'; then
       fail "the firewall blocks its network: $error"
@@ -153,6 +157,8 @@ remove_network() {
   rm -f "$DNS_FOLDER/$1" "$DNS_FOLDER/$1.peers"
   reload_dns
   ip link delete "$bridge"
+  # Another network may get the name of this bridge.
+  nft "flush set $TRAFFIC_TABLE bridges"
   iptables -w -t nat -S NETAVARK-HOSTPORT-DNAT | grep -F "name: $1 id:" | sed 's/^-A/-D/' |
     xargs -r -L 1 iptables -w -t nat
   nft list table inet netavark | grep -o "nv_$(printf %.8s "${found#* }")_[0-9a-z_]*_dnat" | sort -u |

@@ -17,8 +17,6 @@ export class FakeService<Running extends Program> {
   failure: string | undefined;
   /** Those at fault in the last inspection. */
   failing: readonly FakeProcess<Running>[] | undefined;
-  /** Its traffic is counted, and there has been none. */
-  isUnused = false;
   cpuSeconds = 0;
   readonly address: string;
   readonly #host: ProcessHost<Running>;

@@ -4,6 +4,7 @@ import { VOLUME_EDITOR } from '#agent/features/deploy/services/data/volume-edito
 import type { Port } from '#agent/platform/machine/machine.ts';
 import { FENCES, sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { type Kill, MEMORY_WATCH, type MemoryWatch } from '#agent/platform/workloads/memory-watch.ts';
+import { OUTSIDE_TRAFFIC, type OutsideTraffic, type TrafficState } from '#agent/platform/workloads/outside-traffic.ts';
 import { type Hold, PORT_HOLDS, type PortHolds } from '#agent/platform/workloads/port-hold.ts';
 import { SERVICE_MANAGER } from '#agent/platform/workloads/service-manager.ts';
 import { SYNC_GATES } from '#agent/platform/workloads/sync-gate/port.ts';
@@ -22,6 +23,7 @@ export class FakeWorkloads<Running extends Program = Program> {
   readonly #host: FakeHost;
   /** By service. Null if rules were asked for, but none is in place. */
   readonly #holds = new Map<string, Hold | null>();
+  readonly #traffic = new Map<string, { state: TrafficState; hasOccurred: boolean }>();
   #kills: readonly Kill[] = [];
 
   constructor(host: FakeHost, createProgram: ProgramFactory<Running>, askPromiser?: AskPromiser) {
@@ -54,6 +56,7 @@ export class FakeWorkloads<Running extends Program = Program> {
       [FENCES, () => this.fences],
       [SYNC_GATES, () => this.gates.connect()],
       [PORT_HOLDS, () => this.#portHolds()],
+      [OUTSIDE_TRAFFIC, () => this.#outsideTraffic()],
       [MEMORY_WATCH, () => this.#memoryWatch()],
       [HOST_PATHS, () => fakeHostPaths(this.#host, this.hostFolders)],
       [VOLUME_EDITOR, () => fakeVolumeEditor(this.#host)],
@@ -71,8 +74,15 @@ export class FakeWorkloads<Running extends Program = Program> {
         (hold.published.some((each) => each.port === port) ||
           (hold.usesHostNetwork && service === process.workload.name)),
     );
-    if (!isHeld && sendsData) this.manager.services.get(process.workload.name)!.isUnused = false;
+    if (!isHeld && sendsData) this.exchange(process.workload.name);
     return isHeld ? undefined : process.program;
+  }
+
+  /** The service tries to exchange data with the outside. Returns whether that passes. */
+  exchange(service: string): boolean {
+    const traffic = this.#traffic.get(service);
+    if (traffic !== undefined) traffic.hasOccurred = true;
+    return traffic?.state !== 'paused';
   }
 
   /** As the memory guard does. */
@@ -100,6 +110,7 @@ export class FakeWorkloads<Running extends Program = Program> {
     this.fences.powerCut();
     this.gates.powerCut();
     this.#holds.clear();
+    this.#traffic.clear();
     this.#kills = [];
   }
 
@@ -112,15 +123,27 @@ export class FakeWorkloads<Running extends Program = Program> {
         if (!holds.has(service)) holds.set(service, null);
         await this.#host.call('holds.apply', 20, () => holds.set(service, hold));
       },
-      countTraffic: (service) =>
-        this.#host.call('holds.countTraffic', 20, () => {
-          this.manager.services.get(service)!.isUnused = true;
-        }),
-      isUnused: (service) =>
-        this.#host.call('holds.isUnused', 20, () => this.manager.services.get(service)?.isUnused === true),
       release: async (service) => {
         if (holds.has(service)) await this.#host.call('holds.release', 20, () => holds.delete(service));
       },
+    };
+  }
+
+  #outsideTraffic(): OutsideTraffic {
+    const traffic = this.#traffic;
+    const change = (name: string, effect: () => unknown) => this.#host.call(name, 20, () => void effect());
+    return {
+      stateOf: (service) => traffic.get(service)?.state ?? 'unwatched',
+      pause: (service) => change('traffic.pause', () => traffic.set(service, { state: 'paused', hasOccurred: false })),
+      resume: async (service) => {
+        const own = traffic.get(service);
+        if (own?.state === 'paused') await change('traffic.resume', () => Object.assign(own, { state: 'counted' }));
+      },
+      unwatch: async (service) => {
+        if (traffic.has(service)) await change('traffic.unwatch', () => traffic.delete(service));
+      },
+      hasOccurred: (service) =>
+        this.#host.call('traffic.hasOccurred', 10, () => traffic.get(service)?.hasOccurred ?? true),
     };
   }
 

@@ -106,7 +106,7 @@ export const scenarios: Record<string, Scenario> = {
     assert(!app.dataOn(a).startsWith(later));
   },
 
-  async 'the failed update of a global program is undone with its data'(world) {
+  async 'the failed update of a global program is undone, and its data stays'(world) {
     await Owner.setUp(world, 2, 0);
     await world.must('service run probe --mode global --volume data --env-on b:RATE=5 -- serve');
     const [a, b] = world.machines;
@@ -115,8 +115,8 @@ export const scenarios: Record<string, Scenario> = {
     assert(await world.until(() => b.programs('probe')[0]?.isHealthy()));
     const { volumes, environment } = b.programs('probe')[0].context;
     assert.deepEqual(
-      [...volumes.values()].map((volume) => volume.read(SPOILT_FILE)),
-      [undefined],
+      [...volumes.values()].map((volume) => volume.read(SPOILT_FILE) !== undefined),
+      [true],
     );
     assert.equal(environment.RATE, '5');
     assert(untouched.isHealthy());

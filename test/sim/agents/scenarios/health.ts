@@ -155,12 +155,12 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(await visit('films'), null);
   },
 
-  async 'a failure after the trial returns the data only if no client has reached it'(world) {
+  async 'a failure after the trial brings back the earlier version on the present data'(world) {
     await Owner.setUp(world, 1, 0);
     await up(world);
     const data = () => programOf(world).context.volumes.get('/data');
-    for (const RELEASE of ['unused', 'visited', 'rolled back', 'with devices']) {
-      assert.equal((await up(world, { environment: { RELEASE }, privileged: RELEASE === 'with devices' })).code, 0);
+    for (const RELEASE of ['unused', 'visited', 'rolled back']) {
+      assert.equal((await up(world, { environment: { RELEASE } })).code, 0);
       data().write('schema', RELEASE);
       await sleep(10_000);
       if (RELEASE === 'visited') assert.equal(await visit('films'), null);
@@ -171,7 +171,7 @@ export const scenarios: Record<string, Scenario> = {
         await sleep(1_000);
       }
       assert.equal(programOf(world).context.environment.RELEASE, undefined);
-      assert.equal(data().read('schema'), RELEASE === 'unused' ? undefined : RELEASE);
+      assert.equal(data().read('schema'), RELEASE);
       assert.equal(await visit('films'), null);
     }
   },

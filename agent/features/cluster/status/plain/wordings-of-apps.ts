@@ -13,6 +13,11 @@ export const APP_WORDINGS: Wordings = {
     'See what the app needs. If a node is off, switch it on.',
   ],
   SERVICE_STALLED: ['The latest version of {apps} is not running', UNKNOWN],
+  SERVICE_UPDATE_FAILED: [
+    'The update of {apps} failed',
+    'Its data is kept, both from before the update and from now.',
+    'Go back with the present data, which loses nothing. If the app cannot read that, go back with the earlier data.',
+  ],
   SERVICE_FILLS_DISK: ['{apps} took too much disk space', 'roboNet has stopped it, and kept what it had saved.'],
   SERVICE_DATA_LEFT: [
     '{text}',

@@ -1,5 +1,6 @@
 /** Connects services to the volumes feature, which starts only once a service has volumes. */
 import type { VolumePlan, Volumes, VolumeState, VolumeUndo } from '#agent/features/deploy/volumes/public/interfaces.ts';
+import type { KeptUpdate } from '#agent/features/deploy/volumes/public/records.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Span } from '#agent/platform/definitions/undo-points.ts';
@@ -78,6 +79,10 @@ export class VolumeLink {
    */
   idOf(name: string): string | undefined {
     return this.#volumes?.versionsOf(this.setsOf(name)[0] ?? name)?.id;
+  }
+
+  keptUpdateOf(set: string): KeptUpdate | undefined {
+    return this.#volumes?.versionsOf(set)?.kept;
   }
 
   /** Calls `Volumes.keepUndoPoint` for the service's volumes. For a global service, `node` limits this to one node. */

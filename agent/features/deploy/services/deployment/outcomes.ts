@@ -49,7 +49,7 @@ export async function recordOutcome(parts: Parts, registry: Registry, name: stri
   const { failed, failure, rejection } = records.placementOf(name);
   const fallback = failed.includes(last.version) ? fallbackOf(parts, name) : undefined;
   if (fallback !== undefined) {
-    const ofData = `; its data has returned too only if no client had reached it, and otherwise stays unless you run \`robonet app rollback ${name} --with-data\``;
+    const ofData = `; its data stays as it is, unless you run \`robonet app rollback ${name} --with-data\``;
     const cause = failure?.version === last.version ? ` (${failure.reason})` : '';
     const lateReason = `it kept failing${cause}${hasVolumes(fallback.spec) ? ofData : ''}`;
     const reason = rejection?.version === last.version ? rejection.reason : lateReason;

@@ -11,9 +11,11 @@ import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 
 /**
  * Returns the version that last started on a later version's data, in a rollback that was undone or after an update
- * that failed late. Undefined if there is none.
+ * whose data was kept. Undefined if there is none.
  */
 export async function versionWithoutItsData({ parts, name }: Draft): Promise<string | undefined> {
+  const beforeKeptUpdate = parts.volumes.keptUpdateOf(name)?.from;
+  if (beforeKeptUpdate != null) return beforeKeptUpdate;
   const deployment = parts.records.deploymentsOf(name).last;
   if (deployment?.kind === 'rollback' && deployment.undo !== undefined) return deployment.version;
   const last = (await snapshotsOf(parts, name)).flatMap(({ updates = [] }) => updates).at(-1);
@@ -33,7 +35,7 @@ export async function planKeptData(
   if (!hasVolumes(wanted) || wanted.containers === undefined) return;
   const isOnTrial = (await acting.use('volumes')).versionsOf(name)?.onTrial !== undefined;
   const text = isOnTrial
-    ? 'An update is under way. Unless it becomes healthy first, the data returns to the state before it.'
+    ? 'An update is under way. Unless it first becomes healthy or exchanges data with the outside, the data returns to the state before it.'
     : `The data stays as it is. To take it back too, run \`robonet app rollback ${name} ${earlier.slice(0, 7)} --with-data\`.`;
   effects.push({ kind: 'data-stays', level: 'notice', subject: name, text });
 }
@@ -52,8 +54,8 @@ export async function planRestoredData(draft: Draft, earlier: string, wanted: Se
       `Choose a version from \`robonet app history ${name}\`, or leave out --with-data.`,
     );
   if (wanted.replicas === 0) throw refused(`${name} is stopped`, `Run \`robonet app start ${name}\` first.`);
-  const { committed } = (await acting.use('volumes')).versionsOf(name) ?? {};
-  const running = committed ?? parts.records.placementOf(name).proven[0] ?? '';
+  const { committed, onTrial } = (await acting.use('volumes')).versionsOf(name) ?? {};
+  const running = onTrial ?? committed ?? parts.records.placementOf(name).proven[0] ?? '';
   const isSameVersion = running === versionOf(wanted);
   if (isSameVersion) {
     // The node restores only when the version changes.

@@ -45,12 +45,21 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
     ...waits,
   ];
   const isPostponed = waits.length > 0 && underWay.every((each) => hasPassedChecks(each) && each.isMonitored !== true);
-  const failing = updated.find((replica) => replica.state === 'failing' && replica.runsInPart !== true);
+  // A replica that an earlier deployment has stopped starts once its node has seen this one.
+  const failing = updated.find(
+    (replica) => replica.state === 'failing' && replica.runsInPart !== true && replica.awaitsChoiceAfter === undefined,
+  );
+  const stopped = view.replicas.find(
+    ({ awaitsChoiceAfter: id }) => id !== undefined && (id === deployment.id || undo !== undefined),
+  );
   const culprit = view.replicas.find(({ failedVersion }) => failedVersion === version);
   const isHealthy = isComplete === true || isRolledOut(view);
   const unhealthy = (text: string, effect: string = errors.serviceUnhealthy.effect): Fault =>
     new Fault(errors.serviceUnhealthy, text, { effect, next: adviceFor(deployment, view, failing) });
 
+  // Until the scheduler has undone the deployment or given it up, the choices would not do what they say.
+  if (stopped !== undefined && (undo !== undefined || !canUndo || view.spec.mode === 'global'))
+    return { ...failed(stoppedFault(deployment, view)), failedOn: stopped.node };
   if (undo !== undefined) {
     const cause = `the new version (${version.slice(0, 7)}) of ${name} failed: ${undo.reason}`;
     const earlier = `Version ${undo.version.slice(0, 7)}`;
@@ -88,6 +97,17 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
   if (isPostponed) return { phase: 'rolling-out', progress, error: null, isPostponed };
   const waitsForNode = unplaced !== null && updated.every((each) => hasPassedChecks(each) && each.isMonitored !== true);
   return { phase: 'rolling-out', progress, error: null, ...(waitsForNode && { unplaced }) };
+}
+
+/** Returns the error of a failed version whose data was kept, with the owner's choices. */
+function stoppedFault({ version, undo }: Deployment, { name, spec }: ServiceView): Fault {
+  const cause = undo === undefined ? '' : `: ${undo.reason}`;
+  const rollback = `robonet app rollback ${name}`;
+  const restore = spec.mode === 'global' ? 'see `robonet status`' : `run \`${rollback} --with-data\``;
+  return new Fault(errors.serviceUnhealthy, `the new version (${version.slice(0, 7)}) of ${name} failed${cause}`, {
+    effect: 'It may have exchanged data with the outside, so it was stopped, and its data was kept.',
+    next: `To run the earlier version on the present data, run \`${rollback}\`. To return to the data from before the update, and set the newer data aside, ${restore}. Or deploy a corrected version.`,
+  });
 }
 
 function adviceFor(

@@ -163,7 +163,10 @@ async function rollback(
   if (isUndoneAlready) {
     const next = `To go further back, name a version from \`robonet app history ${name}\`.`;
     if (withData) throw refused(`the last update of ${name} has been undone already`, next);
-    const text = `The last update has been undone already, and the data stays as it is. ${next}`;
+    const isStopped = draft.parts.volumes.keptUpdateOf(name) !== undefined;
+    const text = isStopped
+      ? 'The earlier version starts on the data that the failed version left.'
+      : `The last update has been undone already, and the data stays as it is. ${next}`;
     draft.effects.push({ kind: 'data-stays', level: 'notice', subject: name, text });
     return wanted;
   }

@@ -27,6 +27,10 @@ const replicaStatus = z.object({
   isUpdating: z.boolean().optional().describe('its clients are held until an update is committed or undone'),
   isRejected: z.boolean().optional().describe('this version has failed before any client reached it'),
   isInterrupted: z.boolean().optional().describe('it was rejected without being at fault, as after a power cut'),
+  awaitsChoiceAfter: z
+    .string()
+    .optional()
+    .describe('a failed update has stopped it until the owner chooses its data; the id of that deployment'),
   wait: z
     .object({
       reason: z.enum(Object.keys(WAIT_LIMITS_MS) as WaitReason[]).catch('busy'),

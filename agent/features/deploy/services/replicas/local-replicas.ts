@@ -23,6 +23,7 @@ import { obstructingDevice } from './device-obstacle.ts';
 import type { CursorLine, ProcessState, Supervisor } from './supervisor.ts';
 import { Update } from './update.ts';
 import { PORT_HOLDS } from '#agent/platform/workloads/port-hold.ts';
+import { OUTSIDE_TRAFFIC } from '#agent/platform/workloads/outside-traffic.ts';
 import { SavedLogs } from './saved-logs.ts';
 import { FENCES, sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { variablesOn } from '../records/node-selectors.ts';
@@ -201,6 +202,11 @@ export class LocalReplicas {
     await (this.#replicas.get(name)?.expectRestart(restart) ?? restart);
   }
 
+  /** Runs a command that may write to the service's volumes, so that no failed update undoes its work. */
+  whileKeepingData<Item>(name: string, command: AsyncIterable<Item>): AsyncIterable<Item> {
+    return this.#replicas.get(name)?.whileKeepingData(command) ?? command;
+  }
+
   assignments(): readonly Assignment[] {
     return [...this.#replicas.values()].map((replica) => replica.assignment);
   }
@@ -255,9 +261,12 @@ export class LocalReplicas {
     if (this.#replicas.has(first.name)) return;
     const sync = (): void => void this.#parts.platform.health.loop('placing apps').run(() => this.sync());
     const choice = new VersionChoice(this.#parts, first.name, saved, sync);
+    const { machine } = this.#parts.platform;
     const replica = new Replica(first, {
       supervisor: this.#supervisor,
-      update: new Update(this.#parts, first.name, this.#parts.platform.machine.use(PORT_HOLDS), () => choice.placed()),
+      update: new Update(this.#parts, first.name, machine.use(PORT_HOLDS), machine.use(OUTSIDE_TRAFFIC), () =>
+        choice.placed(),
+      ),
       signal: this.#parts.platform.signal,
       admit: (each) => this.#admit(each),
       readSecrets: (each) => this.#readSecrets(each),

@@ -17,6 +17,10 @@ export interface UpdateFacts {
   readonly update: UpdatePhase;
   /** The version whose writes to the volumes can still be undone. */
   readonly dataOnTrial: 'none' | 'assigned' | 'other';
+  /** The state of an update whose data stays, although its version has not passed its trial. */
+  readonly keptUpdate: 'none' | 'open' | 'failed';
+  /** True if the owner has not asked for the assigned version to run on the data of the kept update. */
+  readonly awaitsChoice: boolean;
   readonly areClientsHeld: boolean;
   /** True if another version was last healthy, and could return. */
   readonly canReturn: boolean;
@@ -41,26 +45,34 @@ export type Step =
   | 'abandon-trial'
   | 'commit-data'
   | 'undo-data'
+  | 'stop-failed'
+  | 'await-choice'
   | 'await-stop'
   | 'await-lease'
   | 'await-rollback';
 
 export function nextStep(facts: Facts): Step {
-  const { process, update, dataOnTrial, areClientsHeld } = facts;
+  const { process, update, dataOnTrial, keptUpdate, areClientsHeld } = facts;
+  // A start that has begun was allowed, although it may be the last that is.
+  const awaitsChoice = facts.awaitsChoice && update !== 'marked';
   if (process === 'stopping') return 'await-stop';
   if (process === 'frozen') return 'await-lease';
   const isRunning = process === 'assigned';
   if (update === 'trial') return isRunning ? 'judge' : 'abandon-trial';
-  if (isRunning && update !== 'rejected' && dataOnTrial !== 'other') return stepWhileRunning(facts);
+  const mayRun = update !== 'rejected' && !awaitsChoice;
+  if (isRunning && mayRun && dataOnTrial !== 'other') return stepWhileRunning(facts);
   const isAboutToBeTried = update === 'marked' && dataOnTrial === 'assigned';
   // A version that runs while connections are not held has served clients, so its data must stay.
   if (dataOnTrial !== 'none' && !isAboutToBeTried) return isRunning && !areClientsHeld ? 'commit-data' : 'undo-data';
-  return update === 'rejected' ? 'await-rollback' : stepTowardsStart(facts);
+  if (mayRun) return stepTowardsStart(facts);
+  if (keptUpdate === 'open' || (keptUpdate === 'failed' && process !== 'none')) return 'stop-failed';
+  return update === 'rejected' ? 'await-rollback' : 'await-choice';
 }
 
 /** Whether another version serves, and the update has not touched it yet. A version on trial has served nobody. */
-export function isUndisturbed({ process, update, areClientsHeld, dataOnTrial }: Facts): boolean {
-  return process === 'other' && update === 'none' && !areClientsHeld && dataOnTrial === 'none';
+export function isUndisturbed({ process, update, areClientsHeld, dataOnTrial, keptUpdate }: Facts): boolean {
+  const isUpdating = update !== 'none' || areClientsHeld || dataOnTrial !== 'none' || keptUpdate !== 'none';
+  return process === 'other' && !isUpdating;
 }
 
 /** Whether the step is the first that interrupts another version which is serving. */
@@ -69,9 +81,9 @@ export function beginsToInterrupt(step: Step, facts: Facts): boolean {
 }
 
 /** Returns the next step while the assigned version runs. An earlier agent may have left a trial open. */
-function stepWhileRunning({ update, areClientsHeld, canReturn, dataOnTrial }: Facts): Step {
+function stepWhileRunning({ update, areClientsHeld, canReturn, dataOnTrial, keptUpdate }: Facts): Step {
   if (update !== 'none' || (areClientsHeld && canReturn)) return 'resume-trial';
-  return dataOnTrial === 'none' ? 'check' : 'commit-data';
+  return dataOnTrial === 'none' && keptUpdate === 'none' ? 'check' : 'commit-data';
 }
 
 /**

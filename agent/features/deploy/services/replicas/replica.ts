@@ -190,6 +190,11 @@ export class Replica {
     if (this.#health.status.state !== 'failing') this.loop.wake();
   }
 
+  /** See `UpdateData.during`. */
+  whileKeepingData<Item>(command: AsyncIterable<Item>): AsyncIterable<Item> {
+    return this.#host.update.data.during(command);
+  }
+
   onVolumesChange(): void {
     if (this.#health.isWaiting) this.loop.wake();
   }
@@ -279,6 +284,8 @@ export class Replica {
       : beginsToInterrupt(step, facts);
     const postponement = interruptsWork ? await this.#host.postponementOf?.(assignment) : null;
     if (health !== this.#health) return 0;
+    // An app keeps a hold while it does work that must not be lost.
+    if (postponement != null) await update.data.keep();
     if (postponement != null && isPartlyStopped && earlier !== undefined) await this.#repairEarlier(earlier);
     const outcome =
       postponement == null
@@ -349,6 +356,12 @@ export class Replica {
       case 'undo-data':
         this.#start = undefined;
         return update.undoData(round.assignment);
+      case 'stop-failed':
+        this.#start = undefined;
+        return (await update.stopFailed()) ?? 0;
+      case 'await-choice':
+        this.#start = undefined;
+        return update.awaitChoice(round.assignment);
       case 'await-stop':
         return new Wait('stopping', 'its containers are stopping');
       case 'await-lease':
@@ -394,10 +407,9 @@ export class Replica {
     const { supervisor, update } = this.#host;
     const start = this.#prepared();
     const { assignment, secrets } = start;
-    await update.undoIfUnused(assignment);
     const isRepair = this.#started?.version === assignment.version;
     if (!isRepair) this.#started = undefined;
-    const replacesData = update.restoreOf(assignment) !== undefined;
+    const replacesData = update.mayReplaceData(assignment);
     await (replacesData
       ? supervisor.stop(assignment.name)
       : supervisor.stopChanged(assignment, secrets, this.#isServing));
@@ -429,8 +441,8 @@ export class Replica {
     }
     if (volumes instanceof Wait) return volumes;
     // Attaching reads the record with a quorum, which may reveal a trial.
-    const { dataOnTrial } = await update.observe(assignment);
-    if (health !== this.#health || dataOnTrial !== facts.dataOnTrial) return 0;
+    const { dataOnTrial, keptUpdate } = await update.observe(assignment);
+    if (health !== this.#health || dataOnTrial !== facts.dataOnTrial || keptUpdate !== facts.keptUpdate) return 0;
     assert(dataOnTrial === 'none' || update.phase === 'marked', 'only its own trial starts on data that can be undone');
     this.#host.admit(assignment);
     this.#start = undefined;

@@ -92,6 +92,11 @@ export class Trial {
     return { state: 'waiting', detail: problem };
   }
 
+  /** Whether the version has had the time in which most apps become ready, and is not. */
+  isSlow(now: number): boolean {
+    return this.#ready === undefined && now - this.#startedAt >= LIMITS.trialUptimeMs;
+  }
+
   /**
    * Returns the milliseconds until the next observation. Clients wait meanwhile, so observations are frequent while
    * most apps become ready, and one is made as soon as the version can pass.

@@ -4,6 +4,7 @@ import { serviceSpec } from '../public/spec.ts';
 import { plan } from '../placement/plan.ts';
 import { Replica } from './replica.ts';
 import { Trial } from './trial.ts';
+import { UpdateData } from './update-data.ts';
 import { Update } from './update.ts';
 
 const specOf = (image, db = 'db:1', more = {}) =>
@@ -52,6 +53,7 @@ function update(given) {
       if (!node.hasQuorum) throw new Fault('RN-CLI-001', 'no quorum');
       step('commit', { committed, onTrial: undefined });
     },
+    keepUpdate: async () => step('keep', { committed: node.onTrial, onTrial: undefined }),
     undoUpdate: async () => step('undo', { onTrial: undefined, running: undefined }),
   };
   const hold = {
@@ -60,16 +62,23 @@ function update(given) {
       node.hasNft ? step(`hold ${connections}`, { isHeld: true }) : Promise.reject(new Error('no nft')),
     release: async () => node.isHeld && step('release', { isHeld: false }),
   };
+  const traffic = {
+    stateOf: () => (node.isPaused ? 'paused' : 'unwatched'),
+    pause: async () => Object.assign(node, { isPaused: true }),
+    unwatch: async () => Object.assign(node, { isPaused: false }),
+  };
   const parts = {
     volumes: { setOf: String, featureFor: () => volumes },
     records: {
       isGlobal: () => false,
       placementOf: () => ({ proven: ['old'], versions: { old: OLD.spec }, authors: {} }),
       definitions: { local: new Map() },
+      deploymentsOf: () => ({}),
     },
     permissions: { refusal: () => null },
     platform: {
-      clock: { mono: () => node.now, sleep: vi.fn() },
+      clock: { mono: () => node.now, sleep: (_, options) => options && new Promise(() => undefined) },
+      signal: new AbortController().signal,
       log: vi.fn(),
       workloads: { containers: { addressOf: vi.fn() } },
     },
@@ -86,7 +95,7 @@ function update(given) {
   const callbacks = { admit: vi.fn(), readSecrets: vi.fn(), attachVolumes: vi.fn(), onFailing: vi.fn() };
   const replica = new Replica(NEW, {
     supervisor,
-    update: new Update(parts, 'shop', hold),
+    update: new Update(parts, 'shop', hold, traffic, () => undefined),
     signal: stopped.signal,
     ...callbacks,
   });
@@ -153,7 +162,7 @@ test('clients stay held while the new version cannot start after the snapshot', 
 });
 
 test('a trial continues after a restart of the agent, and is undone after a power cut', async () => {
-  expect(await update({ running: 'new', onTrial: 'new', isHeld: true }).settle()).toEqual([
+  expect(await update({ running: 'new', onTrial: 'new', isHeld: true, isPaused: true }).settle()).toEqual([
     'hold all',
     'commit',
     'release',
@@ -161,6 +170,11 @@ test('a trial continues after a restart of the agent, and is undone after a powe
   const { replica, settle } = update({ running: undefined, onTrial: 'new' });
   expect(await settle()).toEqual(['undo']);
   expect(replica.status).toMatchObject({ isRejected: true, detail: expect.stringContaining('interrupted') });
+});
+
+test('a trial whose traffic was not paused keeps its data', async () => {
+  const steps = await update({ running: undefined, onTrial: 'new', isHeld: true }).settle();
+  expect(steps[0]).toBe('keep');
 });
 
 test('the start period overrules a health check, and ends a hang', () => {
@@ -210,23 +224,18 @@ test.each([
   ['during its stage', true, 60_000, 'before'],
   ['after its stage', false, 60_000, undefined],
   ['after a day out of reach', true, 86_400_000, undefined],
-])('the data of a global app whose update failed %s', async (_when, withData, ageMs, snapshot) => {
+])('the data of a global app without traffic whose update failed %s', async (_when, withData, ageMs, snapshot) => {
   const versionsOf = () => ({ committed: 'new', marks: [{ from: 'old', to: 'new', snapshot: 'before', at: 0 }] });
   const parts = {
     volumes: { featureFor: () => ({ versionsOf }), setOf: () => 'shop@a' },
-    records: {
-      isGlobal: () => true,
-      placementOf: () => ({
-        versions: {},
-        replicas: [{ node: 'a', version: 'old', undone: { version: 'new', withData } }],
-      }),
-      definitions: { local: new Map([['shop', { value: { spec: { ...NEW.spec, mode: 'global' } } }]]) },
-    },
-    platform: { clock: { wall: () => ageMs }, members: { self: () => ({ aid: 'a' }) } },
+    records: { isGlobal: () => true },
+    platform: { clock: { wall: () => ageMs } },
   };
-  const undo = new Update(parts, 'shop', { isActive: () => false }, () => parts.records.placementOf().replicas[0]);
-  await undo.observe(OLD);
-  expect(undo.restoreOf(OLD)).toBe(snapshot);
+  const traffic = { stateOf: () => 'counted', hasOccurred: async () => false };
+  const replica = { node: 'a', version: 'old', undone: { version: 'new', reason: '', withData } };
+  const data = new UpdateData(parts, 'shop', traffic, () => replica);
+  await data.observe(OLD);
+  expect(data.isOfFailedStage ? await data.settleFailedStage(OLD) : undefined).toBe(snapshot);
 });
 
 test.each([

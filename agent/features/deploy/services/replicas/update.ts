@@ -1,13 +1,13 @@
 /**
  * The steps of one replica's change of version, which `nextStep` orders (docs/internals/updates.md).
- * No client reaches the service while its volumes are on trial.
+ * No data enters or leaves the service while its volumes are on trial.
  */
-import type { Volumes } from '#agent/features/deploy/volumes/public/interfaces.ts';
+import type { OutsideTraffic } from '#agent/platform/workloads/outside-traffic.ts';
 import { publishedPorts } from '#agent/platform/workloads/container-spec.ts';
 import type { Hold, PortHolds } from '#agent/platform/workloads/port-hold.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { effectiveContainers, startPeriodOf } from '../public/containers.ts';
+import { effectiveContainers } from '../public/containers.ts';
 import type { ReplicaStatus } from '../public/schemas.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
@@ -19,7 +19,7 @@ import { usesHostNetwork } from '../cluster/endpoints.ts';
 import { PageFinder } from './web-page.ts';
 import { writtenPathsOf } from './obligations.ts';
 import { Trial, type Verdict } from './trial.ts';
-import { versionOf, isGlobal } from '../public/versions.ts';
+import { AWAITING_CHOICE, UpdateData } from './update-data.ts';
 import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { UpdateFacts, UpdatePhase } from './next-step.ts';
@@ -34,6 +34,8 @@ const STOPPED: Rejection = {
   detail: `${INTERRUPTED_UPDATE}, because its node restarted or its volumes moved`,
   isInterrupted: true,
 };
+
+const GIVEN_UP: Rejection = { detail: 'it did not pass its trial', isInterrupted: false };
 
 const RETURNING = new Wait('rollback', 'returning its data to the state before the update');
 
@@ -61,6 +63,7 @@ interface Attempt {
 
 export class Update {
   readonly pages: PageFinder;
+  readonly data: UpdateData;
   readonly #parts: Parts;
   readonly #name: string;
   readonly #hold: PortHolds;
@@ -71,18 +74,17 @@ export class Update {
    * version.
    */
   #overdue: Attempt | undefined;
-  /**
-   * The last attempt that passed its trial, with the snapshot from before it. Kept while the firewall counts the
-   * traffic that reaches that version.
-   */
-  #passed: (Attempt & { readonly snapshot: string; isUndone?: boolean }) | undefined;
-  #volumes: Volumes | undefined;
-  /** The name of the replica's volume set, as of the last `observe`. */
-  #set = '';
   /** True while the ports are open again, but the proxies still wait for the replica to count as healthy. */
   #isSettling = false;
 
-  constructor(parts: Parts, name: string, hold: PortHolds, ownReplica: () => PlacedReplica | undefined) {
+  constructor(
+    parts: Parts,
+    name: string,
+    hold: PortHolds,
+    traffic: OutsideTraffic,
+    ownReplica: () => PlacedReplica | undefined,
+  ) {
+    this.data = new UpdateData(parts, name, traffic, ownReplica);
     this.#ownReplica = ownReplica;
     this.#parts = parts;
     this.#name = name;
@@ -118,25 +120,35 @@ export class Update {
         isRejected: true,
         isUpdating: true,
       };
-    if (trial !== undefined) return { state: 'starting', detail, isUpdating: true };
+    if (trial !== undefined) {
+      const isSlow = detail !== null && trial.isSlow(this.#parts.platform.clock.mono());
+      const exit = `; to end this update now, run \`robonet app rollback ${this.#name}\``;
+      return { state: 'starting', detail: isSlow ? detail + exit : detail, isUpdating: true };
+    }
+    const { kept } = this.#versions();
+    if (kept?.hasFailed === true && this.data.awaitsChoice(version))
+      return { state: 'failing', detail: AWAITING_CHOICE.detail, awaitsChoiceAfter: kept.deployment };
     return this.#hold.isActive(this.#name) || this.#isSettling ? { isUpdating: true } : {};
   }
 
   /** Returns the facts about the update, and discards the attempt of any other version. Call this before each step. */
   async observe(assignment: Assignment): Promise<UpdateFacts> {
     const { version } = assignment;
-    this.#volumes = await this.#parts.volumes.featureFor(assignment);
-    this.#set = this.#parts.volumes.setOf(this.#name, assignment.spec);
+    await this.data.observe(assignment);
     if (this.#attempt?.assignment.version !== version) this.#attempt = undefined;
-    const { id, onTrial } = this.#versions();
+    const { id, onTrial, kept } = this.#versions();
     const current = this.#current();
+    const keptState = kept?.hasFailed === true ? 'failed' : 'open';
+    const isOtherVersion = current === null ? id !== undefined : current !== version;
     const tried = onTrial === version ? 'assigned' : 'other';
     return {
       update: this.phase,
       dataOnTrial: onTrial === undefined ? 'none' : tried,
+      keptUpdate: kept === undefined ? 'none' : keptState,
+      awaitsChoice: this.data.awaitsChoice(version),
       areClientsHeld: this.#hold.isActive(this.#name),
       canReturn: this.#earlierOf(assignment) !== undefined,
-      changesVersion: this.#volumes !== undefined && (current === null ? id !== undefined : current !== version),
+      changesVersion: this.data.volumes !== undefined && (isOtherVersion || kept !== undefined),
     };
   }
 
@@ -152,42 +164,46 @@ export class Update {
 
   /** Takes the snapshot to which a failed trial, or a later rollback, returns. */
   async markData(assignment: Assignment): Promise<Wait | undefined> {
+    const { version, spec } = assignment;
     const attempt = this.#attempt;
-    const volumes = this.#volumes;
+    const data = this.data;
+    const { volumes, set } = data;
     assert(volumes !== undefined, 'only volumes are marked');
     await this.holdClients('all');
+    const isTrial = attempt !== undefined && attempt.holdFailure === undefined;
+    const isIsolated = isTrial && (await data.isolate(spec));
     // The snapshot must contain the volumes that this version adds.
-    const attached = await volumes.attach(this.#set, assignment.spec.volumes ?? {});
+    const attached = await volumes.attach(set, spec.volumes ?? {});
     if (attached instanceof Wait) return attached;
     // Attaching reads the record with a quorum, so only now is it certainly current.
-    const { id, onTrial } = this.#versions();
+    const { id, onTrial, kept } = this.#versions();
     if (onTrial !== undefined) return RETURNING;
     const from = this.#current();
-    if (id === undefined || from === assignment.version) return undefined;
-    const isTrial = attempt !== undefined && attempt.holdFailure === undefined;
+    if (id === undefined || (from === version && kept === undefined)) return undefined;
     assert(!isTrial || this.#hold.isActive(this.#name), 'clients are held before data goes on trial');
-    await volumes.beginUpdate(this.#set, {
-      from,
-      to: assignment.version,
-      isTrial,
-      restore: this.restoreOf(assignment),
-    });
+    let restore = this.#requestedSnapshot(assignment);
+    if (restore === undefined && !isTrial && data.isOfFailedStage) restore = await data.settleFailedStage(assignment);
+    if (data.awaitsChoice(version)) return AWAITING_CHOICE;
+    await volumes.beginUpdate(set, { from, to: version, isTrial, deployment: data.deployment, restore });
+    if (isIsolated) data.watch();
+    else await data.keep();
     if (attempt !== undefined) attempt.isMarked = true;
     return undefined;
   }
 
   /** Starts the trial. Call this just before the new version starts. */
   beginTrial(): void {
-    if (this.#passed?.isUndone === true) this.#passed = undefined;
     const attempt = this.#attempt;
     if (attempt === undefined) return;
     const { spec } = attempt.assignment;
-    const hasSnapshot = this.#versions().onTrial !== undefined;
+    const { onTrial, kept } = this.#versions();
+    const hasSnapshot = onTrial !== undefined || kept !== undefined;
     attempt.trial = new Trial(spec, attempt.earlier, this.#parts.platform.clock.mono(), canRestore(spec, hasSnapshot));
   }
 
   resumeTrial(assignment: Assignment): void {
     this.#attempt = this.#attemptOf(assignment);
+    this.data.watch();
     this.beginTrial();
   }
 
@@ -196,18 +212,32 @@ export class Update {
    * possible now.
    */
   async commitData(version?: string): Promise<Wait | undefined> {
-    const { onTrial } = this.#versions();
-    return onTrial === undefined ? undefined : waitOf(this.#volumes?.commitUpdate(this.#set, version ?? onTrial));
+    const { volumes, set, versions } = this.data;
+    const tried = versions.onTrial ?? versions.kept?.to;
+    return tried === undefined ? undefined : waitOf(volumes?.commitUpdate(set, version ?? tried));
   }
 
   async undoData(assignment: Assignment): Promise<Wait> {
     const wasOnTrial = this.#versions().onTrial === assignment.version;
     const rejection = this.#attempt?.rejection ?? STOPPED;
-    const wait = await waitOf(this.#volumes?.undoUpdate(this.#set));
+    const wait = await waitOf(this.data.undo(this.#hold.isActive(this.#name)));
     const attempt = this.#attemptOf(assignment);
     const isUndone = this.#versions().onTrial === undefined;
     if (wasOnTrial && isUndone && attempt !== undefined) this.#attempt = { ...attempt, rejection };
     return wait ?? RETURNING;
+  }
+
+  /** Stops a version that has not passed its trial, and whose data stays. */
+  stopFailed(): Promise<Wait | undefined> {
+    return waitOf(this.data.volumes?.failUpdate(this.data.set));
+  }
+
+  /** Waits for the owner. The failed version is rejected again if the leader still assigns it, as after a restart. */
+  async awaitChoice(assignment: Assignment): Promise<Wait> {
+    const attempt = this.#versions().kept?.to === assignment.version ? this.#attemptOf(assignment) : undefined;
+    this.#attempt = attempt && { ...attempt, rejection: GIVEN_UP };
+    await this.#hold.release(this.#name);
+    return AWAITING_CHOICE;
   }
 
   /**
@@ -215,7 +245,6 @@ export class Update {
    * such calls.
    */
   onBlocked(reason: string): void {
-    this.#passed = undefined;
     const attempt = this.#attempt;
     if (attempt === undefined) return;
     attempt.blockedCount = (attempt.blockedCount ?? 0) + 1;
@@ -239,8 +268,6 @@ export class Update {
     const verdict = attempt.trial.observe(others ?? running, newFailure, this.#parts.platform.clock.mono(), shortfalls);
     if (verdict.state === 'failed') this.reject({ detail: verdict.detail, isInterrupted: false });
     const isKept = verdict.state === 'passed' || verdict.state === 'overdue';
-    const { onTrial, marks = [] } = this.#versions();
-    const snapshot = onTrial && marks.at(-1)?.snapshot;
     const obstacle = isKept ? await this.commitData(attempt.assignment.version) : verdict;
     if (obstacle !== undefined) {
       attempt.detail = obstacle.detail;
@@ -249,30 +276,9 @@ export class Update {
     assert(this.#versions().onTrial === undefined, 'clients reach only committed data');
     this.#attempt = undefined;
     this.#overdue = verdict.state === 'overdue' ? attempt : undefined;
-    const mayUndo = snapshot !== undefined && attempt.trial.canRestore && hasOnlyCountedInput(attempt.assignment.spec);
-    this.#passed = mayUndo ? { ...attempt, snapshot } : undefined;
-    if (mayUndo)
-      await this.#hold.countTraffic(this.#name).catch(() => {
-        this.#passed = undefined;
-      });
+    await this.data.release(attempt.assignment.spec);
     await this.#hold.release(this.#name);
     return failure === null ? verdict : { state: 'overdue', detail: failure };
-  }
-
-  /**
-   * Arranges to restore the earlier data if a version failed after its trial without receiving any traffic. Call this
-   * before that version is stopped.
-   */
-  async undoIfUnused({ version }: Assignment): Promise<void> {
-    const passed = this.#passed;
-    if (passed === undefined || version === passed.assignment.version) return;
-    this.#passed = undefined;
-    const { failed } = this.#parts.records.placementOf(this.#name);
-    // A global app collects its data without clients, and may have failed only on another node.
-    if (isGlobal(passed.earlier)) return;
-    if (version !== versionOf(passed.earlier) || !failed.includes(passed.assignment.version)) return;
-    await this.#applyHold(holdOf(passed, 'all'));
-    if (await this.#hold.isUnused(this.#name)) this.#passed = { ...passed, isUndone: true };
   }
 
   /** Whether a rollback or a restart could interrupt a migration of data that cannot be restored. */
@@ -305,8 +311,8 @@ export class Update {
   reject({ detail, isInterrupted }: Rejection = this.#attempt?.error ?? STOPPED): void {
     const attempt = this.#attempt;
     assert(attempt?.trial !== undefined, 'only a trial is rejected');
-    const { committed } = this.#versions();
-    const keepsData = committed === attempt.assignment.version;
+    const { committed, kept } = this.#versions();
+    const keepsData = committed === attempt.assignment.version && kept === undefined;
     const why = attempt.holdFailure === undefined ? '' : `, because clients could not be held (${attempt.holdFailure})`;
     attempt.rejection = { detail: keepsData ? `${detail}; its data was not restored${why}` : detail, isInterrupted };
   }
@@ -323,10 +329,10 @@ export class Update {
    * next start repeats it.
    */
   async end(): Promise<void> {
-    this.#passed = undefined;
+    const wasHeld = this.#hold.isActive(this.#name);
     this.#attempt = undefined;
     await this.#hold.release(this.#name);
-    await waitOf(this.#volumes?.undoUpdate(this.#set));
+    await waitOf(this.data.undo(wasHeld));
   }
 
   /**
@@ -358,21 +364,14 @@ export class Update {
     }
   }
 
-  /** Returns the snapshot on which this version starts instead of the present data, if any. */
-  restoreOf({ name, version }: Assignment): string | undefined {
-    if (this.#passed?.isUndone === true && versionOf(this.#passed.earlier) === version) return this.#passed.snapshot;
-    const wanted = this.#parts.records.definitions.local.get(name)?.value;
-    if (wanted === undefined || this.#current() === version) return undefined;
-    const asked = versionOf(wanted.spec) === version ? wanted.restore : undefined;
-    if (!isGlobal(wanted.spec)) return asked;
-    const { marks = [], committed } = this.#versions();
-    if (asked !== undefined) return marks.findLast(({ from }) => from === asked)?.snapshot;
-    const { undone } = this.#ownReplica() ?? {};
-    const mark = marks.at(-1);
-    if (undone?.withData !== true || undone.version !== committed || mark?.to !== committed) return undefined;
-    // A node that was cut off during its stage may have collected data for weeks.
-    const stageMs = startPeriodOf(wanted.spec) + (wanted.spec.updateMonitorMs ?? 0) + LIMITS.probationMs;
-    return this.#parts.platform.clock.wall() - mark.at < stageMs ? mark.snapshot : undefined;
+  /** Whether this version may start on a snapshot instead of the present data. */
+  mayReplaceData(assignment: Assignment): boolean {
+    const endsFailedStage = this.data.isOfFailedStage && this.#current() !== assignment.version;
+    return endsFailedStage || this.#requestedSnapshot(assignment) !== undefined;
+  }
+
+  #requestedSnapshot(assignment: Assignment): string | undefined {
+    return this.#current() === assignment.version ? undefined : this.data.requestedSnapshot(assignment);
   }
 
   /** Returns the last healthy version. Each node of a global service has its own. */
@@ -388,8 +387,8 @@ export class Update {
     return earlier && { assignment, earlier, baseline: new Baseline(this.pages, earlier) };
   }
 
-  #versions(): Partial<NonNullable<ReturnType<Volumes['versionsOf']>>> {
-    return this.#volumes?.versionsOf(this.#set) ?? {};
+  #versions(): UpdateData['versions'] {
+    return this.data.versions;
   }
 
   /** The version that clients last reached. */
@@ -403,7 +402,8 @@ export class Update {
     const { versions, authors } = records.placementOf(name);
     const last = this.#lastHealthy() ?? version;
     const earlier = versions[last];
-    const isUpdate = last !== version && this.#current() !== version;
+    const hasPassedTrial = this.#current() === version && this.#versions().kept === undefined;
+    const isUpdate = last !== version && !hasPassedTrial;
     if (!isUpdate || earlier === undefined || spec.containers === undefined) return undefined;
     return permissions.refusal(name, earlier, authors[last], 1) === null ? earlier : undefined;
   }
@@ -412,16 +412,6 @@ export class Update {
 function canRestore(spec: ServiceSpec, hasSnapshot: boolean): boolean {
   const restoresVolumes = Object.values(spec.volumes ?? {}).every(({ copies }) => hasSnapshot && copies !== 1);
   return restoresVolumes && writtenPathsOf(spec).length === 0;
-}
-
-/**
- * Whether all of the service's input passes the firewall's traffic counter. False for a global service, which has its
- * own rule for its data.
- */
-function hasOnlyCountedInput(spec: ServiceSpec): boolean {
-  const containers = Object.values(effectiveContainers(spec));
-  const readsDevices = containers.some(({ devices = [], privileged = false }) => privileged || devices.length > 0);
-  return !readsDevices && !usesHostNetwork(spec) && !isGlobal(spec);
 }
 
 function holdOf({ earlier, assignment: { spec } }: Attempt, connections: Hold['connections']): Hold {

@@ -18,6 +18,7 @@ import { followedDevicesOf, lackedDevices } from '../placement/devices.ts';
 import { deviceProblems, missingDevice, outOfReach } from './device-problems.ts';
 import { diskStopProblem } from '../disk-guard/disk-problems.ts';
 import { describeFailures, isMissingOn, whyUpdateWaits, isExpectedlyAbsent } from '../cluster/global-services.ts';
+import { keptUpdateProblem } from './kept-update.ts';
 import { readablePasswords } from './readable-passwords.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { mayBeAway } from '#agent/platform/peers/absence.ts';
@@ -114,6 +115,7 @@ export class Problems {
         diskStopProblem(this.#parts, name, roleFor(this.#parts, name)) ?? this.#obligations.pathProblem(replica);
       const device = replica.isBlocked === true ? this.#parts.devices.awaited.get(name) : undefined;
       const problem =
+        keptUpdateProblem(this.#parts, replica, roleFor(this.#parts, name)) ??
         missingDevice(name, device) ??
         ofDisk ??
         failing(replica, this.#restoreOf(replica))[0] ??
@@ -280,7 +282,10 @@ export class Problems {
         },
       ];
     const undone = this.#parts.records.undoneTo(name, value.spec);
-    if (undone?.undo !== undefined)
+    const { volumes } = this.#parts;
+    // The node of an app that awaits its owner's choice reports that.
+    const awaitsChoice = volumes.setsOf(name).some((set) => volumes.keptUpdateOf(set) !== undefined);
+    if (undone?.undo !== undefined && !awaitsChoice)
       return [
         {
           code: 'SERVICE_STALLED',
@@ -289,7 +294,7 @@ export class Problems {
           text: `the update of ${name} to a new version (${undone.version.slice(0, 7)}) was undone: ${undone.undo.reason}`,
           plain: {
             headline: `The update of ${name} failed, and was undone`,
-            data: 'What the failed version saved may be gone.',
+            data: 'Nothing that it had received from outside is lost.',
           },
           dependsOn: [fact('storing', name), fact('serving', name)],
           ...advise`Correct the app, or keep the present version with ${keeping(this.#parts, name)}.`,

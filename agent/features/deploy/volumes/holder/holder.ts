@@ -20,9 +20,10 @@ import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LocalSet } from '../sets/local-set.ts';
 import { canReplicate, isOnline, nameOf } from '../sets/parts.ts';
 import { POOL } from '../disk/calls.ts';
-import { type VolumeSet, volumesOfKind, withFork, withMark, withoutTrial } from '../public/records.ts';
+import { type VolumeSet, volumesOfKind, withFork, withoutTrial, withoutUpdate } from '../public/records.ts';
 import { postponementOfMove } from './postponed-move.ts';
 import type { Postponement } from '#agent/features/cluster/holds/public/schemas.ts';
+import { withBegunUpdate, withFailedUpdate, withKeptUpdate } from './update-records.ts';
 import { LeaseRenewal } from './renewal.ts';
 import { Replicator } from '../replication/replicator.ts';
 import { hasVotersForFailover } from '../sets/placement.ts';
@@ -223,7 +224,7 @@ export class Holder {
       await fetchSnapshot(this.#set, snapshot);
       return this.#whileStopped(async () => {
         const undo = isLiveLost(this.#set) ? null : await this.snapshotOfStopped('undo');
-        await this.#set.write((record) => handedOver(withoutTrial(record), self, snapshot));
+        await this.#set.write((record) => handedOver(withoutUpdate(record), self, snapshot));
         await this.#set.retireLives(undo === null ? [] : [undo]);
         return undo;
       });
@@ -231,17 +232,17 @@ export class Holder {
   }
 
   /** Takes the snapshot that precedes an update, and records the update; see `Volumes.beginUpdate`. */
-  async beginUpdate({ from, to, isTrial, restore }: Update): Promise<void> {
+  async beginUpdate(update: Update): Promise<void> {
+    const { from, to, restore } = update;
     const set = this.#set;
     const begin = async (snapshot: string): Promise<void> => {
       const mark = { snapshot, from, to };
       // A standby accepts the snapshot only in this epoch. A standby that misses it shows as lagging.
       if (restore !== undefined)
         await Promise.allSettled(set.record.standbys.map((node) => this.replicator.flush(node)));
-      await set.edit((record) => {
-        const next = withMark(restore === undefined ? record : handedOver(record, set.self, restore), mark);
-        return isTrial ? { ...next, trial: { ...mark, epoch: next.epoch } } : { ...next, version: to };
-      });
+      await set.edit((record) =>
+        withBegunUpdate(restore === undefined ? record : handedOver(record, set.self, restore), mark, update),
+      );
       if (restore === undefined) this.replicator.sendAll();
       else await set.retireLives([mark.snapshot]);
     };
@@ -268,7 +269,7 @@ export class Holder {
       const isUndone =
         record.trial !== undefined && (record.trial.to !== version || record.trial.epoch !== record.epoch);
       if (isUndone) throw refused(`the volumes of ${this.#set.service} are from before this update`);
-      return { ...withoutTrial(record), version };
+      return { ...withoutUpdate(record), version };
     });
   }
 
@@ -291,6 +292,24 @@ export class Holder {
         await set.retireLives([], 'undo');
       }),
     );
+  }
+
+  /** Ends the undo of an update's data; see `Volumes.keepUpdate`. */
+  keepUpdate(deployment: string, isCommitted: boolean): Promise<void> {
+    return this.#set.edit((record) => {
+      // The trial may have ended meanwhile, and a node that took over has received nothing from it.
+      const trial = record.trial?.epoch === record.epoch ? record.trial : undefined;
+      const mark = isCommitted ? record.marks?.at(-1) : trial;
+      return mark === undefined ? record : withKeptUpdate(record, mark, deployment);
+    });
+  }
+
+  /** Stops the version of a kept update; see `Volumes.failUpdate`. */
+  failUpdate(): Promise<void> {
+    return this.whileStopped('stopping a failed update', async () => {
+      const present = await this.snapshotOfStopped();
+      await this.#set.edit((record) => withFailedUpdate(record, present));
+    });
   }
 
   /** Runs `work` on the disk queue, while the service cannot run. */

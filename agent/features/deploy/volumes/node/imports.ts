@@ -14,7 +14,13 @@ import type { LocalSet } from '../sets/local-set.ts';
 import { type LocalVolumes } from './local-volumes.ts';
 import { isAbsent, nameOf, servicePlanOf } from '../sets/parts.ts';
 import { refused } from '../public/errors.ts';
-import { type PendingImport, type VolumeKind, type VolumeSet, volumesOfKind, withoutTrial } from '../public/records.ts';
+import {
+  type PendingImport,
+  type VolumeKind,
+  type VolumeSet,
+  volumesOfKind,
+  withoutUpdate,
+} from '../public/records.ts';
 import { serviceOfSet, isNodeSet } from '../public/node-sets.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { isLinkFailure } from '#agent/platform/calls/resume.ts';
@@ -202,7 +208,7 @@ class Import {
   #switched(record: VolumeSet, pendingImport: PendingImport): VolumeSet {
     const volumes = { ...record.volumes, ...this.#kinds };
     return {
-      ...withoutTrial(record),
+      ...withoutUpdate(record),
       epoch: pendingImport.epoch,
       volumes,
       pendingImport,

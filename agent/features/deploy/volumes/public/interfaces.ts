@@ -4,7 +4,7 @@ import type { Span } from '#agent/platform/definitions/undo-points.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Advice } from '#agent/platform/health/remedy.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
-import { type VolumeSet, type Mark } from './records.ts';
+import { type VolumeSet, type KeptUpdate, type Mark } from './records.ts';
 import type { Rescue, VolumeLoss } from './relocation.ts';
 import type { Wait } from './wait.ts';
 import type { VolumeView } from './schemas.ts';
@@ -64,6 +64,8 @@ export interface Update {
   readonly to: string;
   /** True if clients' connections wait, so that the update can be undone until it is committed. */
   readonly isTrial: boolean;
+  /** The id of the deployment that asks for `to`. */
+  readonly deployment: string;
   /** The snapshot on which the new version starts, instead of the present contents. */
   readonly restore?: string | undefined;
 }
@@ -156,6 +158,7 @@ export interface Volumes {
         readonly id: string;
         readonly committed: string | undefined;
         readonly onTrial: string | undefined;
+        readonly kept: KeptUpdate | undefined;
         readonly marks: readonly (Mark & { readonly at: number })[];
       }
     | undefined;
@@ -168,6 +171,13 @@ export interface Volumes {
   commitUpdate(service: string, version: string): Promise<void>;
   /** If this node holds volumes that are on trial, stops the service and returns them to the marked snapshot. */
   undoUpdate(service: string): Promise<void>;
+  /**
+   * Turns the trial into a kept update, whose data is never undone by itself. With `isCommitted`, it does that for the
+   * last update, which has passed its trial.
+   */
+  keepUpdate(service: string, deployment: string, isCommitted?: boolean): Promise<void>;
+  /** Stops the service, and records that the version of its kept update has failed. */
+  failUpdate(service: string): Promise<void>;
   /** The name of this node's volumes of a global service, which need not exist yet. */
   ownSetOf(service: string): string;
   /** Returns the state of all existing volumes, by service. */

@@ -78,6 +78,19 @@ export const mark = z.object({ snapshot: snapshotId, from: z.string().nullable()
 export type Mark = z.infer<typeof mark>;
 
 /**
+ * An update whose version may have exchanged data with the outside, and has not passed its trial. `snapshot` and `from`
+ * are from before the first such update; the other fields describe the latest version that was tried on its data.
+ */
+const keptUpdate = mark.extend({
+  /** The id of the deployment that asked for `to`. */
+  deployment: z.string(),
+  /** How often that deployment has started `to`. */
+  starts: z.int(),
+  hasFailed: z.boolean(),
+});
+export type KeptUpdate = z.infer<typeof keptUpdate>;
+
+/**
  * The snapshot from before a node changed a service's data, for `sentinel undo`. `replacedBy` names whoever has
  * imported or restored data afterwards.
  */
@@ -151,10 +164,12 @@ export const volumeSet = z.object({
   dataPoints: z.array(dataPoint).readonly().optional(),
   holderPoints: z.array(holderPoint).readonly().optional(),
   /**
-   * The update that is on trial. While this is set, no client has reached the service since its snapshot, and its
-   * `epoch` replicates nothing newer.
+   * The update that is on trial. While this is set, no data has entered or left the service since its snapshot, and
+   * its `epoch` replicates nothing newer.
    */
   trial: mark.extend({ epoch: z.int() }).optional(),
+  /** While this is set, the data is replicated as usual, and only a version that the owner asks for starts on it. */
+  keptUpdate: keptUpdate.optional(),
   /** The last import, until the holder has moved the imported volumes into place. */
   pendingImport: pendingImport.optional(),
   /** The id of the last import, from which a resumed restore learns that its data is already in use. */
@@ -186,6 +201,11 @@ export function withFork(record: VolumeSet): VolumeSet {
 }
 
 export const withoutTrial = ({ trial: _trial, ...record }: VolumeSet): VolumeSet => record;
+
+/** Returns the record without an open update. The version of a kept update no longer counts as the data's. */
+export function withoutUpdate({ keptUpdate, ...record }: VolumeSet): VolumeSet {
+  return withoutTrial(keptUpdate?.from == null ? record : { ...record, version: keptUpdate.from });
+}
 
 /**
  * Returns the record with a new mark. The mark replaces that of an undone attempt, so that failing updates evict no

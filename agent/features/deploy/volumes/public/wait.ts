@@ -20,6 +20,8 @@ export const WAIT_LIMITS_MS = {
   stopping: 11 * MINUTE,
   /** An update has failed, and the earlier data and version must return. */
   rollback: 5 * MINUTE,
+  /** An update has failed, and the owner must choose the data. */
+  choice: 0,
 } as const;
 
 export type WaitReason = keyof typeof WAIT_LIMITS_MS;

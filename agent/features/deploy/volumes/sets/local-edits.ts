@@ -6,7 +6,7 @@ import * as z from 'zod';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import type { Versioned } from '../lease/lease.ts';
 import type { Parts } from './parts.ts';
-import { volumeSet, type VolumeSet, withoutTrial } from '../public/records.ts';
+import { volumeSet, type VolumeSet, withoutUpdate } from '../public/records.ts';
 
 /** The fields of a record that no other node changes while the holder stays the same. */
 const holderFields = volumeSet.pick({
@@ -17,6 +17,7 @@ const holderFields = volumeSet.pick({
   version: true,
   marks: true,
   trial: true,
+  keptUpdate: true,
 });
 
 const edits = z.object({
@@ -54,7 +55,7 @@ export class LocalEdits {
     const own = this.lackedBy(stored);
     if (own === undefined) return stored;
     const volumes = { ...stored.value.volumes, ...own.volumes };
-    return { revision: stored.revision, value: { ...withoutTrial(stored.value), ...own.fields, volumes } };
+    return { revision: stored.revision, value: { ...withoutUpdate(stored.value), ...own.fields, volumes } };
   }
 
   record(stored: VolumeSet, next: VolumeSet): void {

@@ -10,7 +10,7 @@ import {
 import type { Block, Notice, PanelRequest } from '#agent/platform/contract/panel.ts';
 import { noticeOf } from '../panels/problems.ts';
 import { type Blocks, failureBlock, type Snapshot } from '../panels/shared.ts';
-import { removeAction, restartAction, updateAction } from './changes.ts';
+import { endUpdateAction, removeAction, restartAction, updateAction } from './changes.ts';
 import { reserveAction } from './reservation.ts';
 import { editActions } from './edits.ts';
 import { readFacts, subjectOf, troubleOf } from './facts.ts';
@@ -59,13 +59,15 @@ export async function appPage(request: PanelRequest & Snapshot, name: string): P
 
 function noticesOf(
   { api, status, formatDate }: PanelRequest & Snapshot,
-  { name }: ServiceView,
+  { name, replicas }: ServiceView,
   deployment: DeploymentView | null,
 ): readonly Notice[] {
   const own = status.problems.filter(({ service }) => service === name).map((problem) => noticeOf(api, problem));
   // An undone change is among the problems until someone has dealt with it.
   if (deployment === null || deployment.phase === 'done' || deployment.phase === 'undone') return own;
-  return [{ ...describeDeployment(deployment), next: `Begun ${formatDate(deployment.startedAt)}.` }, ...own];
+  const isOnTrial = deployment.phase === 'rolling-out' && replicas.some(({ isUpdating }) => isUpdating === true);
+  const actions = isOnTrial ? [endUpdateAction(api, { name })] : [];
+  return [{ ...describeDeployment(deployment), next: `Begun ${formatDate(deployment.startedAt)}.`, actions }, ...own];
 }
 
 function containersTable({ spec, replicas }: ServiceView): Block {

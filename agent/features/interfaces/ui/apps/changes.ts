@@ -82,6 +82,15 @@ export function updateAction(api: ApiCaller, { name }: Pick<ServiceView, 'name'>
   }));
 }
 
+/** Returns the button that ends an update whose new version has not become healthy. */
+export function endUpdateAction(api: ApiCaller, { name }: Pick<ServiceView, 'name'>): Action {
+  const request = { name, target: { kind: 'rollback' } } as const;
+  return deployAction(api, { label: 'End this update', input: request }, () => ({
+    request,
+    summary: `Stop the new version of ${name}, and start the earlier one.`,
+  }));
+}
+
 /**
  * Returns the button that restarts an app. It restarts the containers directly where possible, because a deployment
  * would make a new version, which needs an approval if the app has secrets.

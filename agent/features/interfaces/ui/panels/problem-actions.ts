@@ -30,7 +30,12 @@ import { pruneImages } from '#agent/features/deploy/images/public/changes.ts';
 import { removeName, renewCertificate } from '#agent/features/deploy/ingress/public/changes.ts';
 import { dismissData, spreadApps } from '#agent/features/deploy/services/public/changes.ts';
 import { deployAction, startAction } from '#agent/features/deploy/services/public/panel-parts.ts';
-import { dismissLosses, moveVolumes, recoverVolumes } from '#agent/features/deploy/volumes/public/data-changes.ts';
+import {
+  dismissLosses,
+  moveVolumes,
+  recoverVolumes,
+  restoreVolumes,
+} from '#agent/features/deploy/volumes/public/data-changes.ts';
 import { pruneSnapshots, removeVolumes, setLimit } from '#agent/features/deploy/volumes/public/space-changes.ts';
 import type { Api, ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
@@ -53,8 +58,11 @@ type Button<Method extends keyof Api> = (
   api: ApiCaller,
 ) => Omit<Action<Method>, 'method'> | Action | undefined;
 
+const EARLIER_DATA = 'Go back with the earlier data';
+
 const nodeAction = z.object({ action: z.enum(['reboot', 'update-packages']), on: z.tuple([z.string().min(1)]) });
 const start = z.object({ kind: z.literal('start') });
+const dataChoice = z.object({ kind: z.literal('rollback'), withData: z.boolean() });
 const placement = z.object({ kind: z.literal('place'), node: z.string() });
 const preparation = z.object({ name: z.literal('services.prepare-node'), input: z.object({ name: z.string() }) });
 
@@ -73,6 +81,8 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     const look = { label: `Use the copy on ${to}`, danger: acceptLoss };
     return changeAction(api, moveVolumes, { volume, to, acceptLoss }, look);
   },
+  'volumes.restore': ({ volume = '', snapshot }, _, api) =>
+    changeAction(api, restoreVolumes, { volume, snapshot }, { label: EARLIER_DATA, danger: true }),
   'volumes.take-over-from': ({ node = '' }, _, api) => takeOverAction(api, node),
   'volumes.delete-file': ({ volume = '', path = '' }) => ({
     label: 'Delete the file',
@@ -136,6 +146,8 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     const { data } = placement.safeParse(target);
     if (data !== undefined) return placeAction(api, name, data.node);
     if (adopt === true) return adoptAction(api, name);
+    const { withData } = dataChoice.safeParse(target).data ?? {};
+    if (withData !== undefined) return goBackAction(api, name, withData);
     return start.safeParse(target).success ? startAction(api, { name }) : keepAction(name);
   },
   'ingress.set-https': (_names, _input, api) =>
@@ -227,6 +239,16 @@ function placeAction(api: ApiCaller, name: string, node: string): Action {
     request,
     summary: `Run ${name} only on ${node}, with the data that it left there.`,
     warnings: ['What it has written to folders on other nodes stays there.'],
+  }));
+}
+
+/** Returns one of the two buttons of an app that a failed update has stopped. */
+function goBackAction(api: ApiCaller, name: string, withData: boolean): Action {
+  const request = { name, target: { kind: 'rollback', withData } } as const;
+  const label = withData ? EARLIER_DATA : 'Go back with the present data';
+  return deployAction(api, { label, danger: withData, input: request }, () => ({
+    request,
+    summary: `Start the earlier version of ${name} on ${withData ? 'the data from before the update' : 'the present data'}.`,
   }));
 }
 

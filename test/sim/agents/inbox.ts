@@ -1,0 +1,70 @@
+/** An app that fetches each message once from a server outside the mesh, and the check that no undo takes one back. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { IMAGE } from './app.ts';
+import type { SimMachine } from './machine.ts';
+import { SHARED_FOLDER } from './os/files.ts';
+import { type AppProgram, type Behaviour, SPOILT_FILE } from './program.ts';
+import type { World } from './world.ts';
+
+const FOLDER = `${SHARED_FOLDER}/inbox`;
+const FETCH_MS = 100;
+const FILE = 'messages';
+
+export class Inbox {
+  /** Whether the server has messages. */
+  isFetching = true;
+  /** The number of messages that the app has synced and confirmed. */
+  confirmed = 0;
+  /** The owner has asked for older data. */
+  mayRewind = false;
+  release = 0;
+  readonly #world: World;
+
+  constructor(world: World) {
+    this.#world = world;
+    setInterval(() => {
+      for (const machine of world.members) this.#fetch(machine);
+    }, FETCH_MS);
+  }
+
+  get program(): AppProgram | undefined {
+    return this.#world.members.flatMap((machine) => machine.programs('inbox'))[0];
+  }
+
+  /** The release that runs, with "spoilt" if a bad release has written to its data. */
+  get state(): string {
+    const { environment, volumes } = this.program?.context ?? {};
+    if (environment === undefined) return 'stopped';
+    return `${environment['RELEASE']}${volumes.get('/data').read(SPOILT_FILE) === undefined ? '' : ' spoilt'}`;
+  }
+
+  deploy(behaviour: Behaviour = 'good', settings = {}) {
+    this.release += 1;
+    const web = {
+      image: IMAGE,
+      restart: 'always',
+      ports: ['8300:8080'],
+      environment: { RELEASE: String(this.release), BEHAVIOUR: behaviour },
+      healthcheck: { test: 'true', interval: '3s' },
+      volumes: ['data:/data'],
+      ...settings,
+    };
+    mkdirSync(FOLDER, { recursive: true });
+    writeFileSync(`${FOLDER}/compose.yaml`, JSON.stringify({ services: { web }, volumes: { data: {} } }));
+    return this.#world.robonet(['app', 'up', FOLDER, '--yes']);
+  }
+
+  #fetch(machine: SimMachine): void {
+    const volume = machine.programs('inbox')[0]?.context.volumes.get('/data');
+    if (volume === undefined || !machine.disk.isWritable()) return;
+    const stored = Number(volume.read(FILE) ?? 0);
+    if (stored < this.confirmed && !this.mayRewind)
+      this.#world.history.fail(
+        'undo-keeps-work',
+        `inbox on ${machine.name} has ${stored} of ${this.confirmed} messages`,
+      );
+    if (!this.isFetching || !machine.workloads.exchange('inbox')) return;
+    this.confirmed = stored + 1;
+    volume.write(FILE, String(this.confirmed));
+  }
+}

@@ -1,0 +1,188 @@
+/** An undo never takes back real work by itself. The check `undo-keeps-work` runs throughout. */
+import assert from 'node:assert/strict';
+import { inject } from '../faults.ts';
+import { Inbox } from '../inbox.ts';
+import { sleep } from '../os/time.ts';
+import { Owner } from '../owner.ts';
+import type { Scenario, World } from '../world.ts';
+
+const BOTH_CHOICES = /`robonet app rollback inbox`[^]*`robonet app rollback inbox --with-data`/;
+const MONITORED = { deploy: { mode: 'global', update_config: { monitor: '60s' } } };
+
+async function deployed(world: World, nodes: number, settings = {}): Promise<Inbox> {
+  await Owner.setUp(world, nodes, 0);
+  const inbox = new Inbox(world);
+  assert.equal((await inbox.deploy('good', settings)).code, 0);
+  await sleep(5_000);
+  return inbox;
+}
+
+const status = async (world: World): Promise<string> => (await world.robonet('status')).out;
+
+async function reaches(world: World, inbox: Inbox, state: string, withinMs = 60_000): Promise<void> {
+  assert(await world.until(() => inbox.state === state, withinMs, 50), `${inbox.state}, and not ${state}`);
+}
+
+async function staysStopped(world: World, inbox: Inbox): Promise<void> {
+  assert(!(await world.until(() => inbox.state !== 'stopped', 30_000)), inbox.state);
+  assert.match(await status(world), /inbox is stopped: its new version/);
+}
+
+/** Lets the running release exit until another takes its place. */
+async function crash(world: World, inbox: Inbox): Promise<void> {
+  const release = String(inbox.release);
+  for (let second = 0; second < 40; second += 1) {
+    const { context } = inbox.program ?? {};
+    if (context?.environment.RELEASE === release) context.exit(1);
+    await sleep(1_000);
+  }
+}
+
+export const scenarios: Record<string, Scenario> = {
+  async 'a failed version that has fetched messages waits, also after a reboot, until the owner keeps them'(world) {
+    const inbox = await deployed(world, 1);
+    const { code, err } = await inbox.deploy('hangs');
+    assert.equal(code, 1);
+    assert.match(err, BOTH_CHOICES);
+    await staysStopped(world, inbox);
+    await inject(world, 'power-cut', world.machines[0], 1_000);
+    await staysStopped(world, inbox);
+    assert.match(await status(world), BOTH_CHOICES);
+    assert.doesNotMatch(await status(world), /was undone/);
+    await world.must('app rollback inbox');
+    assert.equal(inbox.state, '1 spoilt');
+    await sleep(10_000);
+    assert.doesNotMatch(await status(world), /inbox is stopped|undone/);
+  },
+
+  async 'the owner chooses the data from before the update, also after a second failure and a move'(world) {
+    const inbox = await deployed(world, 3);
+    await inbox.deploy('hangs');
+    inbox.isFetching = false;
+    assert.match((await inbox.deploy('exits')).err, BOTH_CHOICES);
+    const [{ copies }] = await world.machines[0].api('volumes.list');
+    await world.must(`volume move inbox --to ${copies[0].node}`);
+    await staysStopped(world, inbox);
+    inbox.mayRewind = true;
+    await world.must('app rollback inbox --with-data --yes');
+    assert.equal(inbox.state, '1');
+  },
+
+  async 'a corrected version starts on the data of the failed one'(world) {
+    const inbox = await deployed(world, 1);
+    await inbox.deploy('hangs');
+    const corrected = await inbox.deploy('good', { healthcheck: undefined });
+    assert.equal(corrected.code, 0, corrected.err);
+    assert.equal(inbox.state, '3 spoilt');
+    await crash(world, inbox);
+    assert.equal(inbox.state, '1 spoilt');
+  },
+
+  async 'a failed version that has exchanged nothing is undone with its data, despite the probes'(world) {
+    const inbox = await deployed(world, 1);
+    inbox.isFetching = false;
+    assert.match((await inbox.deploy('hangs')).err, /was undone/);
+    assert.equal(inbox.state, '1');
+    inbox.isFetching = true;
+    const { confirmed } = inbox;
+    assert(await world.until(() => inbox.confirmed > confirmed, 1_000));
+  },
+
+  async 'an app whose traffic is not seen waits only if the failed version has changed its data'(world) {
+    const settings = { privileged: true };
+    const inbox = await deployed(world, 1, settings);
+    inbox.isFetching = false;
+    const idle = { ...settings, environment: { BUSY: 'yes' } };
+    assert.match((await inbox.deploy('good', idle)).err, /was undone/);
+    assert.equal(inbox.state, '1');
+    assert.match((await inbox.deploy('exits', settings)).err, BOTH_CHOICES);
+  },
+
+  async 'a command in a container keeps the data of a trial'(world) {
+    const inbox = await deployed(world, 1);
+    inbox.isFetching = false;
+    const update = inbox.deploy('hangs');
+    await reaches(world, inbox, '2 spoilt');
+    await world.robonet('app exec inbox -- touch /data/note');
+    assert.match((await update).err, BOTH_CHOICES);
+  },
+
+  async 'the owner ends a slow trial at once'(world) {
+    const inbox = await deployed(world, 1);
+    for (const isFetching of [false, true]) {
+      inbox.isFetching = isFetching;
+      const update = inbox.deploy('hangs', { healthcheck: { test: 'true', start_period: '1h' } });
+      await sleep(20_000);
+      const rollback = world.must('app rollback inbox');
+      await reaches(world, inbox, isFetching ? '1 spoilt' : '1', 5_000);
+      await rollback;
+      assert.match((await update).err, /to end this update now, run `robonet app rollback inbox`/);
+    }
+  },
+
+  async 'a power cut at any moment of a trial takes back no message, and a good version continues'(world) {
+    const inbox = await deployed(world, 1);
+    for (const afterMs of [0, 150, 300, 450, 1_500]) {
+      void inbox.deploy();
+      await reaches(world, inbox, String(inbox.release));
+      await sleep(afterMs);
+      await inject(world, 'power-cut', world.machines[0], 1_000);
+      await sleep(40_000);
+      assert.notEqual(inbox.state, 'stopped');
+    }
+    assert.equal(inbox.state, String(inbox.release));
+  },
+
+  async 'a version that restarts its node three times waits for the owner (long)'(world) {
+    const inbox = await deployed(world, 1);
+    void inbox.deploy('hangs');
+    for (let start = 0; start < 3; start += 1) {
+      await reaches(world, inbox, '2 spoilt');
+      await sleep(2_000);
+      await inject(world, 'power-cut', world.machines[0], 1_000);
+    }
+    await sleep(20_000);
+    await staysStopped(world, inbox);
+  },
+
+  async 'a global version that fails in its stage is undone with its data only if it has exchanged none'(world) {
+    const inbox = await deployed(world, 1, MONITORED);
+    for (const isFetching of [false, true]) {
+      inbox.isFetching = false;
+      const update = inbox.deploy('good', MONITORED);
+      await reaches(world, inbox, String(inbox.release));
+      await sleep(5_000);
+      inbox.program.context.volumes.get('/data').write('spoilt', 'migrated');
+      inbox.isFetching = isFetching;
+      await sleep(1_000);
+      await crash(world, inbox);
+      await update;
+      assert.equal(inbox.state, isFetching ? 'stopped' : '1');
+    }
+    const [, restore] = /`robonet (volume restore [^`]+)`/.exec(await status(world));
+    inbox.mayRewind = true;
+    await world.must(`${restore} --yes`);
+    await reaches(world, inbox, '1');
+  },
+
+  async 'an undo that has waited for a hold keeps what the robot recorded meanwhile'(world) {
+    await Owner.setUp(world, 2, 0);
+    const [a, b] = world.machines;
+    const inbox = new Inbox(world);
+    inbox.isFetching = false;
+    const settings = { deploy: { mode: 'global', update_config: { monitor: '60s', parallelism: 2 } } };
+    await inbox.deploy('good', settings);
+    const update = inbox.deploy('good', settings);
+    const releaseOn = (machine) => machine.programs('inbox')[0]?.context.environment.RELEASE;
+    assert(await world.until(() => releaseOn(a) === '2' && releaseOn(b) === '2'));
+    await sleep(5_000);
+    const [driving] = b.programs('inbox');
+    const endHold = b.locks.take('inbox', 'container web', () => driving.ending === undefined);
+    await crash(world, inbox);
+    driving.context.volumes.get('/data').write('drive', 'recorded');
+    endHold();
+    assert(await world.until(() => releaseOn(b) === '1'));
+    await update;
+    assert.equal(b.programs('inbox')[0].context.volumes.get('/data').read('drive'), 'recorded');
+  },
+};
