@@ -1,7 +1,7 @@
 /** Runs each container of a service as a transient unit that is bound to the service's own unit (docs/internals/containers.md). */
 import { hash, randomBytes, randomInt } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { MINUTE } from '#core/time/time.ts';
 import { outputOf, type Spawned, spawnConfined } from '../sandbox/execution.ts';
 import { invocationOf, systemdRun } from '../sandbox/systemd-run.ts';
@@ -40,6 +40,8 @@ import { NameServers } from './name-servers.ts';
 import { execInContainer, runAsRoot, temporaryContainer } from './podman.ts';
 import { resultOf } from './probes.ts';
 import { DESCRIPTION_PREFIX, run, unitOf } from './systemd-driver.ts';
+import { gateContainers } from './container-gate.ts';
+import { GateSetup } from './sync-gate-setup.ts';
 import { inTerminal } from './terminal.ts';
 import {
   type CommandResult,
@@ -94,6 +96,7 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     folder.remove(['failure', 'peers.applied', ...missing.flatMap((each) => [`${each}.exit`, `${each}.error`])]);
     folder.install(files);
     folder.writePlan({ ...plan, withheld });
+    await gateContainers(new GateSetup(dirname(this.#root)), name, folder);
     const launch = (
       unit: string,
       description: string,

@@ -13,7 +13,7 @@ export const file = (path: string, content: string, mode = 0o600): BundledFile =
   content: Buffer.from(content).toString('base64'),
 });
 /** The folder that holds bind mounts of volumes' subfolders. Nothing may delete it recursively. */
-const SUBPATHS = '/run/robonet-subpaths';
+export const SUBPATHS = '/run/robonet-subpaths';
 
 export const bundlePath = (digest: string): string => join('bundles', digest.slice('sha256:'.length));
 

@@ -17,6 +17,7 @@ import { readProc, residentBytes } from './processes.ts';
 import type { Exit } from './exit.ts';
 import { OWNER_SCRIPT } from './shell/scripts.ts';
 import { rootShells } from './root-shell.ts';
+import { GateSetup } from './sync-gate-setup.ts';
 
 /**
  * The prefix of a service's unit. Earlier and later agents find units, versions and folders by this and the following
@@ -31,7 +32,7 @@ const PRIVATE_HOMES = `/var/lib/private/${STATE_FOLDER}`;
 /** The folder for containers' data. Only root can enter it, because containers write files as root. */
 export const CONTAINER_DATA = '/var/lib/robonet-containers';
 
-const TRANSIENT_UNITS = '/run/systemd/transient';
+export const TRANSIENT_UNITS = '/run/systemd/transient';
 const CLD_EXITED = '1';
 const UNIT_NOT_LOADED = 5;
 /** systemd's journal messages for "out of memory" and "process could not be executed". */
@@ -67,7 +68,10 @@ export class SystemdDriver implements Driver {
   async start(spec: ServiceWorkload): Promise<void> {
     const { name, version, command, grant } = spec;
     const script = this.#fileOf(name, 'sh');
-    const words = [...grantWords(grant), '/bin/sh', '-c', 'exec "$@"', 'sh', ...command];
+    const setup = new GateSetup(this.#runDirectory);
+    const gate =
+      spec.volumes?.fence === undefined ? undefined : await setup.gateCommand(name, grant?.user === undefined);
+    const words = [...(gate?.prefix ?? []), ...grantWords(grant), '/bin/sh', '-c', 'exec "$@"', 'sh', ...command];
     writeFileSync(script, `exec ${words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ')}\n`);
     chmodSync(script, 0o644);
     writePasswd(this.#fileOf(name, 'passwd'), join(HOMES, name));
@@ -81,6 +85,7 @@ export class SystemdDriver implements Driver {
       `SyslogIdentifier=${name}`,
       `LogExtraFields=ROBONET_VERSION=${version}`,
       ...this.#volumeProperties(spec),
+      ...(gate?.properties ?? []),
     ]);
     await run(
       systemdRun({

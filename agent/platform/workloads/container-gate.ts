@@ -1,0 +1,18 @@
+import { dirname } from 'node:path';
+import type { ServiceFolder } from './container-folder.ts';
+import { file, SUBPATHS } from './container-mounts.ts';
+import { type GateSetup, hasPerl } from './sync-gate-setup.ts';
+
+/**
+ * Gates the containers in a service's plan from their next start on, if its volumes can fail over. The hook is no
+ * setting of a container, so each keeps its own files.
+ */
+export async function gateContainers(setup: GateSetup, service: string, folder: ServiceFolder): Promise<void> {
+  if (folder.readPlan().volumes?.fence === undefined || !hasPerl()) return;
+  await setup.startListener();
+  const { containers, volumes } = folder.readPlan();
+  const parents = Object.values(volumes?.paths ?? {}).map((path) => `${dirname(path)}/`);
+  const sources = [...new Set(parents), `${SUBPATHS}/`];
+  const hooks = containers.map(({ name }) => file(`${name}.hooks/gate.json`, setup.hookOf(service, name, sources)));
+  if (hooks.length > 0) folder.write(hooks);
+}
