@@ -20,7 +20,9 @@ declare module 'msgpackr/unpack' {
 declare module 'msgpackr/index-no-eval' {
   export class Packr {
     constructor(options: Readonly<Record<string, unknown>>);
-    pack(value: unknown): Uint8Array;
+    pack(value: unknown, mode?: number): Uint8Array;
     unpack(bytes: Uint8Array): unknown;
   }
+  /** With this mode, the next call of `pack` overwrites the result. */
+  export const RESET_BUFFER_MODE: number;
 }

@@ -6,9 +6,6 @@ import { textOf } from '#core/bytes/bytes.ts';
 
 const UINT32 = 0x1_0000_0000;
 const HIGH_WORD_MAX = 0x20_0000;
-/** Scratch space for decoding floats. */
-const float = new DataView(new ArrayBuffer(8));
-
 /** A text and its UTF-8 bytes. */
 export interface KnownText {
   readonly text: string;
@@ -44,18 +41,6 @@ export class RmpReader {
     return this.#at;
   }
 
-  /** Returns the byte `ahead` bytes after the cursor, without consuming it. */
-  peek(ahead = 0): number | undefined {
-    return this.#bytes[this.#at + ahead];
-  }
-
-  /** Consumes these bytes if they are next. */
-  skip(encoded: Uint8Array): boolean {
-    if (!stands(encoded, this.#bytes, this.#at)) return false;
-    this.#at += encoded.length;
-    return true;
-  }
-
   /** Consumes a nil if it is the next value, and returns whether it was. */
   nil(): boolean {
     if (this.#bytes[this.#at] !== 0xc0) return false;
@@ -79,27 +64,6 @@ export class RmpReader {
       return head & 0x0f;
     }
     return head === 0xdc ? this.#sized(2, 0x0f) : undefined;
-  }
-
-  /** Reads a map header and returns its number of entries. */
-  mapHead(): number | undefined {
-    const head = this.#bytes[this.#at];
-    if (head === undefined) return undefined;
-    if (head >= 0x80 && head < 0x90) {
-      this.#at += 1;
-      return head & 0x0f;
-    }
-    return head === 0xde ? this.#sized(2, 0x0f) : undefined;
-  }
-
-  /** Reads any float64, even a whole or non-finite number. */
-  float64(): number | undefined {
-    const at = this.#at;
-    if (this.#bytes[at] !== 0xcb || at + 9 > this.#bytes.length) return undefined;
-    float.setInt32(0, wordAt(this.#bytes, at + 1));
-    float.setInt32(4, wordAt(this.#bytes, at + 5));
-    this.#at = at + 9;
-    return float.getFloat64(0);
   }
 
   /** Reads a non-negative integer of at most `max`. */

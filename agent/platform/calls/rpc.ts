@@ -14,9 +14,8 @@ import type { Authority } from '../authority/authority.ts';
 import type { Access, InputOf, OutputOf, Route, Rpc, RpcContext, RpcMethodSpec } from '../contract/contract.ts';
 import type { Members } from '../peers/members.ts';
 import { pack, unpack } from '../codec/payload.ts';
-import { ANY_VALUE, type Codec, listCodec } from '../codec/plain-payload.ts';
 import type { Principal } from '../contract/principal.ts';
-import { codecOf, validate } from '../codec/validate.ts';
+import { validate } from '../codec/validate.ts';
 import { outsideCall } from '../control/call-scope.ts';
 import { checkCallInDryRun, isInDryRun } from '../control/dry-run.ts';
 
@@ -50,7 +49,6 @@ export interface RpcClient {
 }
 
 type RpcRoute = Route<RpcMethodSpec, RpcContext>;
-type KnownRoute = RpcRoute & { readonly outcomeCodec: Codec };
 type RpcRouter = (method: string) => Promise<RpcRoute | undefined>;
 type Envelope = readonly [
   id: string,
@@ -93,13 +91,9 @@ export class PeerRpc {
   readonly #members: Members;
   readonly #authority: Authority;
   readonly #route: RpcRouter;
-  readonly #routes = new Map<string, KnownRoute>();
+  readonly #routes = new Map<string, RpcRoute>();
   /** Calls whose handler has not finished, by caller and id. */
   readonly #serving = new Map<string, ServedCall>();
-  readonly #envelope = listCodec((index, items) => {
-    const route = index === 2 ? this.#routes.get(items[1] as string) : undefined;
-    return route === undefined ? ANY_VALUE : codecOf(route.spec.input);
-  });
   #idPrefix = '';
   #idCount = ID_COUNT_END;
 
@@ -126,25 +120,19 @@ export class PeerRpc {
   ): Promise<OutputOf<Rpc[Method]>> {
     const id = this.#nextId();
     const { timeoutMs = TIMEOUT_MS_DEFAULT, signal, traceId = id } = options;
-    const { spec, outcomeCodec } = this.#routes.get(method) ?? (await this.#find(method));
+    const { spec } = this.#routes.get(method) ?? (await this.#find(method));
     if (isInDryRun()) {
       checkCallInDryRun(method, spec, input);
       return outsideCall(() => this.#call(principal, node, method, input, options));
     }
     const { aid, name, self } = this.#members.find(node);
     if (signal?.aborted === true) throw interrupted();
-    const body = pack(
-      [id, method, input, timeoutMs, traceId, principal.proof ?? null] satisfies Envelope,
-      this.#envelope,
-    );
+    const body = pack([id, method, input, timeoutMs, traceId, principal.proof ?? null] satisfies Envelope);
     // A handler on this node must not run inside its caller's stack.
     const sent = self
       ? Promise.resolve().then(() => this.#serve(spec.access, body, aid, principal))
       : this.#node.ask(aid, VERBS[spec.access], body, timeoutMs);
-    const outcome = unpack(
-      await (signal === undefined ? sent : this.#unlessAborted(sent, signal, id, { aid, self })),
-      outcomeCodec,
-    );
+    const outcome = unpack(await (signal === undefined ? sent : this.#unlessAborted(sent, signal, id, { aid, self })));
     if (!Array.isArray(outcome))
       throw new Fault(ERROR_CODE.agentResponseUnreadable, `${name} sent a malformed response`);
     if (outcome[0] !== null) throw faultFromReport(outcome[0]);
@@ -191,21 +179,13 @@ export class PeerRpc {
         known === undefined
           ? this.#find(method, from).then((route) => invoke(route, access, input, call))
           : invoke(known, access, input, call);
-      return result instanceof Promise
-        ? this.#await(result, call, id, timeoutMs, known?.outcomeCodec)
-        : pack([null, result], known?.outcomeCodec);
+      return result instanceof Promise ? this.#await(result, call, id, timeoutMs) : pack([null, result]);
     } catch (error) {
       return pack([errorReport(error)]);
     }
   }
 
-  #await(
-    result: Promise<unknown>,
-    call: ServedCall,
-    id: string,
-    timeoutMs: number,
-    codec: Codec | undefined,
-  ): Promise<Uint8Array> {
+  #await(result: Promise<unknown>, call: ServedCall, id: string, timeoutMs: number): Promise<Uint8Array> {
     const key = `${call.from} ${id}`;
     this.#serving.set(key, call);
     return new Promise((resolve) => {
@@ -213,7 +193,7 @@ export class PeerRpc {
         clearTimeout(timer);
         this.#serving.delete(key);
         try {
-          resolve(pack(outcome, codec));
+          resolve(pack(outcome));
         } catch (error) {
           resolve(pack([errorReport(error)]));
         }
@@ -240,7 +220,7 @@ export class PeerRpc {
 
   #open(body: Uint8Array, from: string): Envelope {
     try {
-      const envelope = unpack(body, this.#envelope);
+      const envelope = unpack(body);
       if (isEnvelope(envelope)) return envelope;
       throw new Fault(ERROR_CODE.invalidRequest, 'the request is malformed');
     } catch (error) {
@@ -254,15 +234,11 @@ export class PeerRpc {
     return new Uint8Array(0);
   }
 
-  async #find(method: string, from?: string): Promise<KnownRoute> {
+  async #find(method: string, from?: string): Promise<RpcRoute> {
     const route = await this.#route(method);
     if (route !== undefined) {
-      const known = {
-        ...route,
-        outcomeCodec: listCodec((index) => (index === 1 ? codecOf(route.spec.output) : ANY_VALUE)),
-      };
-      this.#routes.set(method, known);
-      return known;
+      this.#routes.set(method, route);
+      return route;
     }
     if (from !== undefined) this.#node.monitor?.countInvalid(from, method);
     throw new Fault(

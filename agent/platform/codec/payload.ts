@@ -1,9 +1,8 @@
 /** Feature payloads are plain MessagePack: maps, arrays, strings, numbers, booleans, null and bytes. */
-import { Packr } from 'msgpackr/index-no-eval';
+import { Packr, RESET_BUFFER_MODE } from 'msgpackr/index-no-eval';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { type Codec, packPlain, unpackPlain } from './plain-payload.ts';
 
 const packr = new Packr({
   useRecords: false,
@@ -14,13 +13,14 @@ const packr = new Packr({
   int64AsType: 'number',
 });
 
-export function pack(value: unknown, codec?: Codec): Uint8Array {
-  return packPlain(value, codec) ?? packr.pack(value);
+export function pack(value: unknown): Uint8Array {
+  // Without the copy, a small message would keep the packer's whole buffer alive, which grows with the largest message.
+  return Buffer.from(packr.pack(value, RESET_BUFFER_MODE));
 }
 
-export function unpack(bytes: Uint8Array, codec?: Codec): unknown {
+export function unpack(bytes: Uint8Array): unknown {
   try {
-    return unpackPlain(bytes, codec) ?? packr.unpack(bytes);
+    return packr.unpack(bytes);
   } catch (error) {
     throw new Fault(
       ERROR_CODE.invalidRequest,

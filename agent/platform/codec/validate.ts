@@ -3,13 +3,10 @@ import * as z from 'zod';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { check } from '#core/node/validation.ts';
-import { ANY_VALUE, type Codec } from './plain-payload.ts';
-import { compileCodec } from './schema-codec.ts';
 
 interface Usage {
   uses: number;
   compiled: z.ZodType | undefined;
-  codec: Codec | undefined;
 }
 
 /** Compiling a schema costs memory, so only those in frequent use are compiled. */
@@ -20,14 +17,6 @@ export function validate<Schema extends z.ZodType>(schema: Schema, value: unknow
   const checked = check(fastest(schema), value, 'request');
   if (checked.kind === 'valid') return checked.value;
   throw new Fault(ERROR_CODE.invalidRequest, checked.problem);
-}
-
-/** The fastest codec for values of this schema. */
-export function codecOf(schema: z.ZodType): Codec {
-  const entry = use(schema);
-  if (entry.uses < COMPILED_AFTER_USES) return ANY_VALUE;
-  entry.codec ??= compileCodec(schema);
-  return entry.codec;
 }
 
 function fastest<Schema extends z.ZodType>(schema: Schema): Schema {
@@ -42,7 +31,7 @@ function fastest<Schema extends z.ZodType>(schema: Schema): Schema {
 function use(schema: z.ZodType): Usage {
   let entry = usage.get(schema);
   if (entry === undefined) {
-    entry = { uses: 0, compiled: undefined, codec: undefined };
+    entry = { uses: 0, compiled: undefined };
     usage.set(schema, entry);
   }
   if (entry.uses < COMPILED_AFTER_USES) entry.uses += 1;
