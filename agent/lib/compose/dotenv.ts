@@ -1,12 +1,13 @@
-/** `.env` and `env_file`, in Compose's dialect. An error names the line but not its text, which may be a password. */
+/** Environment files, such as `.env`, and what Compose makes of them. An error names the line but not its text, which may be a password. */
 import { ENCODING_ADVICE, UNDECODABLE } from '#core/node/text-encoding.ts';
+import type { Position } from '#core/node/user-files/problem.ts';
 import { type Field, FieldError, type Findings, textOf } from './field.ts';
 import { type Lookup, substitute } from './interpolation.ts';
 
 const BLANK = /\s+|#[^\n]*/y;
-const NAME = /(?:export[^\S\n]+)?([\p{L}\p{N}_.[\]-]+)[^\S\n]*(?:([=:])[^\S\n]*|(?=\n|$))/uy;
-const QUOTED = /"((?:[^"\\]|\\[^])*)"|'((?:[^'\\]|\\[^])*)'/y;
-const UNQUOTED = /(?!["'])[^\n]*/y;
+const NAME = /(?:export[^\S\n]+)?([\p{L}\p{N}_.[\]-]+)[^\S\n]*(?:([=:])|(?=\n|$))/uy;
+const QUOTED = /[^\S\n]*(?:"((?:[^"\\]|\\[^])*)"|'((?:[^'\\]|\\[^])*)')/y;
+const REST_OF_LINE = /[^\n]*/y;
 const ESCAPES: Readonly<Record<string, string>> = {
   a: '\x07',
   b: '\b',
@@ -20,9 +21,58 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '\\': '\\',
 };
 
+/** One variable of an environment file, as it was typed. */
+export interface DotenvEntry {
+  readonly at: Position;
+  readonly name: string;
+  readonly quote: 'none' | 'single' | 'double';
+  /** The text between the quotes, or else the rest of the line. Undefined for a name that stands alone. */
+  readonly text: string | undefined;
+  /** Whether the entry starts on the line where the quoted value before it ends. */
+  readonly followsQuote: boolean;
+}
+
+/** Splits an environment file into its entries, or throws a `FieldError`. `isRaw` turns off quotes. */
+export function* dotenvEntries(source: string, file: string, isRaw = false): Generator<DotenvEntry> {
+  const whole = source.replace(/\r\n?/g, '\n');
+  let position = 0;
+  let line = 1;
+  let quoteEndLine = 0;
+  const take = (pattern: RegExp): RegExpExecArray | null => {
+    pattern.lastIndex = position;
+    const match = pattern.exec(whole);
+    position += match?.[0].length ?? 0;
+    line += (match?.[0] ?? '').split('\n').length - 1;
+    return match;
+  };
+  while (position < whole.length) {
+    if (take(BLANK) !== null) continue;
+    const at = { file, line, column: 1 };
+    const [, name, separator] = take(NAME) ?? [];
+    if (name === undefined) throw new FieldError(at, 'expected NAME=value, without spaces in the name');
+    const entry = { at, name, followsQuote: line === quoteEndLine };
+    if (separator === undefined) {
+      yield { ...entry, quote: 'none', text: undefined };
+      continue;
+    }
+    const [quoted, double, single] = (isRaw ? null : take(QUOTED)) ?? [];
+    const text = double ?? single ?? take(REST_OF_LINE)?.[0] ?? '';
+    if (quoted !== undefined) {
+      quoteEndLine = line;
+      yield { ...entry, quote: double === undefined ? 'single' : 'double', text };
+    } else if (!isRaw && /^\s*["']/.test(text)) throw new FieldError(at, 'the quotation mark is not closed');
+    else yield { ...entry, quote: 'none', text };
+  }
+}
+
+/** Returns the value that stands between single quotes. */
+export function singleQuotedValue(text: string): string {
+  return text.replace(/\\[^]/g, (escape) => (escape === "\\'" ? "'" : escape));
+}
+
 /**
- * Parses an environment file, and adds its variables to `variables`. When a value refers to a variable, `outer` takes
- * precedence over the file. `isRaw` turns off quotes and substitution.
+ * Adds the variables of an environment file to `variables`, as Compose reads them. When a value refers to a variable,
+ * `outer` takes precedence over the file. `isRaw` turns off quotes and substitution.
  */
 export function readDotenv(
   source: string,
@@ -32,32 +82,20 @@ export function readDotenv(
   findings: Findings,
   isRaw = false,
 ): void {
-  const text = source.replace(/\r\n?/g, '\n');
   const lookup: Lookup = (name) => outer(name) ?? (variables.has(name) ? textOf(variables.get(name)) : undefined);
-  let position = 0;
-  let line = 1;
-  const take = (pattern: RegExp): RegExpExecArray | null => {
-    pattern.lastIndex = position;
-    const match = pattern.exec(text);
-    position += match?.[0].length ?? 0;
-    line += (match?.[0] ?? '').split('\n').length - 1;
-    return match;
+  const valueOf = ({ at, name, quote, text }: DotenvEntry): string | undefined => {
+    if (text === undefined) return outer(name);
+    if (isRaw) return text;
+    if (quote === 'single') return singleQuotedValue(text);
+    const template =
+      quote === 'double'
+        ? text.replace(/\\(0[0-3][0-7]{2}|[^])/g, unescape)
+        : (text.trimStart().split(' #')[0] ?? '').trimEnd();
+    return substitute(template, lookup, at, findings);
   };
-  while (position < text.length) {
-    if (take(BLANK) !== null) continue;
-    const at = { file, line, column: 1 };
-    const [head = '', name, separator] = take(NAME) ?? [];
-    if (name === undefined) throw new FieldError(at, 'expected NAME=value, without spaces in the name');
-    const valueOf = (): string => {
-      if (isRaw) return head.slice(head.indexOf('=') + 1) + (take(/[^\n]*/y)?.[0] ?? '');
-      const [, double, single] = take(QUOTED) ?? [];
-      if (single !== undefined) return single.replace(/\\[^]/g, (escape) => (escape === "\\'" ? "'" : escape));
-      const template =
-        double?.replace(/\\(0[0-3][0-7]{2}|[^])/g, unescape) ?? take(UNQUOTED)?.[0].split(' #')[0]?.trimEnd();
-      if (template === undefined) throw new FieldError(at, 'the quotation mark is not closed');
-      return substitute(template, lookup, at, findings);
-    };
-    const value = separator === undefined ? outer(name) : valueOf();
+  for (const entry of dotenvEntries(source, file, isRaw)) {
+    const { at, name } = entry;
+    const value = valueOf(entry);
     if (value?.includes(UNDECODABLE) === true) throw new FieldError(at, ENCODING_ADVICE);
     if (value !== undefined) variables.set(name, { value, at, isPrivate: true });
   }

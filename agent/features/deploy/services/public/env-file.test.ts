@@ -14,14 +14,19 @@ test.each([
   expect(parseEnvFile(text)).toEqual({ kind: 'value', value: { A: value } });
 });
 
-test.each(['hunter2', 'A="hunter2', 'A="a" hunter2', 'MY-KEY=hunter2', 'A=“hunter2”'])(
-  '%j is refused by line, without its value',
-  (line) => {
-    const { problem } = parseEnvFile(`OK=1\n${line}\n`);
-    expect(problem).toMatch(/^line 2: /);
-    expect(problem).not.toContain('hunter2');
-  },
-);
+test.each([
+  'hunter2',
+  'A="hunter2',
+  'A="a" hunter2',
+  'MY-KEY=hunter2',
+  'A=“hunter2”',
+  'A="a"B=hunter2',
+  'A=hunter2\ufffd',
+])('%j is refused by line, without its value', (line) => {
+  const { problem } = parseEnvFile(`OK=1\n${line}\n`);
+  expect(problem).toMatch(/^line 2: /);
+  expect(problem).not.toContain('hunter2');
+});
 
 test('any value survives double quotes, and no text throws', () => {
   const text = fc.string({ unit: fc.constantFrom(...'aZ_=: \t\n\r#"\'\\$é'.split('')) });

@@ -1,52 +1,42 @@
-/** Environment files, in the dotenv format that Docker Compose reads. */
+/** The environment files of a service. They have the syntax of Compose's, but `$` is literal. */
+import { type DotenvEntry, dotenvEntries, singleQuotedValue } from '#agent/lib/compose/dotenv.ts';
+import { FieldError } from '#agent/lib/compose/field.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
+import { ENCODING_ADVICE, UNDECODABLE } from '#core/node/text-encoding.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 import { refused } from './errors.ts';
 
 const FILE_BYTES_MAX = 64 * 1024;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', '"': '"', '\\': '\\', $: '$' };
-const BLANK = /[^\S\n]*(?:#[^\n]*)?(?:\n|$)/y;
-const NAME = /[^\S\n]*(?:export[^\S\n]+)?([A-Za-z_]\w*)[^\S\n]*(?:=|:(?=\s))/y;
-const QUOTED = /[^\S\n]*(?:"((?:[^"\\]|\\[^])*)"|'((?:[^'\\]|\\[^])*)')/y;
-const UNQUOTED = /[^\n]*/y;
 
 /**
  * Parses an environment file. A later line overrides an earlier line, and `$` is literal. An error names the line but
  * not its text, which may be a password.
  */
 export function parseEnvFile(source: string): Parsed<Record<string, string>> {
-  const text = source.replace(/^\uFEFF/, '').replace(/\r\n?/g, '\n');
-  const variables = new Map<string, string>();
-  let at = 0;
-  const take = (pattern: RegExp): RegExpExecArray | null => {
-    pattern.lastIndex = at;
-    const match = pattern.exec(text);
-    at += match?.[0].length ?? 0;
-    return match;
-  };
-  while (at < text.length) {
-    if (take(BLANK) !== null) continue;
-    const start = at;
-    const refuse = (why: string): Parsed<never> =>
-      problem(`line ${String(text.slice(0, start).split('\n').length)}: ${why}`);
-    const name = take(NAME)?.[1];
-    if (name === undefined) return refuse('expected NAME=value, with only letters, digits and _ in the name');
-    const quoted = take(QUOTED);
-    if (quoted === null) {
-      const value = (take(UNQUOTED)?.[0] ?? '').replace(/\s#.*/s, '').trim();
-      if (/^["']/.test(value)) return refuse(`the quote in the value of ${name} is not closed`);
-      if (/^[“”„‘’].*[“”‘’]$/.test(value)) return refuse(`the value of ${name} is in typographic quotes; use " or '`);
-      variables.set(name, value);
-    } else {
-      if (take(BLANK) === null) return refuse(`text follows the closing quote in the value of ${name}`);
-      variables.set(
-        name,
-        quoted[1]?.replace(/\\([^])/g, (whole, letter: string) => ESCAPES[letter] ?? whole) ??
-          (quoted[2] ?? '').replaceAll("\\'", "'"),
-      );
-    }
+  try {
+    return parsed(Object.fromEntries(Array.from(dotenvEntries(source, ''), (entry) => [entry.name, valueOf(entry)])));
+  } catch (error) {
+    if (!(error instanceof FieldError)) throw error;
+    return problem(`line ${String(error.at.line)}: ${error.message}`);
   }
-  return parsed(Object.fromEntries(variables));
+}
+
+function valueOf({ at, name, quote, text, followsQuote }: DotenvEntry): string {
+  if (followsQuote) throw new FieldError(at, 'text follows a closing quote');
+  if (text === undefined || !/^[A-Za-z_]\w*$/.test(name))
+    throw new FieldError(at, 'expected NAME=value, with only letters, digits and _ in the name');
+  const value = unquoted(quote, text);
+  if (value.includes(UNDECODABLE)) throw new FieldError(at, ENCODING_ADVICE);
+  if (quote === 'none' && /^[“”„‘’].*[“”‘’]$/.test(value))
+    throw new FieldError(at, `the value of ${name} is in typographic quotes; use " or '`);
+  return value;
+}
+
+function unquoted(quote: DotenvEntry['quote'], text: string): string {
+  if (quote === 'single') return singleQuotedValue(text);
+  if (quote === 'double') return text.replace(/\\([^])/g, (whole, letter: string) => ESCAPES[letter] ?? whole);
+  return text.replace(/\s#.*/s, '').trim();
 }
 
 /** Reads the variables of environment files. Later files override earlier files. */
