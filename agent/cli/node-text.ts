@@ -2,7 +2,7 @@
 import { COLONIZE, colonizes } from '#agent/platform/peers/colonize-skill.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
-import type { Palette } from '#core/terminal/palette.ts';
+import type { Palette } from '#core/node/command-line/palette.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { Millis } from '#core/time/time.ts';

@@ -1,4 +1,5 @@
 /** Byte string helpers: joining, comparing, big-endian numbers and text encodings. They use `Uint8Array`, so that pure code needs no `Buffer`. */
+import { base32nopad, base64urlnopad, type BytesCoder, hex as hexCoder } from '@scure/base';
 
 // Every JavaScript engine has these two classes, but the ECMAScript type library does not declare them (see
 // tsconfig.pure.json).
@@ -80,55 +81,19 @@ export function u64(value: number): Uint8Array {
   return out;
 }
 
-const HEX: readonly string[] = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
-
 /** Encodes bytes as lower-case hexadecimal. */
 export function hex(bytes: Uint8Array): string {
-  let out = '';
-  for (let index = 0; index < bytes.length; index += 1) out += HEX[bytes[index] ?? 0] ?? '';
-  return out;
+  return hexCoder.encode(bytes);
 }
 
 /** Decodes hexadecimal text. Returns `undefined` if the text is not hexadecimal. */
 export function fromHex(text: string): Uint8Array | undefined {
-  if (text.length % 2 !== 0 || !/^[0-9a-fA-F]*$/.test(text)) return undefined;
-  const out = new Uint8Array(text.length / 2);
-  for (let index = 0; index < out.length; index += 1)
-    out[index] = Number.parseInt(text.slice(index * 2, index * 2 + 2), 16);
-  return out;
+  return decoded(hexCoder, text);
 }
-
-const BASE32 = 'abcdefghijklmnopqrstuvwxyz234567';
-/** The two base32 digits for each 10-bit value. Identities are encoded often, so each lookup encodes ten bits. */
-const BASE32_PAIRS: readonly string[] = Array.from(
-  { length: 1_024 },
-  (_, value) => BASE32.charAt(value >> 5) + BASE32.charAt(value & 31),
-);
-/** The value of each base32 digit, indexed by its character code; -1 for other characters. */
-const BASE32_VALUES: readonly number[] = Array.from({ length: 128 }, (_, code) =>
-  BASE32.indexOf(String.fromCharCode(code)),
-);
 
 /** Encodes bytes as RFC 4648 base32, in lower case and without padding. */
 export function base32(bytes: Uint8Array): string {
-  let out = '';
-  let bits = 0;
-  let value = 0;
-  for (let index = 0; index < bytes.length; index += 1) {
-    value = (value << 8) | (bytes[index] ?? 0);
-    bits += 8;
-    if (bits >= 10) {
-      bits -= 10;
-      out += BASE32_PAIRS[(value >> bits) & 1_023] ?? '';
-    }
-    value &= (1 << bits) - 1;
-  }
-  if (bits >= 5) {
-    bits -= 5;
-    out += BASE32.charAt((value >> bits) & 31);
-  }
-  if (bits > 0) out += BASE32.charAt((value << (5 - bits)) & 31);
-  return out;
+  return base32nopad.encode(bytes).toLowerCase();
 }
 
 /**
@@ -136,60 +101,24 @@ export function base32(bytes: Uint8Array): string {
  * are invalid.
  */
 export function fromBase32(text: string): Uint8Array | undefined {
-  const out = new Uint8Array(Math.floor((text.length * 5) / 8));
-  let bits = 0;
-  let value = 0;
-  let offset = 0;
-  const digits = text.toLowerCase();
-  for (let index = 0; index < digits.length; index += 1) {
-    const digit = BASE32_VALUES[digits.charCodeAt(index)] ?? -1;
-    if (digit < 0) return undefined;
-    value = (value << 5) | digit;
-    bits += 5;
-    if (bits >= 8) {
-      bits -= 8;
-      out[offset] = (value >> bits) & 255;
-      offset += 1;
-    }
-    value &= (1 << bits) - 1;
-  }
-  return value === 0 && bits < 5 ? out : undefined;
+  // Some other letters, such as ß, become ASCII letters in upper case.
+  return /^\w*$/.test(text) ? decoded(base32nopad, text.toUpperCase()) : undefined;
 }
-
-const BASE64URL = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
 
 /** Encodes bytes as RFC 4648 base64url without padding. */
 export function base64url(bytes: Uint8Array): string {
-  let out = '';
-  for (let index = 0; index < bytes.length; index += 3) {
-    const a = bytes[index] ?? 0;
-    const b = bytes[index + 1];
-    const c = bytes[index + 2];
-    out += BASE64URL.charAt(a >> 2) + BASE64URL.charAt(((a & 3) << 4) | ((b ?? 0) >> 4));
-    if (b !== undefined) out += BASE64URL.charAt(((b & 15) << 2) | ((c ?? 0) >> 6));
-    if (c !== undefined) out += BASE64URL.charAt(c & 63);
-  }
-  return out;
+  return base64urlnopad.encode(bytes);
 }
 
 /** Decodes unpadded base64url. Returns `undefined` if a character, the length or the leftover bits are invalid. */
 export function fromBase64url(text: string): Uint8Array | undefined {
-  if (text.length % 4 === 1) return undefined;
-  const out = new Uint8Array(Math.floor((text.length * 3) / 4));
-  let bits = 0;
-  let value = 0;
-  let offset = 0;
-  for (const character of text) {
-    const digit = BASE64URL.indexOf(character);
-    if (digit < 0) return undefined;
-    value = (value << 6) | digit;
-    bits += 6;
-    if (bits >= 8) {
-      bits -= 8;
-      out[offset] = (value >> bits) & 255;
-      offset += 1;
-    }
-    value &= (1 << bits) - 1;
+  return decoded(base64urlnopad, text);
+}
+
+function decoded(coder: BytesCoder, text: string): Uint8Array | undefined {
+  try {
+    return coder.decode(text);
+  } catch {
+    return undefined;
   }
-  return value === 0 ? out : undefined;
 }

@@ -6,6 +6,7 @@ import { textOf } from '#core/bytes/bytes.ts';
 
 const UINT32 = 0x1_0000_0000;
 const HIGH_WORD_MAX = 0x20_0000;
+
 /** A text and its UTF-8 bytes. */
 export interface KnownText {
   readonly text: string;

@@ -2,6 +2,8 @@
  * Parses host names, addresses and ports as people type them. Resolves no names, and accepts nothing that a shell or a
  * terminal could misread.
  */
+import ipaddr from 'ipaddr.js';
+import { compareBytes } from '#core/bytes/bytes.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 
 /** A host and port to connect to. `port` is undefined if none was given. */
@@ -26,9 +28,30 @@ export function isHostName(text: string): boolean {
   );
 }
 
-/** Whether a text looks like an IPv6 address, with or without a zone. */
+/** Whether a text is an IPv6 address, with or without a zone. */
 export function isIpv6(text: string): boolean {
-  return /^[0-9a-fA-F:]*:[0-9a-fA-F:]*(?:\d+\.\d+\.\d+\.\d+)?(?:%[A-Za-z0-9._-]+)?$/.test(text) && text.length >= 2;
+  return ipaddr.IPv6.isValid(text.replace(/%[\w.-]+$/, ''));
+}
+
+/** Whether `address` is an IPv4 address within `cidr`, such as `192.168.1.20/24`. */
+export function isInSubnet(address: string, cidr: string): boolean {
+  const isComparable = ipaddr.IPv4.isValidFourPartDecimal(address) && ipaddr.IPv4.isValidCIDR(cidr);
+  return isComparable && ipaddr.IPv4.parse(address).match(ipaddr.IPv4.parseCIDR(cidr));
+}
+
+/** Whether `address` is the network or broadcast address of `cidr`, which no host can use. A /31 or /32 has neither. */
+export function isSubnetEdge(address: string, cidr: string): boolean {
+  if (!ipaddr.IPv4.isValidCIDR(cidr)) return false;
+  const [, prefix] = ipaddr.IPv4.parseCIDR(cidr);
+  const edges = [ipaddr.IPv4.networkAddressFromCIDR(cidr), ipaddr.IPv4.broadcastAddressFromCIDR(cidr)];
+  return prefix < 31 && edges.some((edge) => edge.toString() === address);
+}
+
+/** Orders IP addresses by their bytes. Other text comes first. */
+export function compareAddresses(a: string, b: string): number {
+  const bytesOf = (text: string): Uint8Array =>
+    Uint8Array.from(ipaddr.isValid(text) ? ipaddr.parse(text).toByteArray() : []);
+  return compareBytes(bytesOf(a), bytesOf(b));
 }
 
 /** Parses a host with an optional port, such as `pi.local`, `10.0.0.5:7411`, `[fe80::1%eth0]:7411` or `fe80::1`. */

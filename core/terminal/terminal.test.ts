@@ -1,22 +1,21 @@
 import { describe, expect, it } from 'vitest';
 import { formatHostPort, parseHostPort, parsePort } from '#core/terminal/address.ts';
 import { formatDuration, formatRelative, parseDuration } from '#core/terminal/duration.ts';
-import { createPalette } from '#core/terminal/palette.ts';
 import { formatBytes, parseBytes } from '#core/terminal/size.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 
 describe('a table', () => {
   it('aligns by visible width, not by code units', () => {
-    const paint = createPalette(true);
+    const green = '\u001b[32mok\u001b[39m';
     const lines = renderTable(
       [{ heading: 'NAME' }, { heading: 'N', align: 'right' }],
       [
         ['日本', '7'],
-        [paint.good('ok'), '12'],
+        [green, '12'],
       ],
     );
-    expect(lines).toEqual(['NAME   N', '日本   7', `${paint.good('ok')}    12`]);
+    expect(lines).toEqual(['NAME   N', '日本   7', `${green}    12`]);
   });
 
   it('makes control characters from the network visible instead of obeying them', () => {

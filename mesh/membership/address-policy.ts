@@ -3,6 +3,7 @@
  * and loopback literals. A spoofed announcement therefore cannot make a mesh send traffic to a host on the internet.
  * Addresses that a person typed are not restricted.
  */
+import ipaddr from 'ipaddr.js';
 
 /** A host and port that can be dialled. */
 export interface Address {
@@ -35,102 +36,79 @@ function withPort(host: string, port: string | undefined, portDefault: number): 
   return value >= 1 && value <= 65_535 ? { host, port: value } : undefined;
 }
 
+type Ip = ipaddr.IPv4 | ipaddr.IPv6;
+
+/** The ranges that are not routed on the internet. Tailscale, NetBird and Nebula use that of carrier-grade NAT. */
+const LOCAL_RANGES: readonly string[] = ['private', 'loopback', 'linkLocal', 'uniqueLocal', 'carrierGradeNat'];
+const YGGDRASIL = ipaddr.parseCIDR('200::/7');
+
 /**
  * Whether the host is an IP literal that is not routed on the internet. Only such hosts may be dialled after
  * unauthenticated discovery.
  */
 export function isLocalAddress(host: string): boolean {
-  const four = ipv4(host);
-  if (four !== undefined) return isLocalIpv4(four);
-  const text = host.toLowerCase().split('%')[0] ?? '';
-  if (!/^[0-9a-f:.]+$/.test(text) || !text.includes(':')) return false;
-  if (text.startsWith('::ffff:')) {
-    const mapped = ipv4(text.slice(7));
-    return mapped !== undefined && isLocalIpv4(mapped);
-  }
-  if (text === '::1') return true;
-  const first = Number.parseInt(text.split(':')[0] ?? '', 16);
-  return (first & 0xfe00) === 0xfc00 || (first & 0xffc0) === 0xfe80;
+  return LOCAL_RANGES.includes(ipOf(host)?.range() ?? '');
 }
 
-/** Whether an address that a member reports may be dialled. A LAN or VPN can also use a public range, and Yggdrasil uses 200::/7. */
+/** Whether an address that a member reports may be dialled. A LAN or VPN can also use a public range. */
 export function isDialable(host: string, own: readonly Address[]): boolean {
-  return isLocalAddress(host) || /^[23][\da-f]{2}:/.test(literal(host) ?? '') || isOnLink(host, own);
+  const ip = ipOf(host);
+  const isYggdrasil = ip?.kind() === 'ipv6' && ip.match(YGGDRASIL);
+  return isYggdrasil || isLocalAddress(host) || isOnLink(host, own);
 }
 
 /** Whether a host is an address in one of this node's own subnets. */
 export function isOnLink(host: string, own: readonly Address[]): boolean {
-  const text = literal(host);
-  return text !== undefined && own.some((address) => linkOf(address.host) === linkOf(text));
+  const ip = ipOf(host);
+  return ip !== undefined && own.some((address) => shareLink(ip, ipOf(address.host)));
 }
 
 /** Whether a connection from or to this address crosses the internet. */
 export function isPublic(host: string, own: readonly Address[]): boolean {
-  return literal(host) !== undefined && !isDialable(host, own);
+  return !isHostName(host) && !isDialable(host, own);
 }
 
 /** Whether the host is in 100.64.0.0/10, the range of carrier-grade NAT. Some VPNs use it too. */
 export function isCarrierGradeNat(host: string): boolean {
-  return ipv4(host)?.[0] === 100 && isLocalAddress(host);
+  return ipOf(host)?.range() === 'carrierGradeNat';
 }
 
 /** Whether the host is a name, which has to be resolved before it can be dialled. */
 export function isHostName(host: string): boolean {
-  return literal(host) === undefined;
-}
-
-function ipv4(host: string): readonly number[] | undefined {
-  const match = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/.exec(host);
-  if (match === null) return undefined;
-  const parts = match.slice(1).map(Number);
-  return parts.every((part) => part <= 255) ? parts : undefined;
-}
-
-function isLocalIpv4(parts: readonly number[]): boolean {
-  const [a = 0, b = 0] = parts;
-  // Tailscale, NetBird and Nebula use 100.64.0.0/10.
-  if (a === 100) return b >= 64 && b <= 127;
-  return (
-    a === 10 || a === 127 || (a === 172 && b >= 16 && b <= 31) || (a === 192 && b === 168) || (a === 169 && b === 254)
-  );
+  return ipOf(host) === undefined;
 }
 
 /**
- * Whether the connection is relayed: within one subnet there is no NAT, so the peer must see this node at its own address. Undefined for host names and
- * for addresses in different subnets.
+ * Whether the connection is relayed: within one subnet there is no NAT, so the peer must see this node at its own
+ * address. Undefined for host names and for addresses in different subnets.
  */
 export function isRelayed(seenAt: string, local: string): boolean | undefined {
-  const seen = literal(seenAt);
-  const own = literal(local);
-  if (seen === undefined || own === undefined || isLoopback(seen) || isLoopback(own)) return undefined;
-  if (seen === own) return false;
-  return linkOf(seen) === linkOf(own) ? true : undefined;
-}
-
-/**
- * Normalizes an IP literal: lower case, no zone, and IPv4-mapped addresses as IPv4. Returns undefined for a host name.
- */
-function literal(host: string): string | undefined {
-  const text = (host.split('%')[0] ?? '').toLowerCase().replace(/^::ffff:(?=\d+\.)/, '');
-  return ipv4(text) !== undefined || /^[0-9a-f:]*:[0-9a-f:]+$/.test(text) ? text : undefined;
-}
-
-function isLoopback(text: string): boolean {
-  return text === '::1' || text.startsWith('127.');
-}
-
-/** The assumed subnet of an address: its /24 or /64. */
-function linkOf(text: string): string {
-  return text.includes(':') ? sourceKey(text) : text.split('.').slice(0, 3).join('.');
+  const seen = ipOf(seenAt);
+  const own = ipOf(local);
+  if (seen === undefined || own === undefined) return undefined;
+  if (seen.range() === 'loopback' || own.range() === 'loopback') return undefined;
+  if (seen.toString() === own.toString()) return false;
+  return shareLink(seen, own) ? true : undefined;
 }
 
 /** Returns the key by which connection limits count a source: its IPv4 address, or the /64 of its IPv6 address. */
 export function sourceKey(host: string): string {
-  const plain = host.startsWith('::ffff:') ? host.slice(7) : host;
-  if (!plain.includes(':')) return plain;
-  const [head = '', tail = ''] = (plain.split('%')[0] ?? '').split('::');
-  const left = head === '' ? [] : head.split(':');
-  const right = tail === '' ? [] : tail.split(':');
-  const missing = plain.includes('::') ? Math.max(0, 8 - left.length - right.length) : 0;
-  return [...left, ...Array.from({ length: missing }, () => '0'), ...right].slice(0, 4).join(':');
+  const ip = ipOf(host);
+  if (ip?.kind() !== 'ipv6') return ip?.toString() ?? host;
+  return ip.toNormalizedString().split(':').slice(0, 4).join(':');
+}
+
+/**
+ * Parses an IP literal without its zone, and an IPv4-mapped address as IPv4. Returns undefined for a host name, and for
+ * forms such as `010.0.0.1` or `10.1`, which resolvers read differently.
+ */
+function ipOf(host: string): Ip | undefined {
+  const [text = ''] = host.split('%');
+  const isLiteral = text.includes(':') ? ipaddr.IPv6.isValid(text) : ipaddr.IPv4.isValidFourPartDecimal(text);
+  return isLiteral ? ipaddr.process(text) : undefined;
+}
+
+/** Whether two addresses are in the same assumed subnet, which is a /24 or a /64. */
+function shareLink(ip: Ip, other: Ip | undefined): boolean {
+  return ip.kind() === other?.kind() && ip.match(other, ip.kind() === 'ipv4' ? 24 : 64);
 }

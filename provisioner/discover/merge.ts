@@ -2,6 +2,7 @@
  * Merges a scan's sightings into one row per machine. Addresses are grouped by MAC address or agent fingerprint, never by host name: four boards may all be
  * called "raspberrypi".
  */
+import { compareAddresses } from '#core/terminal/address.ts';
 import { osOfBanner } from './banner.ts';
 import { makerOf } from './maker.ts';
 import type { AgentProperties } from './mdns/txt.ts';
@@ -91,12 +92,12 @@ export class SightingMerge {
         (host.agent === null || host.agent.fingerprint === '' ? host.address : `agent ${host.agent.fingerprint}`);
       groups.set(key, [...(groups.get(key) ?? []), host]);
     }
-    return [...groups.values()].map((group) => this.#row(group)).sort((a, b) => order(a.address) - order(b.address));
+    return [...groups.values()].map((group) => this.#row(group)).sort((a, b) => compareAddresses(a.address, b.address));
   }
 
   #row(group: readonly Known[]): HostRow {
     const sorted = [...group].sort(
-      (a, b) => Number(b.banner !== null) - Number(a.banner !== null) || order(a.address) - order(b.address),
+      (a, b) => Number(b.banner !== null) - Number(a.banner !== null) || compareAddresses(a.address, b.address),
     );
     const first = <Value>(pick: (host: Known) => Value | null): Value | null =>
       sorted.map(pick).find((value) => value !== null) ?? null;
@@ -194,8 +195,4 @@ function update(host: Known, sighting: Sighting): void {
 function shortName(name: string | null): string | null {
   const short = name?.replace(/\.$/, '').replace(/\.local$/i, '');
   return short !== undefined && /^[A-Za-z0-9_](?:[A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/.test(short) ? short : null;
-}
-
-function order(address: string): number {
-  return address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
 }

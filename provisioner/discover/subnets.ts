@@ -1,5 +1,6 @@
 /** The subnets that a scan may sweep: directly attached private networks of limited size. Pure. */
-import { ipv4Number, type InterfaceVerdict } from '#provisioner/network/interfaces.ts';
+import ipaddr from 'ipaddr.js';
+import type { InterfaceVerdict } from '#provisioner/network/interfaces.ts';
 
 /**
  * The shortest network prefix that is swept. A /22 has 1,022 hosts; larger networks are scanned only by mDNS and the
@@ -23,30 +24,28 @@ export function subnetsOf(verdicts: readonly InterfaceVerdict[]): {
   const skipped: string[] = [];
   for (const verdict of verdicts.filter((each) => each.used))
     for (const { address, prefix } of verdict.ipv4) {
-      const own = ipv4Number(address);
-      if (own === undefined) continue;
-      const span = 2 ** (32 - prefix);
-      const base = Math.floor(own / span) * span;
-      const text = `${dotted(base)}/${prefix}`;
-      if (!isPrivate(own)) skipped.push(`${text} on ${verdict.name} is not a private network`);
+      if (!ipaddr.IPv4.isValidFourPartDecimal(address)) continue;
+      const base = ipaddr.IPv4.networkAddressFromCIDR(`${address}/${prefix}`);
+      const text = `${base.toString()}/${prefix}`;
+      const isPrivate = ['private', 'linkLocal'].includes(ipaddr.IPv4.parse(address).range());
+      if (!isPrivate) skipped.push(`${text} on ${verdict.name} is not a private network`);
       else if (prefix < prefixMin) skipped.push(`${text} on ${verdict.name} is larger than /${prefixMin}`);
       else if (prefix < 31 && !subnets.some((known) => known.text === text))
         subnets.push({
           interface: verdict.name,
           text,
-          hosts: Array.from({ length: span - 2 }, (_, index) => dotted(base + 1 + index)).filter(
-            (host) => host !== address,
-          ),
+          hosts: hostsOf(base, prefix).filter((host) => host !== address),
         });
     }
   return { subnets, skipped };
 }
 
-/** Whether an IPv4 address, given as a number, is private (RFC 1918) or link-local. */
-export function isPrivate(address: number): boolean {
-  const inside = (base: string, prefix: number): boolean =>
-    Math.floor(address / 2 ** (32 - prefix)) === Math.floor((ipv4Number(base) ?? 0) / 2 ** (32 - prefix));
-  return inside('10.0.0.0', 8) || inside('172.16.0.0', 12) || inside('192.168.0.0', 16) || inside('169.254.0.0', 16);
+/** Lists a subnet of at most 65,536 addresses, without its network and broadcast address. */
+function hostsOf({ octets: [a, b, c = 0, d = 0] }: ipaddr.IPv4, prefix: number): readonly string[] {
+  return Array.from({ length: 2 ** (32 - prefix) - 2 }, (_, index) => {
+    const host = d + index + 1;
+    return [a, b, c + (host >> 8), host & 255].join('.');
+  });
 }
 
 export function reverseName(address: string): string {
@@ -57,8 +56,4 @@ export function reverseName(address: string): string {
 export function addressOfReverse(name: string): string | null {
   const match = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.in-addr\.arpa\.?$/i.exec(name);
   return match === null ? null : `${match[4] ?? ''}.${match[3] ?? ''}.${match[2] ?? ''}.${match[1] ?? ''}`;
-}
-
-function dotted(value: number): string {
-  return [24, 16, 8, 0].map((shift) => Math.floor(value / 2 ** shift) % 256).join('.');
 }

@@ -3,6 +3,7 @@
  * interface-facts.ts, so that every case is a row in the test's table. It never decides by name where a fact is
  * available.
  */
+import { isInSubnet } from '#core/terminal/address.ts';
 import { unreachable } from '#core/errors/assert.ts';
 
 /** An IPv4 address of an interface with the length of its network prefix. */
@@ -138,18 +139,5 @@ function portsText(fact: InterfaceFacts): string {
 
 /** Whether an IPv4 address lies in one of the interface's networks. */
 export function isOnInterface(address: string, addresses: readonly InterfaceAddress[]): boolean {
-  const value = ipv4Number(address);
-  if (value === undefined) return false;
-  return addresses.some(({ address: own, prefix }) => {
-    const ownValue = ipv4Number(own);
-    const span = 2 ** (32 - prefix);
-    return ownValue !== undefined && Math.floor(ownValue / span) === Math.floor(value / span);
-  });
-}
-
-/** The 32-bit number of a dotted quad. */
-export function ipv4Number(address: string): number | undefined {
-  const parts = address.split('.');
-  if (parts.length !== 4 || !parts.every((part) => /^\d{1,3}$/.test(part) && Number(part) <= 255)) return undefined;
-  return parts.reduce((sum, part) => sum * 256 + Number(part), 0);
+  return addresses.some(({ address: own, prefix }) => isInSubnet(address, `${own}/${prefix}`));
 }

@@ -4,7 +4,7 @@
  */
 import { PODMAN_PACKAGES } from '#core/node/install-podman.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { quoteArgv } from '#provisioner/ssh/quoting.ts';
+import { quoteArgv } from '#core/terminal/quoting.ts';
 import { executablePath, manifestPath, stagingPrefix } from '#provisioner/target/paths.ts';
 import { archiveOf, type Step } from './step.ts';
 import { classScript, HOST_SETTINGS } from './host-settings.ts';

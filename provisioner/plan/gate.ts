@@ -3,6 +3,7 @@
  * starts, and restores the previous executable after too many or when the new agent has marked itself bad. Before that, it runs `agent place` to install a
  * release that the mesh approved, which the running agent lacks the rights to do. It tolerates a power cut between any two commands.
  */
+import { quoteWord } from '#core/terminal/quoting.ts';
 import { dirname, join } from 'node:path/posix';
 import { stateDir } from '#provisioner/target/paths.ts';
 
@@ -32,9 +33,9 @@ export function previousPath(executable: string): string {
 /** Returns the shell script that runs before each start of the agent, as one line. */
 export function gateScript(executable: string, stateDirectory = stateDir): string {
   const [trial, returned, push] = [TRIAL_NAME, RETURNED_NAME, PUSH_NAME].map((name) =>
-    word(join(stateDirectory, name)),
+    quoteWord(join(stateDirectory, name)),
   );
-  const [current, previous] = [executable, previousPath(executable)].map(word);
+  const [current, previous] = [executable, previousPath(executable)].map(quoteWord);
   return [
     `[ ! -f ${push} ] || [ -f ${trial} ] || ${current} agent place`,
     `[ -f ${trial} ] || exit 0`,
@@ -43,8 +44,4 @@ export function gateScript(executable: string, stateDirectory = stateDir): strin
     `mv -f ${trial} ${returned}`,
     'sync',
   ].join('; ');
-}
-
-function word(path: string): string {
-  return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", String.raw`'\''`)}'`;
 }

@@ -1,7 +1,7 @@
 /**
  * Renders the table of a scan. Names come from untrusted machines, so their control characters are made visible. Pure.
  */
-import type { Palette } from '#core/terminal/palette.ts';
+import type { Palette } from '#core/node/command-line/palette.ts';
 import { pad, printable, renderTable } from '#core/terminal/table.ts';
 import type { HostRow, Standing } from '#provisioner/discover/sighting.ts';
 

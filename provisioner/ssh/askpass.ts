@@ -11,7 +11,7 @@ import { createInterface } from 'node:readline';
 import { isSea } from 'node:sea';
 import { localSystem } from '#provisioner/os/local-system.ts';
 import { commandFor, packageFolder } from '#core/node/npm-package.ts';
-import { quoteArgv } from './quoting.ts';
+import { quoteArgv } from '#core/terminal/quoting.ts';
 
 const socketVariable = 'ROBONET_ASKPASS_SOCKET';
 const tokenVariable = 'ROBONET_ASKPASS_TOKEN';

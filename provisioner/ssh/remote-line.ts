@@ -4,7 +4,7 @@
  * from that of the login scripts.
  */
 import { assert } from '#core/errors/assert.ts';
-import { quoteArgv } from './quoting.ts';
+import { quoteArgv } from '#core/terminal/quoting.ts';
 
 /**
  * The line that the host prints just before the command starts, to separate login messages from the command's output.

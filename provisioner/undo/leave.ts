@@ -6,7 +6,7 @@ import type { HostEvent } from '#provisioner/fleet/colonize-host.ts';
 import type { Facts } from '#provisioner/inspect/facts.ts';
 import { agentCommand } from '#provisioner/target/paths.ts';
 import { readReply, type Reply } from '#provisioner/sponsor/agent-replies.ts';
-import { quoteWord } from '#provisioner/ssh/quoting.ts';
+import { quoteWord } from '#core/terminal/quoting.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
 import { onlyCopiesFault, PURGE_CHECK, volumeListSchema, volumesFault } from './volumes.ts';
 

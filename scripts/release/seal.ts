@@ -13,7 +13,7 @@ import {
 } from '#agent/features/maintenance/update/public/manifest.ts';
 import { SIGNED_HASH } from '#core/node/minisign.ts';
 import { sha256Of } from '#provisioner/image/publish.ts';
-import { quoteWord } from '#provisioner/ssh/quoting.ts';
+import { quoteWord } from '#core/terminal/quoting.ts';
 import { publicKeyOf, sign } from './signing.ts';
 
 const AGENT = /^robonet-linux-(\w+)\.gz$/;

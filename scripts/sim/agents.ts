@@ -1,7 +1,7 @@
 /** `npm run sim -- --world agents`: whole agents with apps, on simulated machines. */
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { DAY, SECOND } from '#core/time/time.ts';
-import { quoteWord } from '#provisioner/ssh/quoting.ts';
+import { quoteWord } from '#core/terminal/quoting.ts';
 import { count, isWrong, readFlags } from '#scripts/words.ts';
 import type { Job, Outcome, Sizes } from '#test/sim/agents/job.ts';
 import { Simulator } from '#test/sim/agents/launch.ts';

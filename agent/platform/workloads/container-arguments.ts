@@ -1,4 +1,5 @@
 /** Turns a container into arguments of `podman run`. Pure. Values are joined to their options, so that none is read as an option. */
+import { singleQuoted } from '#core/terminal/quoting.ts';
 import { isIPv6 } from 'node:net';
 import { SECOND } from '#core/time/time.ts';
 import { type HealthCheck, type LoadedImage, localImage } from './containers.ts';
@@ -39,8 +40,7 @@ env = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
 
 /** Returns a container's name in Podman. The dot is a safe separator, because a service's name has none. */
 export const podmanName = (service: string, container: string): string => `robonet-${service}.${container}`;
-export const quoted = (words: readonly string[]): string =>
-  words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
+export const quoted = (words: readonly string[]): string => words.map(singleQuoted).join(' ');
 
 export const seconds = (ms: number): string => String(Math.ceil(ms / SECOND));
 

@@ -1,4 +1,5 @@
 /** Runs each service as a transient systemd unit, which does not depend on the agent. */
+import { singleQuoted } from '#core/terminal/quoting.ts';
 import { hash, randomBytes } from 'node:crypto';
 import { chmodSync, existsSync, lstatSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -72,7 +73,7 @@ export class SystemdDriver implements Driver {
     const gate =
       spec.volumes?.fence === undefined ? undefined : await setup.gateCommand(name, grant?.user === undefined);
     const words = [...(gate?.prefix ?? []), ...grantWords(grant), '/bin/sh', '-c', 'exec "$@"', 'sh', ...command];
-    writeFileSync(script, `exec ${words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ')}\n`);
+    writeFileSync(script, `exec ${words.map(singleQuoted).join(' ')}\n`);
     chmodSync(script, 0o644);
     writePasswd(this.#fileOf(name, 'passwd'), join(HOMES, name));
     const unit = this.#confined(spec, this.#fileOf(name, 'env'), [

@@ -1,4 +1,5 @@
 /** Runs a command in a pseudo-terminal. `script` of util-linux owns it, inside the command's own confinement. */
+import { singleQuoted } from '#core/terminal/quoting.ts';
 import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import * as z from 'zod';
@@ -36,7 +37,7 @@ kill $! 2>/dev/null; rm -r "$folder"; exit $code`;
  * `driveTerminal`.
  */
 export function inTerminal(command: readonly string[], { rows, columns }: TerminalSize): readonly string[] {
-  const words = command.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
+  const words = command.map(singleQuoted).join(' ');
   return [
     '/bin/sh',
     '-c',

@@ -4,7 +4,7 @@
  */
 import { once } from 'node:events';
 import { Writable } from 'node:stream';
-import { createPalette, type Palette } from '#core/terminal/palette.ts';
+import { createPalette, type Palette } from './palette.ts';
 import { type Column, renderTable } from '#core/terminal/table.ts';
 
 /** The part of a writable stream that `Output` needs. Both `process.stdout` and a test's collector implement it. */

@@ -1,4 +1,5 @@
 /** `robonet app export`. */
+import { quoteArgv } from '#core/terminal/quoting.ts';
 import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
@@ -53,7 +54,7 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
   const run = (): undefined => {
     inFolder(folder, () => writeFiles(files));
     output.document('app-export', { name, files: names, withheld: view.withheld, command });
-    output.line(printable(`Wrote ${listOf(names)}.`), printable(`To deploy them: ${command.map(shellWord).join(' ')}`));
+    output.line(printable(`Wrote ${listOf(names)}.`), printable(`To deploy them: ${quoteArgv(command)}`));
     if (view.withheld.length > 0)
       output.complain(printable(`Left out, because they are private: ${listOf(view.withheld)}.`));
     for (const [path, file] of files)
@@ -62,8 +63,6 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
   };
   return runLocalChange({ plan: { steps: names.map((path) => `write ${path}`) }, run }, invocation, context);
 }
-
-const shellWord = (word: string): string => (/^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);
 
 const unusable = (text: string): Fault =>
   new Fault(errors.appFilesNotCopied, text, { next: 'Name a new or empty folder that you can write.' });

@@ -11,7 +11,7 @@ import { errors } from './errors.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import { type Descriptor, digestOf, MANIFEST_TYPES, parseDocument, readAll, verified } from './manifests.ts';
 import { DOCKER_HUB, isOnLoopback, type Reference, secretOf } from './reference.ts';
-import { retryAfterMsOf } from './retry-after.ts';
+import { retryAfterMsOf } from '#core/node/retry-after.ts';
 
 const REDIRECTS = [301, 302, 303, 307, 308];
 /** 520 to 524 are Cloudflare's statuses for a server that it cannot reach. */

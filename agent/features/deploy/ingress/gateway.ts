@@ -1,4 +1,5 @@
 /** Makes this node's listeners, names and floating addresses follow the directory. */
+import { isSubnetEdge } from '#core/terminal/address.ts';
 import { isBehind, leavesToRepaired } from './after-repair.ts';
 import { isIP } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
@@ -21,7 +22,7 @@ import { MeshKeys } from './mesh-keys.ts';
 import { MulticastNames } from './multicast-names.ts';
 import type { Lan } from './public/lans.ts';
 import { SETUP_HOST } from './public/page-hosts.ts';
-import { isReserved, Networks } from './networks.ts';
+import { Networks } from './networks.ts';
 import type { Pool } from './pool.ts';
 import {
   chooseNode,
@@ -338,7 +339,7 @@ export class Gateway {
     if (this.#platform.members.self().capabilities?.sleeps === true) return 'it sleeps';
     const lan = this.networks.lans.find((each) => each.contains(address));
     if (lan === undefined) return `${address} is on none of its networks`;
-    return isReserved(address, lan.cidr) ? `${address} is the network or broadcast address of its LAN` : undefined;
+    return isSubnetEdge(address, lan.cidr) ? `${address} is the network or broadcast address of its LAN` : undefined;
   }
 
   /**

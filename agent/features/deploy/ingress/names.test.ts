@@ -1,3 +1,4 @@
+import { isSubnetEdge } from '#core/terminal/address.ts';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:tls';
@@ -7,7 +8,6 @@ import { expect, test } from 'vitest';
 import { constrainedAuthority, issueCertificate, withScope } from '#agent/platform/http/certificate.ts';
 import { uncoveredHosts } from './certificates.ts';
 import { answerQuery } from './dns.ts';
-import { isReserved } from './networks.ts';
 import { LOCAL_SCOPE } from './public/https.ts';
 import { Responder, TICK_MS } from './responder.ts';
 
@@ -155,6 +155,6 @@ test("an owner's certificate must cover each domain, or else one of the name's h
 
 test('the first and last address of a network cannot float', () => {
   expect(
-    ['10.0.0.0', '10.0.0.1', '10.0.0.255', '10.0.1.255'].map((address) => isReserved(address, '10.0.0.7/23')),
+    ['10.0.0.0', '10.0.0.1', '10.0.0.255', '10.0.1.255'].map((address) => isSubnetEdge(address, '10.0.0.7/23')),
   ).toEqual([true, false, false, true]);
 });

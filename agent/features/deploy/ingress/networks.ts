@@ -8,13 +8,6 @@ import { type Network, OWN_HOST } from './pool.ts';
 
 const isLoopback = inNetworks(['127.0.0.0/8', '::1']);
 
-/** Whether an IPv4 address within `cidr` is its first or last, which no host can use. */
-export function isReserved(address: string, cidr: string): boolean {
-  const size = 2 ** (32 - Number(cidr.split('/')[1] ?? 32));
-  const offset = address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0) % size;
-  return size > 2 && (offset === 0 || offset === size - 1);
-}
-
 export class Networks implements Network {
   lans: readonly Lan[] = [];
   /** This node's IPv4 addresses, without loopback and floating addresses. */

@@ -1,4 +1,5 @@
 /** A multicast DNS responder for one network interface, which probes for each name before using it (RFC 6762). Pure. */
+import { compareAddresses } from '#core/terminal/address.ts';
 import { type Answer, AUTHORITATIVE_ANSWER, type Packet, type RecordType } from 'dns-packet';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 
@@ -215,10 +216,9 @@ export class Responder {
    * and type A sorts first.
    */
   #losesTo(proposed: readonly Answer[]): boolean {
-    const valueOf = (address: string): number => address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
     return (
       proposed.length > 0 &&
-      proposed.every((record) => record.type !== 'A' || valueOf(record.data) > valueOf(this.#address))
+      proposed.every((record) => record.type !== 'A' || compareAddresses(record.data, this.#address) > 0)
     );
   }
 

@@ -1,4 +1,5 @@
 /** The handlers of restores, and what `status` reports about them. */
+import { quoteWord } from '#core/terminal/quoting.ts';
 import { json } from 'node:stream/consumers';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
@@ -10,7 +11,6 @@ import { ANY_NODE } from './model/keys.ts';
 import { newestCopyAt } from './model/newest-copy.ts';
 import type { Destination } from './model/schemas.ts';
 import type { Parts } from './operations/parts.ts';
-import { shellWord } from './reports/report.ts';
 import type { restoreContract } from './restore-contract.ts';
 import { faultIn } from './operations/restore-attempt.ts';
 import {
@@ -161,7 +161,7 @@ export function restoreProblems({ platform, restores }: Parts): Problem[] {
   return restores.all().map((restore): Problem => {
     const { id, node, request, failure, operation } = restore;
     const app = subjectOf(request);
-    const words = app === undefined ? 'backup restore' : `backup restore ${shellWord(app)}`;
+    const words = app === undefined ? 'backup restore' : `backup restore ${quoteWord(app)}`;
     const resume = remedy('discards', `${words} --resume`, null, { role: 'admin-key' });
     const end = remedy('dismisses', `${words} --cancel`, ['backups.cancel-restore', { id }], { role: 'admin-key' });
     const name = platform.members.get(node)?.name ?? 'a node that has left';

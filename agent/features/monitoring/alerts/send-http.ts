@@ -1,4 +1,5 @@
 /** One HTTP request to a receiver or a heartbeat URL. */
+import { retryAfterMsOf } from '#core/node/retry-after.ts';
 import type { IncomingMessage } from 'node:http';
 import { type OutgoingRequest, sendOutgoing } from '#core/node/outgoing.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -26,11 +27,11 @@ export async function sendHttp(
       return void response.destroy();
     }
     const { reason, retryAfter } = explanationIn(await startOf(response));
-    const seconds = Number(headers['retry-after'] ?? retryAfter);
+    const waitMs = retryAfterMsOf(headers, Date.now()) ?? Number(retryAfter) * SECOND;
     const hint = statusCode >= 300 && statusCode <= 399 ? 'redirects are not followed; use the final address' : reason;
     throw new Refusal(
       `HTTP ${String(statusCode)} ${statusMessage}${hint === '' ? '' : `: ${hint}`}`,
-      seconds > 0 ? seconds * SECOND : 0,
+      waitMs > 0 ? waitMs : 0,
     );
   } catch (error) {
     throw timeout.aborted ? new Error('no answer in time') : error;

@@ -4,7 +4,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import type { Palette } from '#core/terminal/palette.ts';
+import type { Palette } from '#core/node/command-line/palette.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { formatValue, type MetricName } from './public/catalog.ts';
 import type { NodeMetrics } from './contract.ts';

@@ -11,7 +11,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
-import { quoteWord } from '#provisioner/ssh/quoting.ts';
+import { quoteWord } from '#core/terminal/quoting.ts';
 import { errors, notFound } from './public/errors.ts';
 import { asFolder, latestUnder } from './public/names.ts';
 import { patient } from './public/transfer.ts';

@@ -1,4 +1,5 @@
 /** Installs, upgrades, rolls back and removes plugins, by changing their records in the store. */
+import { compareVersions } from 'compare-versions';
 import { randomBytes } from 'node:crypto';
 import { QUESTIONS } from '#agent/features/work/queries/public/registry.ts';
 import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
@@ -15,7 +16,7 @@ import { errors } from './model/errors.ts';
 import { PLUGIN_LIMITS as LIMITS } from './model/limits.ts';
 import type { PackageCache } from './storage/package-cache.ts';
 import { admit, checkAuthor, isGranted, needsGrant } from './package/admission.ts';
-import { compareVersions, listPermissions, type Manifest } from './model/manifest.ts';
+import { listPermissions, type Manifest } from './model/manifest.ts';
 import { prohibitionOf } from './model/placement.ts';
 import { type Package, receivePackage } from './package/package.ts';
 import { type Installation, KEYS, type Records, subjectOf } from './storage/records.ts';

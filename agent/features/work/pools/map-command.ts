@@ -1,4 +1,5 @@
 /** `robonet map`. */
+import { quoteWord } from '#core/terminal/quoting.ts';
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
@@ -96,11 +97,11 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
       for (const { id, input, result } of batch) if (result === undefined) left.push({ id, input: input as string });
     const previews = left.slice(0, PREVIEWS_MAX).map((item) => {
       const files = (verb: string, paths: readonly string[] = []): string[] =>
-        pathsOf(paths, item).map((file) => `${verb} ${quote(file)}`);
+        pathsOf(paths, item).map((file) => `${verb} ${quoteWord(file)}`);
       const line = job === undefined ? commandFor(command, item.input, item.id) : remoteCommand(job, item);
       return [
         ...files('send', job?.transfers),
-        `run ${line.map(quote).join(' ')}`,
+        `run ${line.map(quoteWord).join(' ')}`,
         ...files('return', job?.returns),
       ].join(', ');
     });
@@ -171,7 +172,7 @@ function resultClaims(returns: readonly string[]): (item: FileItem) => void {
       if (other !== item)
         throw new Fault(
           errors.poolRequestRefused,
-          `${quote(other)} and ${quote(item)} would both return ${quote(path)}`,
+          `${quoteWord(other)} and ${quoteWord(item)} would both return ${quoteWord(path)}`,
           {
             effect: 'The second item and those after it were not run.',
             next: 'Keep the whole name in the result, as in --return {}.png.',
@@ -191,8 +192,4 @@ async function slotsOf(client: AgentClient, workers: Deployment, signal: AbortSi
     const cores = nodes.find(({ name }) => name === node)?.capabilities?.cpu.cores ?? 1;
     return { node, free: Math.min(workers.concurrency ?? cores, cores * TASK_LIMITS.tasksPerCore), lostAt: -Infinity };
   });
-}
-
-function quote(word: string): string {
-  return /^[\w%+,./:=@-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }

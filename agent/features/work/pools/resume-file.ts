@@ -1,4 +1,5 @@
 /** The file of `map --resume`: a header line that names the command, then one JSON line for each item that succeeded. */
+import { isDeepStrictEqual } from 'node:util';
 import { createHash } from 'node:crypto';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import * as z from 'zod';
@@ -47,7 +48,7 @@ export class ResumeFile {
     if (text === '') return;
     const [first = '', ...lines] = text.split('\n');
     const earlier = header.safeParse(jsonOf(first.trim())).data?.command;
-    if (JSON.stringify(earlier) !== JSON.stringify(command))
+    if (!isDeepStrictEqual(earlier, command))
       throw new Fault(
         errors.poolRequestRefused,
         earlier === undefined

@@ -1,7 +1,7 @@
 /** A run as text: its graph, and the report of attempts and compensations. Pure. */
 import type { Progress } from '#agent/platform/contract/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
-import type { Palette } from '#core/terminal/palette.ts';
+import type { Palette } from '#core/node/command-line/palette.ts';
 import { printable, renderTable, visibleWidth } from '#core/terminal/table.ts';
 import type { RunView, StepView } from './contract.ts';
 import type { StepRecord } from './public/records.ts';

@@ -1,4 +1,5 @@
 /** One request to an ACME server or a DNS provider. */
+import { retryAfterMsOf } from '#core/node/retry-after.ts';
 import type { IncomingHttpHeaders } from 'node:http';
 import { jsonOf } from '#core/bytes/json.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -57,10 +58,7 @@ export async function webRequest(
   }
 }
 
-/**
- * Returns the delay that `Retry-After` requests, in milliseconds, or 0. A date is measured against the server's own
- * clock.
- */
-export function retryAfterOf({ headers: { 'retry-after': value = '', date = '' } }: WebResponse): number {
-  return /^\d+$/.test(value) ? Number(value) * SECOND : Math.max(0, Date.parse(value) - Date.parse(date) || 0);
+/** Returns the delay that `Retry-After` requests, in milliseconds, or 0. */
+export function retryAfterOf({ headers }: WebResponse): number {
+  return retryAfterMsOf(headers, Date.now()) ?? 0;
 }

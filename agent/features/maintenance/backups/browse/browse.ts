@@ -1,4 +1,5 @@
 /** Lists and reads single files of the volumes and host paths in a backup. */
+import { quoteWord } from '#core/terminal/quoting.ts';
 import { posix } from 'node:path';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import { batchesOf } from '#agent/platform/control/concurrency.ts';
@@ -9,7 +10,6 @@ import { contentOf } from '../format/chunk-series.ts';
 import type { FileListing } from '../model/schemas.ts';
 import { type Entry, type Generation, snapshotOf, totalBytes } from '../model/generations.ts';
 import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
-import { shellWord } from '../reports/report.ts';
 import { archiveOf } from '../restic/archive.ts';
 import { nameOf, type TreeNode } from '../restic/format.ts';
 import { paced } from '../restic/repository.ts';
@@ -159,7 +159,7 @@ async function findNode(root: Root, path: string): Promise<TreeNode> {
   if (isArchive(root))
     throw notFound(
       `that copy of ${root.path} is one archive, because it was made without restic`,
-      printable(`Get it with \`robonet backup get ${shellWord(`${root.path}/${ARCHIVE}`)}\` and the same options.`),
+      printable(`Get it with \`robonet backup get ${quoteWord(`${root.path}/${ARCHIVE}`)}\` and the same options.`),
     );
   const node = await nodeIn(root, path);
   if (node !== undefined) return node;

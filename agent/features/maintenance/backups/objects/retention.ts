@@ -2,12 +2,12 @@
  * The file store's retention settings in a backup. Changing them needs the voters' approval, so a restore only prints
  * the commands.
  */
+import { quoteWord } from '#core/terminal/quoting.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import { patient } from '#agent/features/storage/objects/public/transfer.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import type { Generation } from '../model/generations.ts';
-import { shellWord } from '../reports/report.ts';
 import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 
 type Retention = Generation['retention'];
@@ -37,7 +37,7 @@ export function retentionChanges(saved: Retention, current: Retention, only: str
       .filter(({ folder }) => only === '' || only.split('/')[0] === folder)
       .flatMap(({ folder, keepMs }) => {
         const now = current.folders.find((each) => each.folder === folder)?.keepMs ?? current.keepMs;
-        return line(`in ${folder}/`, keepMs, now, `store retention ${shellWord(folder)}`);
+        return line(`in ${folder}/`, keepMs, now, `store retention ${quoteWord(folder)}`);
       }),
   ];
 }

@@ -1,11 +1,12 @@
 /** When each app was last backed up and last restored in a drill, and what a restore has left out. Pure. */
+import { quoteWord } from '#core/terminal/quoting.ts';
 import type { OverviewItem, Problem } from '#agent/platform/feature.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
 import { DAY, type Millis } from '#core/time/time.ts';
 import type { AppBackup, Destination, Drill, LastRestore } from '../model/schemas.ts';
-import { ageOf, labelOf, lastGoodText, shellWord } from './report.ts';
+import { ageOf, labelOf, lastGoodText } from './report.ts';
 import { SERVICE } from '../state/manifest.ts';
 import { isNodeSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
@@ -42,7 +43,7 @@ export function restoreAdviceFor(
   if (newest === undefined) return undefined;
   if (offline.includes(newest.host))
     return { next: `bring ${newest.host} online, after which its backup can be restored` };
-  const words = `backup restore --from ${shellWord(newest.path)} ${state === 'lost' && !isNodeSet(name) ? '--app' : '--volume'} ${name}`;
+  const words = `backup restore --from ${quoteWord(newest.path)} ${state === 'lost' && !isNodeSet(name) ? '--app' : '--volume'} ${name}`;
   const restore = remedy('discards', words, ['backups.restore-app', { name }], { role: 'admin-key' });
   return advise`restore its backup (${lastGoodText(newest, now)}) with ${restore}`;
 }
@@ -128,14 +129,14 @@ export function drillProblem(name: string, drill: Drill | undefined): Problem[] 
       subject: name,
       service: name,
       text: `${name} did not start from its backup in ${target}: ${text}`,
-      ...advise`Back up again, then run ${remedy('repairs', `backup drill ${shellWord(target)} --app ${name}`, null, { role: 'admin-key' })}.`,
+      ...advise`Back up again, then run ${remedy('repairs', `backup drill ${quoteWord(target)} --app ${name}`, null, { role: 'admin-key' })}.`,
     },
   ];
 }
 
 export function lostFilesProblem(backup: Destination): Problem {
   const { path } = backup;
-  const restore = remedy('repairs', `backup restore --from ${shellWord(path)} --missing`, null, { role: 'admin-key' });
+  const restore = remedy('repairs', `backup restore --from ${quoteWord(path)} --missing`, null, { role: 'admin-key' });
   return {
     code: 'RESTORE_NEEDED',
     title: labelOf(backup),

@@ -2,6 +2,7 @@
  * What `status` reports about the history of the backups: losses of data, disks that fill up, and short schedules.
  * Pure.
  */
+import { quoteWord } from '#core/terminal/quoting.ts';
 import { acceptance } from '#agent/features/cluster/status/public/risks.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
@@ -15,7 +16,7 @@ import { DEFAULT_PERIODS, describePolicy } from '../model/history.ts';
 import { FILES, isReported, type SourceLoss } from '../model/holds.ts';
 import { ANY_NODE } from '../model/keys.ts';
 import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
-import { labelOf, shellWord, titleOf } from './report.ts';
+import { labelOf, titleOf } from './report.ts';
 import { isNearlyFull, msUntilFull } from '../model/space.ts';
 
 const DATA_LOST = 'BACKUP_DATA_LOST';
@@ -72,14 +73,14 @@ export function describeLoss({ path, cause, below, bytesBefore, bytesAfter, held
 
 function recoveryAdvice({ path, heldFrom }: SourceLoss, backup: Destination): Advice {
   const asOf = new Date(Math.ceil(heldFrom / SECOND) * SECOND).toISOString().replace('.000', '');
-  const from = shellWord(backup.path);
+  const from = quoteWord(backup.path);
   if (path === FILES) {
     const restore = remedy('repairs', `backup restore --from ${from} --as-of ${asOf} --missing`, null, {
       role: 'admin-key',
     });
     return advise`Bring the deleted files back with ${restore}. For files that were overwritten, give --files FOLDER in place of --missing.`;
   }
-  const list = remedy('reads', `backup ls ${shellWord(path)} --from ${from} --as-of ${asOf}`, null, {
+  const list = remedy('reads', `backup ls ${quoteWord(path)} --from ${from} --as-of ${asOf}`, null, {
     role: 'admin-key',
   });
   return path.startsWith('/')
@@ -150,7 +151,7 @@ export function scheduleByTime({ host, path }: Destination, schedule: Schedule):
 
 export function keepByTime(backup: Destination, schedule: Schedule): Remedy {
   const words = [
-    `backup run ${shellWord(backup.path)}`,
+    `backup run ${quoteWord(backup.path)}`,
     ...(backup.host === ANY_NODE ? [] : [`--on ${backup.host}`]),
     `--every ${formatLimit(schedule.everyMs)} --keep-by-time`,
     ...(schedule.systemDisk === true ? ['--system-disk'] : []),

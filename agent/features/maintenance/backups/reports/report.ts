@@ -1,4 +1,5 @@
 /** What `status` reports about the backups. Pure. */
+import { quoteWord } from '#core/terminal/quoting.ts';
 import { counted, listOf } from '#agent/platform/contract/answers.ts';
 import type { OverviewItem } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
@@ -40,10 +41,6 @@ export function disproofOf({ failedDrills, damage }: Destination): string | unde
   return damage === undefined ? undefined : 'a restore found damage in it';
 }
 
-export function shellWord(text: string): string {
-  return /^[\w./:@-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
-}
-
 const placeText = ({ host, path }: Destination): string => (host === ANY_NODE ? path : `${path} on ${host}`);
 
 /** Returns the name by which the owner knows a backup: its disk and node if known, or else its path. */
@@ -55,7 +52,7 @@ export const titleOf = (backup: Destination): string => `the backup to ${placeTe
 
 /** Returns the remedy that runs the backup. Only a scheduled backup can be started from another node. */
 export function runOf({ host, path, schedule }: Destination): Remedy {
-  const words = `backup run ${shellWord(path)}`;
+  const words = `backup run ${quoteWord(path)}`;
   const node = host === ANY_NODE ? undefined : host;
   if (schedule === null) return remedy('repairs', words, null, { role: 'admin-key', node: node ?? null });
   return remedy(
@@ -93,7 +90,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
   const isAnywhere = host === ANY_NODE;
   const disk = isAnywhere ? 'the target' : `the disk on ${host}`;
   const last = `last ${isDisproven(backup) ? 'complete' : 'good'} run: ${lastGoodText(backup, now)}`;
-  const words = `backup run ${shellWord(path)}${isAnywhere ? '' : ` --on ${host}`}`;
+  const words = `backup run ${quoteWord(path)}${isAnywhere ? '' : ` --on ${host}`}`;
   const place = { path, ...(!isAnywhere && { node: host }) };
   const off = remedy('dismisses', `${words} --off`, ['backups.forget', place], { role: 'admin-key' });
   const data =
@@ -199,7 +196,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
   }
   // Earlier releases did not record the folders.
   const folders = lastGood?.setAsideIn ?? [path, `${path}/volumes`, `${path}/mesh`];
-  const setAside = listOf(folders.map((folder) => `${shellWord(folder)}/generations/*.damaged-*`));
+  const setAside = listOf(folders.map((folder) => `${quoteWord(folder)}/generations/*.damaged-*`));
   const [lost, cure] =
     lostGenerations > 0
       ? [counted(lostGenerations, 'generation'), `delete ${setAside}, and run the backup again`]

@@ -1,4 +1,5 @@
 /** Records how a run has ended, and writes its report. */
+import { quoteWord } from '#core/terminal/quoting.ts';
 import type { TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -11,7 +12,7 @@ import { spaceOf } from '../target/disk.ts';
 import { totalBytes } from '../model/generations.ts';
 import { openLosses } from '../model/holds.ts';
 import { describeLoss, newLosses } from '../reports/history-report.ts';
-import { countLost, findingOf, shellWord } from '../reports/report.ts';
+import { countLost, findingOf } from '../reports/report.ts';
 import type { RunResult } from './run-backup.ts';
 import { type SavedItem, SERVICE } from '../state/manifest.ts';
 import type { StateResult } from './state-backup.ts';
@@ -69,7 +70,7 @@ export async function reportRun(
   omitted.push(...offline.map(missedText));
   const { report, generation, policy, ...rest } = result;
   const failure =
-    failureOf(result, shellWord(place.path)) ??
+    failureOf(result, quoteWord(place.path)) ??
     volumes?.failed.map(({ name: _name, ...each }) => each)[0] ??
     stateFailureOf(state) ??
     volumes?.pruneFailure ??

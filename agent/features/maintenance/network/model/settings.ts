@@ -1,4 +1,5 @@
 /** Completes a requested change with a node's present settings, and refuses what cannot work. Pure. */
+import { isInSubnet, isSubnetEdge } from '#core/terminal/address.ts';
 import type { Fault } from '#core/errors/fault.ts';
 import { wifiSchema } from '#provisioner/seed/wifi.ts';
 import { UNMANAGED } from './describe.ts';
@@ -37,7 +38,6 @@ const PREFIX_MAX = 30;
 const RESERVED = /^(?:0|127|169\.254|22[4-9]|2[3-5]\d)\./;
 
 export const hostOf = (address: string): string => address.replace(/\/.*/, '');
-const numberOf = (host: string): number => host.split('.').reduce((sum, octet) => sum * 256 + Number(octet), 0);
 
 /** Returns why a change cannot apply to this node, as a clause that follows its name. Undefined if it can apply. */
 export function obstacleTo(change: Change, { manager, wifi }: NetworkState): string | undefined {
@@ -110,17 +110,14 @@ function addressSetting(node: string, change: Change & { kind: 'address' }, stat
 }
 
 function checkSubnet(address: string, prefix: number, gateway: string | null): void {
-  const size = 2 ** (32 - prefix);
-  const host = numberOf(hostOf(address));
-  const isEdge = host % size === 0 || host % size === size - 1;
-  if (prefix < PREFIX_MIN || prefix > PREFIX_MAX || isEdge || RESERVED.test(address))
+  if (prefix < PREFIX_MIN || prefix > PREFIX_MAX || isSubnetEdge(hostOf(address), address) || RESERVED.test(address))
     throw refusal(
       `${address} cannot be the address of a node`,
       'Give a free address of the LAN, as in 192.168.1.20/24.',
     );
   if (gateway === null) return;
   if (gateway === hostOf(address)) throw refusal(`${gateway} is the gateway`, 'Give a free address of the LAN.');
-  if (Math.floor(numberOf(gateway) / size) !== Math.floor(host / size))
+  if (!isInSubnet(gateway, address))
     throw refusal(`the gateway ${gateway} is outside ${address}`, 'Check the address, or also give its gateway.');
 }
 

@@ -2,6 +2,7 @@
  * Release offers between nodes, and the choice of which to download. The signature covers the digest and the time; version, build and size are unverified until
  * the release arrives. Pure.
  */
+import { compareVersions, validate } from 'compare-versions';
 import * as z from 'zod';
 import { aid, type JsonOf, name } from '#agent/platform/documents/shared.ts';
 import { fromHex } from '#core/bytes/bytes.ts';
@@ -102,13 +103,7 @@ export function compareReleases(
   a: Pick<Dated, 'version' | 'signedAt'>,
   b: Pick<Dated, 'version' | 'signedAt'>,
 ): number {
-  const [left, right] = [a, b].map(({ version }) => version.split(/[.-]/).slice(0, 3).map(Number)) as [
-    number[],
-    number[],
-  ];
-  for (let at = 0; at < 3; at += 1) {
-    const difference = (left[at] || 0) - (right[at] || 0);
-    if (difference !== 0) return difference;
-  }
-  return a.signedAt - b.signedAt;
+  // A node may report any text as its version.
+  const known = (version: string): string => (validate(version) ? version : '0');
+  return compareVersions(known(a.version), known(b.version)) || a.signedAt - b.signedAt;
 }

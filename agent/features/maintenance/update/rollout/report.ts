@@ -13,7 +13,7 @@ import { fact } from '#agent/platform/health/obligation.ts';
 import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { hasJustStopped, isOftenAway } from '#agent/platform/peers/absence.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { quoteWord } from '#provisioner/ssh/quoting.ts';
+import { quoteWord } from '#core/terminal/quoting.ts';
 import { CHECK_FAILURES_MAX, DOWNLOAD_FAILING_MS, INSTALL_MS_MAX } from '../public/limits.ts';
 import type { NodeState, Source, UpdateStatus } from '../public/schemas.ts';
 import { describeSource, describeStop, describeUpdate } from './describe.ts';

@@ -2,6 +2,7 @@
  * The members that this node exchanges records with: the storage nodes, and only those gateways that matter to it. An
  * unused gateway has no link for the store, and two gateways have none between them.
  */
+import { isDeepStrictEqual } from 'node:util';
 import type { Database } from './database.ts';
 import type { Member } from './environment.ts';
 
@@ -57,7 +58,7 @@ export class Contacts {
 
   async recordKeys(node: string, ids: readonly string[]): Promise<void> {
     const database = this.#database;
-    const isSame = JSON.stringify(database.readState(KEY_HOLDER + node)) === JSON.stringify(ids);
+    const isSame = isDeepStrictEqual(database.readState(KEY_HOLDER + node), ids);
     if (isSame && this.#recorded.has(node)) return;
     await database.commit(() => database.writeState(KEY_HOLDER + node, ids));
     this.#recorded.add(node);

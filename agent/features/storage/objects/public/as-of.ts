@@ -1,4 +1,5 @@
 /** An object or a folder as it was at a time: for `store get --as-of` and `store restore --as-of`. */
+import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
@@ -153,9 +154,7 @@ async function forEachChanged(
   const isCurrent = (object: ObjectInfo): boolean => {
     const [latest] = history.get(object.name) ?? [];
     return (
-      latest?.deleted === false &&
-      latest.etag === object.etag &&
-      JSON.stringify(latest.metadata) === JSON.stringify(object.metadata)
+      latest?.deleted === false && latest.etag === object.etag && isDeepStrictEqual(latest.metadata, object.metadata)
     );
   };
   const existed = new Set([...objects, ...unknown].map((object) => object.name));

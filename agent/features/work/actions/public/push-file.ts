@@ -1,3 +1,4 @@
+import { singleQuoted } from '#core/terminal/quoting.ts';
 import { type FileHandle, open } from 'node:fs/promises';
 import { basename, posix } from 'node:path';
 import type { ActRequest } from './request.ts';
@@ -106,7 +107,7 @@ function rethrowWithNextStep(error: unknown): never {
   const [, node, folder] = /(\S+): there is no folder ([^;]+)/.exec(error.message) ?? [];
   let { next } = error;
   if (node !== undefined && folder !== undefined)
-    next = `Create it with \`robonet run --on ${node} --user root -- mkdir -p '${folder.replaceAll("'", "'\\''")}'\`.`;
+    next = `Create it with \`robonet run --on ${node} --user root -- mkdir -p ${singleQuoted(folder)}\`.`;
   else if (error.message.includes('the real path is')) next = 'Use the real path in the target.';
   else if (/ is (?:no file|not a folder|not an absolute path)/.test(error.message))
     next = 'Choose another target path.';

@@ -83,12 +83,6 @@ export function isJavaScript({ main }: Manifest): boolean {
   return /\.[cm]?[jt]s$/.test(main);
 }
 
-export function compareVersions(first: string, second: string): number {
-  const others = second.split('.').map(Number);
-  const differences = first.split('.').map((part, index) => Number(part) - (others[index] ?? 0));
-  return differences.find((difference) => difference !== 0) ?? 0;
-}
-
 /** Returns one line of text for each of a plugin's permissions, such as "read /var/log". */
 export function listPermissions({ tier, permissions }: Pick<Manifest, 'permissions' | 'tier'>): readonly string[] {
   return [

@@ -1,8 +1,9 @@
 /** Decides whether a package may run, before any of its code does. */
+import { compareVersions } from 'compare-versions';
 import { Fault } from '#core/errors/fault.ts';
 import type { Author, Grant, Release } from '../model/schemas.ts';
 import { errors } from '../model/errors.ts';
-import { compareVersions, listPermissions } from '../model/manifest.ts';
+import { listPermissions } from '../model/manifest.ts';
 import type { Package } from './package.ts';
 import { alteredFiles, isAuthentic, parseSignature, SIGNATURE_FILE } from './signature.ts';
 

@@ -1,3 +1,4 @@
+import { singleQuoted } from '#core/terminal/quoting.ts';
 import { createHash } from 'node:crypto';
 import { SHOWN_CHARACTERS } from '#mesh/approvals/order-text.ts';
 import type { TaskOrder } from './task.ts';
@@ -43,6 +44,7 @@ export function commandLine(command: readonly string[], environment: TaskOrder['
   return [...variables.sort(), ...command.map(quote)].join(' ');
 }
 
+/** Approvals cover the quoted command, so the set of plain words must not change. */
 function quote(word: string): string {
-  return /^[\w./:@,+-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+  return /^[\w./:@,+-]+$/.test(word) ? word : singleQuoted(word);
 }

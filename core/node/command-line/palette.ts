@@ -2,6 +2,7 @@
  * Terminal colours. A palette either adds colour or returns text unchanged. The caller decides which, so this module
  * never reads the environment.
  */
+import { styleText } from 'node:util';
 
 /** Functions that style terminal text, mostly named for what the text means rather than for a colour. */
 export interface Palette {
@@ -17,16 +18,16 @@ export interface Palette {
 /** Creates a palette that uses the standard ANSI colours, or that leaves text plain if `coloured` is false. */
 export function createPalette(coloured: boolean): Palette {
   const paint =
-    (open: number, close: number) =>
+    (style: Parameters<typeof styleText>[0]) =>
     (text: string): string =>
-      coloured && text !== '' ? `\u001b[${String(open)}m${text}\u001b[${String(close)}m` : text;
+      coloured && text !== '' ? styleText(style, text, { validateStream: false }) : text;
   return {
     coloured,
-    bold: paint(1, 22),
-    dim: paint(2, 22),
-    good: paint(32, 39),
-    warn: paint(33, 39),
-    bad: paint(31, 39),
-    accent: paint(36, 39),
+    bold: paint('bold'),
+    dim: paint('dim'),
+    good: paint('green'),
+    warn: paint('yellow'),
+    bad: paint('red'),
+    accent: paint('cyan'),
   };
 }

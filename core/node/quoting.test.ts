@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { quoteArgv, quoteWord } from './quoting.ts';
+import { quoteArgv, quoteWord } from '#core/terminal/quoting.ts';
 
 describe('quoting', () => {
   it('a real shell splits a quoted line into exactly the arguments given', () => {
