@@ -14,8 +14,8 @@ import { shell } from './plugins.ts';
 
 type Row = Record<string, string | null>;
 
-/** The commits of data format 1 and 2, and of releases 0.2 to 0.5. */
-type Release = 'b7fa499' | 'b4890c2d' | 'eaa91080' | 'a0c9b775' | '7c9d13a4' | '6eb492d3';
+/** The commits of data format 1 and 2, and of releases 0.2 to 0.6. */
+type Release = 'b7fa499' | 'b4890c2d' | 'eaa91080' | 'a0c9b775' | '7c9d13a4' | '6eb492d3' | '55b1502ae';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 
@@ -26,6 +26,7 @@ export const RELEASED_APP_STATE = join(ROOT, 'test/fixtures/state-eaa91080');
 export const RELEASED_HOME_STATE = join(ROOT, 'test/fixtures/state-a0c9b775');
 export const RELEASED_CARD_STATE = join(ROOT, 'test/fixtures/state-7c9d13a4');
 export const RELEASED_OPERATION_STATE = join(ROOT, 'test/fixtures/state-6eb492d3');
+export const RELEASED_HOLD_STATE = join(ROOT, 'test/fixtures/state-55b1502ae');
 /** Lets a state folder open on another machine. */
 export const PORTABLE_CONFIG = 'hardware_binding: none\n';
 
