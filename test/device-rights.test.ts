@@ -13,6 +13,7 @@ import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { addOperator, growVoters } from '#test/kit/operators.ts';
 import { tinyImage } from '#test/lan/stage/container-image.ts';
+import { features } from '#agent/features.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 120_000 });
 const GRANTED = { command: ['true'], replicas: 0, grant: { write: ['/srv'] } };
@@ -181,9 +182,9 @@ test("a manager's change waits if its node may not start work", async () => {
 });
 
 test('the sentence box plans what a button would do', async () => {
-  expect(await planSentence(phone.session, 'start the app notes2')).toMatchObject({
+  expect(await planSentence(phone.session, 'start the app notes2', features)).toMatchObject({
     kind: 'plan',
-    summary: expect.stringContaining('Start notes2.'),
+    summary: expect.stringContaining('This will start notes2.'),
   });
 });
 

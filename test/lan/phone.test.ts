@@ -340,7 +340,8 @@ describe.each([
     await shows('Keep this version');
     await inspect('undone');
     await click('Keep this version');
-    await reports('keeps its present version');
+    await confirmPlan('Keep this version');
+    await reports('is running');
     await page.getByRole('button', { name: 'Keep this version' }).waitFor({ state: 'detached' });
     await serves('hello\nwelcome');
   });

@@ -16,6 +16,8 @@ export interface Plan<Resolved = unknown> {
    * do.
    */
   readonly steps: readonly string[];
+  /** Whole sentences that describe the steps further. */
+  readonly details?: readonly string[] | undefined;
   /** The difference that the change makes to whatever depends on its nodes, from `effectsOf`. */
   readonly consequences?: readonly Consequence[] | undefined;
   /** Whole sentences that the person must read first. */
@@ -32,7 +34,7 @@ export interface Plan<Resolved = unknown> {
   readonly approval?: Preview | undefined;
   /**
    * A value that is compared instead of the plan's texts, to detect that a plan has changed. Set it if the texts
-   * contain a time or a size that keeps changing.
+   * omit a lasting fact, or contain a passing one other than an age, a size or a percentage.
    */
   readonly comparedBy?: unknown;
   /**

@@ -101,8 +101,11 @@ export interface OperationEvent {
 }
 
 export type Next<Step> =
-  /** `text` says what it does, such as `moving notes to shed`. */
-  | { readonly kind: 'step'; readonly step: Step; readonly text: string }
+  /**
+   * `text` says what it does, such as `moving notes to shed`. Set `remainder` if the step only watches work that goes on
+   * without the operation; it says so to whoever cancels. The operation then holds no locks, and a failure ends it.
+   */
+  | { readonly kind: 'step'; readonly step: Step; readonly text: string; readonly remainder?: string }
   /**
    * The operation waits; `text` completes "waiting for". `isBlocked` means that the awaited thing is unavailable, such
    * as an offline node, and `status` reports it.

@@ -106,6 +106,8 @@ export interface ActionResult {
   /** The page to open next. */
   readonly link?: Link;
   readonly download?: StoredFile | StreamedFile;
+  /** Set if the plan has changed since it was shown. The dialog opens again with it. */
+  readonly newPlan?: Preview;
 }
 
 export interface ActionContext {

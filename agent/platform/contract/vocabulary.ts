@@ -183,8 +183,6 @@ export interface AskedChange {
 export interface PageTarget {
   readonly panel: string;
   readonly item?: string | undefined;
-  /** A button of the app `item`, whose plan the sentence shows in place of a link. */
-  readonly button?: 'start' | 'update' | undefined;
 }
 
 interface FrameWords {

@@ -147,11 +147,18 @@ export class Attempt {
       if (next.kind === 'done')
         await this.#end('done', { result: boundedJson(next.result, 'result'), activity: cut(next.omission ?? '') });
       if (next.kind === 'wait') await this.#waitFor(next.text, next.isBlocked === true);
+      if (next.kind === 'step' && next.remainder !== undefined) await this.#onlyWatch(next.text, next.remainder);
       if (next.kind === 'step') await this.perform(next.text, () => steps.perform(next.step, context));
       return next.kind === 'done';
     } finally {
       stopWatching();
     }
+  }
+
+  async #onlyWatch(text: string, remainder: string): Promise<void> {
+    this.#endsOnFailure = true;
+    if (this.#current().progress.remainder === undefined)
+      await this.#write({ activity: cut(text), remainder: cut(remainder), locks: [] });
   }
 
   /** Runs one step and records its progress. It is public because the simulator injects power cuts here. */

@@ -19,6 +19,9 @@ export const PROGRESS_KEYS = 'trusted/progress/';
 /** A key that every start of an operation writes, so that two nodes cannot take the same lock at once. */
 const SEQUENCE_KEY = 'trusted/sequence';
 
+/** Each attempt derives these fields again, so a local operation does not write to the disk for them alone. */
+const DERIVED_FIELDS: readonly string[] = ['activity', 'remainder', 'locks'];
+
 const intent = z.object({
   kind: z.string(),
   /** The operation's input as JSON, exactly as it was signed. */
@@ -37,6 +40,7 @@ const progress = operationView
     /** The node whose user started the operation without a key, and may cancel it. Otherwise null. */
     byNode: z.string().nullable(),
     reportsItself: z.boolean(),
+    remainder: z.string().optional(),
     isStuck: z.boolean(),
     /** Why the operation cannot continue now. Absent up to release 0.5. */
     obstacle: z.string().nullish(),
@@ -96,6 +100,7 @@ export class Records {
   readonly #intents: FeatureStore<Intent>;
   readonly #progress: FeatureStore<Progress>;
   readonly #file: StateFile;
+  readonly #listeners = new Set<() => void>();
   #own: ReadonlyMap<string, OwnRecord>;
 
   constructor(platform: Platform) {
@@ -104,6 +109,20 @@ export class Records {
     this.#progress = platform.store.at(PROGRESS_KEYS, progress).cached();
     this.#file = ownFile(platform);
     this.#own = this.#file.readJson((json) => new Map(json as [string, OwnRecord][])).value ?? new Map();
+  }
+
+  /** Calls `listener` when an operation may have changed, until the returned function is called. */
+  onChange(listener: () => void): () => void {
+    const unsubscribe = this.#platform.store.onChange('trusted/', listener);
+    this.#listeners.add(listener);
+    return () => {
+      this.#listeners.delete(listener);
+      unsubscribe();
+    };
+  }
+
+  notify(): void {
+    for (const listener of this.#listeners) listener();
   }
 
   /** Lists the operations in this node's copy of the store and its private records, oldest first. */
@@ -191,7 +210,11 @@ export class Records {
     const own = this.#own.get(id);
     if (own?.local !== undefined) {
       if (own.local.revision !== revision) return undefined;
-      this.keep(id, { ...own, local: { progress: next, revision: revision + 1 } });
+      const changed = { ...own, local: { progress: next, revision: revision + 1 } };
+      const isDerived = Object.keys(change).every((field) => DERIVED_FIELDS.includes(field));
+      if (isDerived) this.#own = new Map(this.#own).set(id, changed);
+      else this.keep(id, changed);
+      this.notify();
       return this.get(id);
     }
     const checks: Check[] = [{ kind: 'revision', key: PROGRESS_KEYS + id, equals: revision }];

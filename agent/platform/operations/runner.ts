@@ -76,6 +76,8 @@ export class Runner {
       .run(run)
       .then(() => {
         this.#attempts.delete(id);
+        // The next review cleans up after a cancellation.
+        if (this.#parts.records.get(id)?.progress.state === 'cancelled') this.#parts.records.notify();
         systemClock.after(LIMITS.eventsMs, () => this.#attempts.has(id) || this.#events.delete(id)).unref();
       });
   }

@@ -10,6 +10,7 @@ import { changeAction } from './public/action.ts';
 import { applyChange } from './public/apply.ts';
 import { changeCommand } from './public/command.ts';
 import { unsignedRunner } from './unsigned-runner.ts';
+import { idOf } from './public/plan-id.ts';
 
 const { confirm } = vi.hoisted(() => ({ confirm: vi.fn() }));
 vi.mock('#agent/features/cluster/approvals/public/prompt.ts', async (original) => {
@@ -136,21 +137,37 @@ test("an operation's omission counts as skipped", async () => {
 test('neither the page nor the API runs a plan that has changed since it was shown', async () => {
   const { id } = await button().preview({});
   plan.mockReturnValue({ steps: ['open the valve'], losses: [LOSS], resolved: 7 });
-  expect((await click(id)).message).toContain('has changed');
-  await expect(apply(id)).rejects.toMatchObject({ code: 'RN-ACT-005', changedNothing: true });
+  const { message, newPlan } = await click(id);
+  expect([message, newPlan]).toEqual([expect.stringContaining(LOSS.text), await button().preview({})]);
+  const refusal = { code: 'RN-ACT-005', changedNothing: true, message: expect.stringContaining(LOSS.text) };
+  await expect(apply(id)).rejects.toMatchObject(refusal);
   expect(run).not.toHaveBeenCalled();
 });
 
 test.each([
   [{ losses: [LOSS] }, LOSS.text, 77],
   [{ consequences: [{ ...BACKUP, impact: 'loses' }] }, BACKUP.text, 77],
-  [{ consequences: [BACKUP] }, 'Opened.', 0],
+  [{ consequences: [BACKUP] }, BACKUP.text, 77],
+  [{ steps: ['open the other valve'] }, 'would open the other valve', 77],
+  [{ resolved: 8 }, 'Opened.', 0],
 ])('a plan that gains %j while the terminal waits for an answer prints "%s"', async (gained, printed, code) => {
   confirm.mockImplementationOnce(async () => {
     plan.mockReturnValue({ steps: ['open the valve'], resolved: 7, ...gained });
   });
   expect(await command([], { asks: 'always' })).toEqual({ code, text: expect.stringContaining(printed) });
   expect(run).toHaveBeenCalledTimes(code === 0 ? 1 : 0);
+});
+
+test.each([
+  ['up for 3 min', 'up for 1 h 2 min', true],
+  ['free 1.2 GiB (40%)', 'free 998 MiB (39 %)', true],
+  ['copied 5 s ago', 'copied 12 seconds ago', true],
+  ['the backup of 2027-01-04 07:14', 'the backup of 2027-01-05 07:14', false],
+  ['move 2 apps', 'move 3 apps', false],
+  ['on pi-3b', 'on pi-4b', false],
+  ['on node2s', 'on node3s', false],
+])('the plans "%s" and "%s" have the same lasting facts: %s', (before, after, isSame) => {
+  expect(idOf({ steps: [before] }) === idOf({ steps: [after] })).toBe(isSame);
 });
 
 test("a change through the API has only its caller's rights", async () => {

@@ -26,6 +26,7 @@ export const outputs = defineOutputs({
     id: text.describe('for `changes.apply`'),
     lines: texts.describe('the whole plan, as text to show'),
     steps: texts.describe('each completes "would"; empty if there is nothing to do'),
+    details: texts.optional().describe('sentences that describe the steps further'),
     consequences: z
       .array(consequenceSchema)
       .optional()

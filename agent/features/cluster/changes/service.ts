@@ -2,12 +2,10 @@ import type { Change, Outcome, Plan } from '#agent/platform/changes/change.ts';
 import { inDryRun } from '#agent/platform/control/dry-run.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { Fault } from '#core/errors/fault.ts';
 import { applyChange } from './public/apply.ts';
-import { idOf } from './public/plan-id.ts';
+import { idOf, requireConfirmed } from './public/plan-id.ts';
 import { computePlan, findChange } from './public/plan.ts';
-import { cautionsOf, dryRunLines, shortfallsOf } from './public/wording.ts';
+import { linesOf, shortfallsOf } from './public/wording.ts';
 import { unsignedRunner } from './unsigned-runner.ts';
 
 export function start(platform: Platform): Service<'changes'> {
@@ -19,15 +17,12 @@ export function start(platform: Platform): Service<'changes'> {
     api: {
       'changes.plan': async ({ change: name, input }, context) => {
         const plan = await planOf(await findChange(platform.features, name), input, context);
-        return { ...plan, id: idOf(plan), lines: [...dryRunLines(plan), ...cautionsOf(plan)] };
+        return { ...plan, id: idOf(plan), lines: linesOf(plan) };
       },
       'changes.apply': async ({ change: name, input, plan: confirmed }, context) => {
         const change = await findChange(platform.features, name);
         const plan = await planOf(change, input, context);
-        if (idOf(plan) !== confirmed)
-          throw new Fault(ERROR_CODE.commandNotConfirmed, `the plan of ${name} is not the one that was confirmed`, {
-            next: 'Call `changes.plan` again, and pass its `id`.',
-          });
+        requireConfirmed(confirmed, plan, 'Call `changes.plan` again, and pass its `id`.');
         const { api } = platform.as(context.principal);
         const outcome = await applyChange(change, input, plan, (ended) =>
           unsignedRunner(api, platform.clock, AbortSignal.any([context.signal, ended])),

@@ -165,6 +165,8 @@ export interface Operations {
   start(start: StartHere, by: Principal): Promise<OperationView>;
   /** Lists the operations from this node's copy of the records. */
   list(): readonly OperationView[];
+  /** Calls `listener` when an operation in that list may have changed, until the returned function is called. */
+  onChange(listener: () => void): () => void;
   follow(id: string, signal: AbortSignal, node?: string): AsyncIterable<Followed>;
   resume(id: string): Promise<void>;
   cancel(id: string): Promise<void>;

@@ -44,10 +44,11 @@ export function start(platform: Platform): Service<'operations'> {
   const parts: Parts = { ...shared, runner, control };
   const list = (): OperationView[] => records.list().map((operation) => viewOf(platform, operation));
   const onStoreChange = (wake: () => void): (() => void) => store.onChange('trusted/', wake);
+  const onChange = (wake: () => void): (() => void) => records.onChange(wake);
   return {
     ready() {
       const loop = { every: LIMITS.reviewMs, startNow: true };
-      const wakeOn = [onStoreChange, (wake: () => void): (() => void) => members.onChange(wake)];
+      const wakeOn = [onChange, (wake: () => void): (() => void) => members.onChange(wake)];
       platform.loop('continuing operations', { ...loop, wakeOn }, () => runner.review());
       platform.loop("approving operations' steps", { ...loop, wakeOn: [onStoreChange] }, () => approveSteps(parts));
     },
@@ -60,6 +61,7 @@ export function start(platform: Platform): Service<'operations'> {
     provides: {
       start: ({ acceptLosses = [], ...rest }, by) => startHere(parts, { ...rest, acceptLosses }, by),
       list,
+      onChange,
       follow: (id, signal, node) => follow(parts, id, signal, node),
       resume: (id) => control.resume(id),
       cancel: (id) => control.cancel(id),

@@ -30,6 +30,7 @@ export function viewOf({ members }: Platform, { id, progress, intent, revision, 
     nodeName,
     canMove,
     activity: isOrphaned ? `waiting for ${nodeName}${canMove ? ', or for another node to continue' : ''}` : activity,
+    ...(progress.remainder !== undefined && { remainder: progress.remainder }),
     isStuck: state === 'running' && (progress.isStuck || (isOrphaned && !canMove)),
     steps,
     startedAt,
@@ -93,7 +94,8 @@ export function problemsOf(platform: Platform, operation: Operation): Problem[] 
     const plain = { headline: withoutJargon(`roboNet could not finish ${title}: ${gistOf(cause)}`, []) };
     return [{ ...common, code: 'OPERATION_STOPPED', text: `${title} has stopped: ${cause}`, plain, ...advice }];
   }
-  if (state !== 'running') return [];
+  // The feature whose work it watches reports that work.
+  if (state !== 'running' || progress.remainder !== undefined) return [];
   const isOrphaned = own?.local === undefined && isAway(platform.members, node);
   // It keeps its locks, so it is reported beside the node's own problem.
   if (isOrphaned && !progress.canMove) {

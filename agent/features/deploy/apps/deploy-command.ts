@@ -1,14 +1,9 @@
 /** `robonet app up`, `update`, `rollback`, `stop`, `start` and `restart`. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { type LocalPlan, runChange, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { restartContainers } from '#agent/features/deploy/services/public/changes.ts';
 import { composeRequest, optionsOf } from '#agent/features/deploy/services/public/compose/load.ts';
-import {
-  type CommandRequest,
-  deployAndReport,
-  previewDeployment,
-  runDeployment,
-} from '#agent/features/deploy/services/public/deploy.ts';
+import { type CommandRequest, runDeployment } from '#agent/features/deploy/services/public/deploy.ts';
 import { viewOf } from '#agent/features/deploy/services/public/follow-deployment.ts';
 import { awaitReplicas } from '#agent/features/deploy/services/public/rollout-progress.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -24,15 +19,12 @@ export async function up(
   confirmed?: Set<string>,
 ): Promise<number | undefined> {
   const client = clientFor(invocation);
-  const requestWith = async (build: boolean | 'dry-run'): Promise<CommandRequest> => {
-    const choices = { build, on: invocation.texts('on'), pull: invocation.flag('pull') };
-    return { ...(await composeRequest(client, optionsOf(invocation, context), context, choices)), confirmed };
+  const requestOf = (isDryRun: boolean): Promise<CommandRequest> => {
+    const build = invocation.flag('build') && (isDryRun ? 'dry-run' : true);
+    const choices = { build, on: invocation.texts('on'), pull: invocation.flag('pull') } as const;
+    return composeRequest(client, optionsOf(invocation, context), context, choices);
   };
-  const builds = invocation.flag('build');
-  const plan = async (): Promise<LocalPlan> =>
-    previewDeployment(client, await requestWith(builds && 'dry-run'), invocation, context);
-  const run = async (): Promise<number> => deployAndReport(client, await requestWith(builds), invocation, context);
-  return runLocalChange({ plan, run }, invocation, context);
+  return runDeployment(requestOf, invocation, context, { confirmed });
 }
 
 export async function change(
@@ -43,7 +35,7 @@ export async function change(
   if (kind !== 'update' && invocation.text('on') !== undefined) return changeOnNode(kind, invocation, context);
   const client = clientFor(invocation);
   const { name } = await findApp(client, invocation.argument(0), context);
-  return runDeployment(client, { name, target: { kind } }, invocation, context);
+  return runDeployment({ name, target: { kind } }, invocation, context);
 }
 
 export async function rollBack(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
@@ -55,7 +47,7 @@ export async function rollBack(invocation: Invocation, context: VerbContext): Pr
     throw new Fault(errors.appNotFound, `${name} has no earlier healthy version`, {
       next: 'Correct the Compose file, and run `robonet app up`.',
     });
-  return runDeployment(client, { name, target: { kind: 'rollback', version, withData } }, invocation, context);
+  return runDeployment({ name, target: { kind: 'rollback', version, withData } }, invocation, context);
 }
 
 export async function restart(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
@@ -65,7 +57,7 @@ export async function restart(invocation: Invocation, context: VerbContext): Pro
   const container = invocation.argument(1);
   checkContainer(app, container);
   if (container === undefined)
-    return runDeployment(client, { name: app.name, target: { kind: 'restart' } }, invocation, context);
+    return runDeployment({ name: app.name, target: { kind: 'restart' } }, invocation, context);
   const read = invocation.flag('detach') ? viewOf : awaitReplicas;
   const run: typeof restartContainers.run = async (resolved, runner) => {
     const { message } = await restartContainers.run(resolved, runner);

@@ -8,9 +8,9 @@ import { collectSource, optionsOf, readApp } from '#agent/features/deploy/servic
 import type { App } from '#agent/features/deploy/services/public/compose/translation/app.ts';
 import {
   type CommandRequest,
-  confirmAndApply,
-  confirmPlan,
-  planDeployment,
+  confirmEffects,
+  requestOf,
+  runDeployment,
 } from '#agent/features/deploy/services/public/deploy.ts';
 import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -28,6 +28,7 @@ import {
   refused,
   volumesToCopy,
 } from './docker-project.ts';
+import { planDeployment } from '#agent/features/deploy/services/public/deploy-change.ts';
 
 export async function moveIn(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output } = context;
@@ -66,19 +67,16 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
       target: { kind: 'compose', source: { ...files, on: invocation.texts('on') }, fromDocker, namesLoopback: true },
     });
     // Docker may still hold a port that the app's name needs.
-    const preview = await planDeployment(client, requestFor(source), context).catch((error: unknown) =>
-      isFault(error, ERROR_CODE.ingressAddressUnusable) ? undefined : Promise.reject(error),
+    const preview = await planDeployment(client, requestOf(requestFor(source)), context.signal).catch(
+      (error: unknown) => (isFault(error, ERROR_CODE.ingressAddressUnusable) ? undefined : Promise.reject(error)),
     );
-    if (preview !== undefined) await confirmPlan(preview, invocation, context);
+    if (preview !== undefined) await confirmEffects(preview, invocation, context);
     try {
       await stop(containers);
       // A program may write its files as it stops.
       const request = requestFor(collectSource(readApp(reading.options)).source);
-      const plan = await planDeployment(client, request, context);
-      const effects = plan.effects.filter(({ text }) => preview?.effects.some((each) => each.text === text) !== true);
-      const { view, exit } = await confirmAndApply(client, request, { ...plan, effects }, invocation, context);
-      output.document('app-status', view);
-      return exit;
+      const confirmed = new Set(preview?.effects.map(({ text }) => text));
+      return await runDeployment(request, invocation, context, { confirmed });
     } finally {
       output.note(await conclude(client, name, containers).catch(messageOf));
     }

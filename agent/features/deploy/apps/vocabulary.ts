@@ -23,6 +23,7 @@ import {
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
 import { isApp } from './named-app.ts';
+import { deployment } from '#agent/features/deploy/services/public/asked-change.ts';
 
 const APPS = 'app, application, stack, compose app, compose stack, compose project, docker app';
 
@@ -270,7 +271,7 @@ export const vocabulary: Vocabulary = {
       verbs: 'update, upgrade, refresh',
       also: 'latest, newest, new, newer, version, image, its, container, most recent, release, current, pull, images',
       slots: { app },
-      page: ({ app }) => ({ panel: 'apps', item: app, button: 'update' }),
+      change: ({ app }) => deployment(app, { kind: 'update' }),
       command: ({ app }) => ['app', 'update', app],
     }),
     commandFrame({
@@ -281,7 +282,7 @@ export const vocabulary: Vocabulary = {
       nouns: ['latest, newest, new, newer'],
       also: 'version, release, image, its, up',
       slots: { app },
-      page: ({ app }) => ({ panel: 'apps', item: app, button: 'update' }),
+      change: ({ app }) => deployment(app, { kind: 'update' }),
       command: ({ app }) => ['app', 'update', app],
     }),
     commandFrame({
@@ -323,6 +324,7 @@ export const vocabulary: Vocabulary = {
       verbs: `${STOP_VERBS}, pause, suspend, temporarily stop`,
       also: 'for while, for bit, temporarily, whole, entire, completely, altogether, everywhere, all nodes, server, container, site',
       slots: { app },
+      change: ({ app }) => deployment(app, { kind: 'stop' }),
       input: ({ app }) => ({ name: app, replicas: 0 }),
       answer: (_, { app }) => ({ text: `${app} stops; "start ${app}" starts it again.` }),
     }),
@@ -333,7 +335,7 @@ export const vocabulary: Vocabulary = {
       verbs: START_VERBS,
       also: 'again, back, up, container, server',
       slots: { app },
-      page: ({ app }) => ({ panel: 'apps', item: app, button: 'start' }),
+      change: ({ app }) => deployment(app, { kind: 'start' }),
       command: ({ app }) => ['app', 'start', app],
     }),
     frame({
@@ -363,6 +365,7 @@ export const vocabulary: Vocabulary = {
       nouns: ['with its data, with data, including its data, including data, and its data'],
       also: 'previous, old, last, version, update, together',
       slots: { app },
+      change: ({ app }) => deployment(app, { kind: 'rollback', withData: true }),
       command: ({ app }) => ['app', 'rollback', app, '--with-data'],
     }),
     frame({

@@ -2,8 +2,7 @@
 import { parseDocument } from 'yaml';
 import { LINEAR_TIME } from '#core/node/user-files/yaml-source.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { type LocalPlan, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
-import { deployAndReport, previewDeployment } from '#agent/features/deploy/services/public/deploy.ts';
+import { APP_LAYOUT, type Layout, runDeployment } from '#agent/features/deploy/services/public/deploy.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -40,17 +39,15 @@ export async function installApp(invocation: Invocation, context: VerbContext): 
   } as const;
   const found = await client.call('services.check', { name, target }, { signal });
   for (const warning of [...warnings, ...found.warnings.map(({ text }) => text)]) output.complain(printable(warning));
-  const request = { name, target, ifRevision: 0 };
-  const plan = (): Promise<LocalPlan> => {
+  const dryRun: Layout['dryRun'] = (plan, request) => {
     printTable(
       context,
       ['VARIABLE', 'DEFAULT', 'ABOUT'],
       app.variables.map((each) => [each.name, each.name in generated ? '(generated)' : each.default, each.description]),
     );
-    return previewDeployment(client, request, invocation, context);
+    return APP_LAYOUT.dryRun(plan, request, context);
   };
-  const run = (): Promise<number> => deployAndReport(client, request, invocation, context);
-  return runLocalChange({ plan, run }, invocation, context);
+  return runDeployment({ name, target, ifRevision: 0 }, invocation, context, { layout: { ...APP_LAYOUT, dryRun } });
 }
 
 function placed(compose: string, node: string | undefined): string {

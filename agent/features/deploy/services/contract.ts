@@ -4,7 +4,7 @@ import { imagesInUseMethod } from '#agent/features/deploy/images/contract.ts';
 import { deploymentPlan, deploymentView, deployRequest, versionPrefix } from './public/deployment.ts';
 import { fileProblems, sourceView } from './public/source.ts';
 import { digestSchema, containerName, containerSpec, imagePin } from '#agent/platform/workloads/container-spec.ts';
-import type { PlannedMove } from './public/operations.ts';
+import type { DeploymentOrder, PlannedMove } from './public/operations.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { approvalReason, nodeReference, nothing, skipRemote } from '#agent/platform/contract/inputs.ts';
@@ -12,7 +12,7 @@ import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
 import { terminalSize } from '#agent/platform/workloads/terminal.ts';
 import { errors } from './public/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
-import { type ServiceSpec, serviceName, text, serviceSpec } from './public/spec.ts';
+import { serviceName, text, serviceSpec } from './public/spec.ts';
 import {
   appKeysRequest,
   appKeysResponse,
@@ -30,6 +30,7 @@ import {
   folderListing,
   fileComparison,
 } from './public/schemas.ts';
+import type { StepContext } from '#agent/platform/feature.ts';
 
 const named = z.strictObject({ name: serviceName });
 const inContainer = { name: serviceName, container: containerName.optional().describe('needed if it has several') };
@@ -84,7 +85,7 @@ export const contract = {
     },
     'services.deploy': {
       summary:
-        'Start to deploy, update, roll back, stop or start an app or service. It continues without the client; follow it with `services.deployment`.',
+        'Start to deploy, update, roll back, stop or start an app or service. It runs as an operation, without the client; follow it with `services.deployment`.',
       role: 'admin',
       risk: 'write',
       touches: { app: 'name', action: 'change it', orApproval: true },
@@ -99,7 +100,10 @@ export const contract = {
       role: 'viewer',
       risk: 'read',
       touches: 'unprotected',
-      input: z.strictObject(deploymentQuery),
+      input: z.strictObject({
+        ...deploymentQuery,
+        after: z.string().max(64).optional().describe('the `tag` of a state; waits up to 5 s for another state'),
+      }),
       output: deploymentView.nullable(),
     },
     'services.cancel': {
@@ -438,7 +442,7 @@ export const contract = {
   },
   rpc: {
     'services.job': {
-      summary: 'A deployment that this node has started.',
+      summary: "A deployment, as this node's records of operations show it.",
       access: 'read',
       touches: 'unprotected',
       input: z.object(deploymentQuery),
@@ -599,8 +603,12 @@ declare module '#agent/platform/contract/contract.ts' {
   interface Provided {
     services: {
       isOpenToManagers(name: string): boolean;
-      /** Returns a service's current definition, or undefined if it has none. Needs a quorum. */
-      definitionOf(name: string): Promise<{ readonly revision: number; readonly spec: ServiceSpec } | undefined>;
+      /** Returns the revision of a service's definition, or 0, and the id of its last deployment. Needs a quorum. */
+      lastChangeOf(name: string): Promise<{ readonly revision: number; readonly deployment: string | undefined }>;
+      readonly preparations: {
+        hasPlan(handle: string): boolean;
+        commit(context: StepContext<DeploymentOrder>): Promise<boolean>;
+      };
       /** Carries out one move that `app spread` has planned. */
       move(move: PlannedMove, caller: Pick<ApiContext, 'principal' | 'signal'>): Promise<void>;
     };

@@ -1,9 +1,9 @@
 /** `robonet service run` and `update`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
-import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { publishOf } from '#agent/features/deploy/ingress/public/publish-options.ts';
-import { confirmAndApply, planDeployment } from './public/deploy.ts';
+import { type Layout, runDeployment } from './public/deploy.ts';
+import { planDeployment } from './public/deploy-change.ts';
 import { remarksOf } from './public/plan-texts.ts';
 import type { Target } from './public/deployment.ts';
 import { readFields, SERVICE_FIELDS, type ServiceField, shellWords } from './public/fields.ts';
@@ -53,7 +53,7 @@ export async function updateService(invocation: Invocation, context: VerbContext
   const client = clientFor(invocation);
   const { name, spec: current, revision } = await viewOf(client, invocation.argument(0) ?? '', context);
   const rollback = { name, target: { kind: 'rollback' }, skipPlacement: true } as const;
-  const base = invocation.flag('rollback') ? (await planDeployment(client, rollback, context)).spec : current;
+  const base = invocation.flag('rollback') ? (await planDeployment(client, rollback, context.signal)).spec : current;
   const kept = invocation
     .texts('unset')
     .reduce<ServiceSpec>(without, { ...base, ...(invocation.flag('restart') && { generation: revision }) });
@@ -175,30 +175,22 @@ function containerOptions(base: ServiceSpec, invocation: Invocation): Partial<Se
   return { command: [], containers: { [name]: changed } };
 }
 
-async function deploy(
-  invocation: Invocation,
-  context: VerbContext,
-  target: Target,
-  ifRevision: number,
-): Promise<number | undefined> {
-  const { output } = context;
-  const client = clientFor(invocation);
-  const name = invocation.argument(0) ?? '';
-  const request = { name, target, ifRevision, reason: invocation.text('reason'), adopt: invocation.flag('adopt') };
-  const plan = await planDeployment(client, request, context);
-  const { change, needsApproval } = plan;
-  const lines = plan.lines.map(printable);
-  const preview = (): Promise<{ steps: string[] }> => {
+const SERVICE_LAYOUT: Layout = {
+  document: 'service-status',
+  printChanges({ change, lines }, _request, { output }) {
+    if (change !== 'created')
+      output.note(...(lines.length === 0 ? ['The definition is unchanged.'] : lines.map(printable)));
+  },
+  dryRun(plan, _request, { output }) {
+    const { name, change, needsApproval, lines } = plan;
     output.note(...remarksOf(plan));
     const what = `${change === 'created' ? 'create' : 'update'} ${name}${needsApproval ? ' after approval' : ''}`;
-    const details = lines.map((line) => line.trim()).join('; ');
-    return Promise.resolve({ steps: [change === 'unchanged' ? `leave ${name} unchanged` : `${what} (${details})`] });
-  };
-  const run = async (): Promise<number> => {
-    if (change !== 'created') output.note(...(lines.length === 0 ? ['The definition is unchanged.'] : lines));
-    const { view, exit } = await confirmAndApply(client, request, plan, invocation, context);
-    output.document('service-status', view);
-    return exit;
-  };
-  return runLocalChange({ plan: preview, run }, invocation, context);
+    const details = lines.map((line) => printable(line).trim()).join('; ');
+    return { steps: [change === 'unchanged' ? `leave ${name} unchanged` : `${what} (${details})`] };
+  },
+};
+
+function deploy(invocation: Invocation, context: VerbContext, target: Target, ifRevision: number): Promise<number> {
+  const request = { name: invocation.argument(0) ?? '', target, ifRevision, adopt: invocation.flag('adopt') };
+  return runDeployment({ ...request, canary: undefined }, invocation, context, { layout: SERVICE_LAYOUT });
 }

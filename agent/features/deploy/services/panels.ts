@@ -1,9 +1,15 @@
 /** Services on the web page. */
-import type { Action, Block, Cell, Panel, PanelRequest } from '#agent/platform/contract/panel.ts';
-import { describePrivileges, describeProgram } from './public/containers.ts';
-import { logBlock, stateCell, stopOrStartAction, toneCell } from './public/panel-parts.ts';
+import type { Action, Values, Block, Cell, Panel, PanelRequest } from '#agent/platform/contract/panel.ts';
+import { describeProgram } from './public/containers.ts';
+import { deployAction, logBlock, stateCell, stopOrStartAction, toneCell } from './public/panel-parts.ts';
 import type { ServiceView } from './public/schemas.ts';
 import { replicasWanted } from './public/state-words.ts';
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { deployService } from './public/deploy-change.ts';
+import type { DeployRequest } from './public/deployment.ts';
+import { serviceSpec } from './public/spec.ts';
 
 export const panels: readonly Panel[] = [
   {
@@ -76,7 +82,7 @@ async function servicePage(request: PanelRequest, service: ServiceView): Promise
         ['Data left behind', leftBehind.map(({ node, path }) => `${path} on ${node}`).join(', ') || null],
         ['Author', author],
       ],
-      actions: [...changes(service), stopOrStartAction(api, service)],
+      actions: [...changes(api, service), stopOrStartAction(api, service)],
     },
     {
       kind: 'table',
@@ -129,24 +135,19 @@ function usageCells(replicas: ServiceView['replicas']): readonly Cell[] {
   ];
 }
 
-function changes({ name, spec, previous }: ServiceView): readonly Action[] {
-  const privileges = previous === null ? '' : describePrivileges(previous);
-  const confirm = `Return ${name} to \`${previous === null ? '' : describeProgram(previous)}\`${privileges === '' ? '' : ` with ${privileges}`}?`;
+function changes(api: ApiCaller, { name, spec, previous, revision }: ServiceView): readonly Action[] {
+  const scaled = ({ replicas = '' }: Values): DeployRequest => {
+    const count = /^\d+$/.test(replicas.trim()) ? Number(replicas) : Number.NaN;
+    return {
+      name,
+      ifRevision: revision,
+      target: { kind: 'spec', spec: validate(serviceSpec, { ...spec, replicas: count }) },
+    };
+  };
+  const fields = [{ name: 'replicas', label: `Replicas (now ${spec.replicas})` }];
   return [
-    {
-      label: 'Restart',
-      method: 'services.restart',
-      input: { name },
-      confirm: `Restart ${name}, one replica at a time?`,
-    },
-    {
-      label: 'Scale',
-      method: 'services.scale',
-      input: { name },
-      fields: [{ name: 'replicas', label: `Replicas (now ${spec.replicas})` }],
-    },
-    ...(previous === null
-      ? []
-      : [{ label: 'Roll back', method: 'services.rollback', input: { name }, confirm } as const]),
+    deployAction(api, name, { kind: 'restart' }, { label: 'Restart' }),
+    changeAction(api, deployService, scaled, { label: 'Scale', subject: name, fields }),
+    ...(previous === null ? [] : [deployAction(api, name, { kind: 'rollback' }, { label: 'Roll back' })]),
   ];
 }

@@ -2,11 +2,12 @@
 import type { PolicyContext, Touch } from '#agent/platform/contract/effects.ts';
 import type { Touches } from '#agent/platform/feature.ts';
 import { isFromBackupRunner } from '#agent/platform/definitions/backup-runners.ts';
-import type { Jobs } from './deployment/jobs.ts';
+import { describePrincipal } from '#agent/platform/contract/principal.ts';
+import { partsOfId } from './public/operations.ts';
 import type { Parts } from './cluster/parts.ts';
 import { privateFilesOf } from './records/stored-source.ts';
 
-export function touchesOf({ platform, permissions }: Parts, jobs: Jobs): Touches<'services'> {
+export function touchesOf({ platform, permissions }: Parts): Touches<'services'> {
   const app =
     (action: string) =>
     ({ name }: { readonly name: string }): readonly Touch[] => [permissions.touchOf(name, action)];
@@ -27,10 +28,11 @@ export function touchesOf({ platform, permissions }: Parts, jobs: Jobs): Touches
     'services.drill': drill,
     'services.drill-here': async (input, { from }) => ((await isFromBackupRunner(platform, from)) ? [] : drill(input)),
     'services.dismiss': app('dismiss the warning about its data'),
-    'services.cancel': ({ id }, { principal }) => {
-      const author = jobs.authorOf(id);
-      if (author === undefined || author.key === principal.key) return [];
-      return [{ kind: 'admin', action: 'cancel it', reason: `${author.name} started this deployment` }];
+    'services.cancel': async ({ id }, { principal }) => {
+      const operations = (await platform.use('operations')).list();
+      const author = operations.find((each) => each.id === partsOfId(id).operation)?.author;
+      if (author === undefined || author === describePrincipal(principal)) return [];
+      return [{ kind: 'admin', action: 'cancel it', reason: `${author} started this deployment` }];
     },
     'services.source': ({ name, withPrivate }, { principal }) =>
       withPrivate && principal.isManager === true

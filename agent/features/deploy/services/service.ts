@@ -1,4 +1,5 @@
 /** The services feature inside the running agent. */
+import { EventEmitter } from 'node:events';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { interruptionByRestart } from '#agent/features/cluster/holds/public/interruptions.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -7,7 +8,8 @@ import { Changes } from './status/changes.ts';
 import type { DataFolder, NodeReport } from './public/schemas.ts';
 import { errors } from './public/errors.ts';
 import { compareHere } from './data/deliver-files.ts';
-import { Jobs } from './deployment/jobs.ts';
+import { Preparations } from './deployment/preparations.ts';
+import { recordedHere } from './deployment/status.ts';
 import { deploymentMethods } from './deployment/methods.ts';
 import { Handover } from './status/handover.ts';
 import { dismiss } from './replicas/left-data.ts';
@@ -76,10 +78,11 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     replacedFolders: new ReplacedFolders(platform, records),
     diskStops: new DiskStops(platform, records),
     appKeys: new AppKeys(platform, records),
+    progress: new EventEmitter<{ change: [] }>().setMaxListeners(0),
   };
   const supervisor = supervisorOf(parts);
   const registry = new Registry(parts);
-  const jobs = new Jobs(parts);
+  const preparations = new Preparations(parts, registry);
   const preloader = new Preloader(parts);
   const changes = new Changes(parts);
   const scheduler = new Scheduler(parts, registry);
@@ -177,13 +180,14 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     return [first, ...others];
   };
   return {
-    touches: touchesOf(parts, jobs),
+    touches: touchesOf(parts),
     provides: {
       isOpenToManagers: (name) => parts.permissions.isOpenToManagers(name),
-      async definitionOf(name) {
-        const entry = await records.definitions.get(name);
-        return entry && { revision: entry.revision, spec: entry.value.spec };
+      async lastChangeOf(name) {
+        const revision = (await records.definitions.get(name))?.revision ?? 0;
+        return { revision, deployment: records.deploymentsOf(name).last?.id };
       },
+      preparations,
       move: (move, caller) => moveApp(parts, move, caller),
     },
     api: {
@@ -216,7 +220,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       },
       'services.set-on-node': (input, { principal }) => setOnNode(parts, input, principal),
       'services.spread': ({ dryRun }, context) => spreadApps(parts, dryRun, context),
-      ...deploymentMethods(parts, registry, jobs),
+      ...deploymentMethods(parts, registry, preparations),
       'services.stop': async ({ name }, { principal, signal }) => ({
         unconfirmed: await registry.stop(name, principal, signal),
       }),
@@ -255,7 +259,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       },
     },
     rpc: {
-      'services.job': ({ name, id }) => jobs.find(name, id),
+      'services.job': (query) => recordedHere(parts, preparations, query),
       'services.missing-here': ({ paths }) => missingPaths(platform, paths),
       'services.restart-here': (target) => restartContainer(local, target),
       'services.witness-update': ({ name, pins, withCatalog }, { from }) =>
@@ -264,6 +268,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.progress': (_, { from }) => {
         nodes.remoteReports.expire(from);
         scheduling.wake();
+        parts.progress.emit('change');
         return null;
       },
       'services.report': async () => {

@@ -50,6 +50,7 @@ import { byState, stateWord, stoppedServices, replicasWanted } from './public/st
 import { usageAnswer } from './answers/usage-answer.ts';
 import { consequencesOf, findMember } from '#agent/features/cluster/changes/public/node-plan.ts';
 import { warningsOf } from '#agent/features/cluster/changes/public/wording.ts';
+import { deployment } from './public/asked-change.ts';
 
 const SERVICE: NameType = {
   nouns:
@@ -780,6 +781,7 @@ export const vocabulary: Vocabulary = {
         kick over, power cycle`,
       also: `${EVERYWHERE}, again, all, whole, entire, quick, rolling, =replicas, =copies, =instances, every replica, every instance, once, once more, one more time, fresh, process`,
       slots: { name },
+      change: ({ name }) => deployment(name, { kind: 'restart' }),
       input: ({ name }) => ({ name }),
       answer: (_, { name }) => ({ text: `The replicas of ${name} restart one at a time.` }),
     }),
@@ -883,6 +885,7 @@ export const vocabulary: Vocabulary = {
       verbs: 'roll back, rollback, roll-back, revert, downgrade, roll-back, fall back, backout',
       also: EARLIER_WORDS,
       slots: { name },
+      change: ({ name }) => deployment(name, { kind: 'rollback' }),
       input: ({ name }) => ({ name }),
       answer: rolledBack,
     }),
@@ -898,6 +901,7 @@ export const vocabulary: Vocabulary = {
       ],
       also: EARLIER_WORDS,
       slots: { name },
+      change: ({ name }) => deployment(name, { kind: 'rollback' }),
       input: ({ name }) => ({ name }),
       answer: rolledBack,
     }),

@@ -117,7 +117,7 @@ export const outputs = defineOutputs({
       message: text,
       command: z.array(text).optional(),
       page: z
-        .strictObject({ panel: text, item: text.optional(), button: text.optional() })
+        .strictObject({ panel: text, item: text.optional() })
         .optional()
         .describe('where the web page does the same'),
       change,

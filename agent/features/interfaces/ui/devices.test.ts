@@ -229,7 +229,7 @@ test("a button's id is of no use to a lesser role, or after the app has changed"
   start.id = (await manager.buttons(start.route)).find(({ label }) => label === 'Start').id;
   const { id: plan } = await manager.post('preview', start);
   await apply('false');
-  expect((await manager.post('action', { ...start, plan })).error.message).toContain('changed');
+  expect((await manager.post('action', { ...start, plan })).message).toContain('changed');
 });
 
 test('a new comment is saved, and a dialog that was opened earlier cannot overwrite it', async () => {
@@ -243,7 +243,7 @@ test('a new comment is saved, and a dialog that was opened earlier cannot overwr
   const { id } = (await manager.buttons(route)).find(({ label }) => label === 'Compose file');
   const preview = (text) => manager.post('preview', { route, id, values: { 'compose.yaml': text } });
   expect((await preview(compose)).steps).toEqual([]);
-  expect((await preview(`${compose}# one`)).steps).toEqual(['Save compose.yaml. Nothing restarts.']);
+  expect((await preview(`${compose}# one`)).steps).toEqual(['This will save compose.yaml, and restart nothing.']);
 
   const files = { 'compose.yaml': `${compose}# two` };
   await manager.press(route, 'Compose file', files);
@@ -366,7 +366,12 @@ test('the name stays reserved while a device holds a key under it', async () => 
 test.each([
   ['drain', { node: 'a', isOver: false }, null, [{ node: 'a', isOver: true }]],
   ['volumes.dismiss', { volume: 'wiki', more: ['db'] }, null, [{ volume: 'wiki', more: ['db'] }]],
-  ['services.deploy', { name: 'wiki', target: { kind: 'stop' } }, null, [{ name: 'wiki' }]],
+  [
+    'services.deploy',
+    { name: 'wiki', target: { kind: 'stop' } },
+    null,
+    [{ name: 'wiki', target: { kind: 'rollback' } }],
+  ],
   ['volumes.take-over-from', { node: 'a' }, 'shed', []],
   ['config.change', { rollBackTo: 3, edits: [{ key: 'tasks' }] }, null, [{ rollBackTo: 3 }]],
   ['answer', { request: 'abcd', approves: true }, null, []],

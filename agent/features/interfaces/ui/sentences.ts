@@ -9,12 +9,8 @@ import { errors } from './errors.ts';
 import type { Browser } from './jobs.ts';
 import type { Outcome, Plan } from './panels/protocol.ts';
 import type { Session } from './session.ts';
-import { startAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { Interpretation } from '#agent/features/interfaces/language/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
-import { updateAction } from './apps/changes.ts';
-
-const APP_BUTTONS = { start: startAction, update: updateAction } as const;
 
 /** The last sentence of each session: `typed` as it was entered, and `meant` after a correction was applied. */
 const latest = new WeakMap<Session['client'], { readonly typed: string; readonly meant: string }>();
@@ -28,12 +24,9 @@ async function buttonFor(
   features: readonly Feature[],
   plan: Interpretation,
 ): Promise<Action | undefined> {
-  if (plan.kind !== 'choices' && plan.change !== undefined) {
-    const change = await findChange(features, plan.change.name);
-    return changeAction(api, change, plan.change.input, { label: change.summary.replace(/\.$/, '') });
-  }
-  const { item: name, button } = (plan.kind === 'refusal' ? plan.page : undefined) ?? {};
-  return name === undefined || button === undefined ? undefined : APP_BUTTONS[button](api, { name });
+  if (plan.kind === 'choices' || plan.change === undefined) return undefined;
+  const change = await findChange(features, plan.change.name);
+  return changeAction(api, change, plan.change.input, { label: change.summary.replace(/\.$/, '') });
 }
 
 export async function planSentence({ client }: Session, sentence: string, features: readonly Feature[]): Promise<Plan> {

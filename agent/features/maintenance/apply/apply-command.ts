@@ -9,7 +9,7 @@ import { errors } from '#agent/features/cluster/config/public/errors.ts';
 import { changeRequestOf, previewChange } from '#agent/features/cluster/config/public/submit-change.ts';
 import { operate } from '#agent/features/cluster/operations/public/command.ts';
 import { composeRequest } from '#agent/features/deploy/services/public/compose/load.ts';
-import { type CommandRequest, importFolders, planDeployment } from '#agent/features/deploy/services/public/deploy.ts';
+import { type CommandRequest, importFolders, requestOf } from '#agent/features/deploy/services/public/deploy.ts';
 import type { DeploymentPlan } from '#agent/features/deploy/services/public/deployment.ts';
 import { readEnvFiles } from '#agent/features/deploy/services/public/env-file.ts';
 import { viewOf } from '#agent/features/deploy/services/public/follow-deployment.ts';
@@ -34,6 +34,7 @@ import { type MeshFile, readMeshFile } from './mesh-file.ts';
 import { linesOf } from './plan-lines.ts';
 import type { Task } from './tasks.ts';
 import { planWorkflows, readWorkflows, type WorkflowChange } from './workflows.ts';
+import { planDeployment } from '#agent/features/deploy/services/public/deploy-change.ts';
 
 const WORKFLOW_VERBS = { created: 'save', updated: 'save a new version', removed: 'remove' };
 
@@ -117,13 +118,13 @@ async function compare(
       .filter((other) => spec.port !== undefined && other.spec.port === spec.port)
       .map((other) => other.name);
     const skipPlacement = changesNodes || displaced.length > 0;
-    const plan = await planDeployment(client, { ...request, skipPlacement }, context);
+    const plan = await planDeployment(client, { ...request, skipPlacement }, signal);
     if (plan.change === 'unchanged') unchangedServices.push(name);
     else deployments.push({ request, plan, displaced });
   }
   const appPlans = new Map<string, DeploymentPlan | undefined>();
   for (const app of apps) {
-    const plan = await planDeployment(client, app, context).catch((error: unknown) => {
+    const plan = await planDeployment(client, requestOf(app), signal).catch((error: unknown) => {
       if (!changesNodes || !isFault(error, ERROR_CODE.noNodeMeetsRequirements)) throw error;
       return undefined;
     });
@@ -194,7 +195,7 @@ async function applyDifference(difference: Difference, invocation: Invocation, c
   }
   const deployedApps: string[] = [];
   for (const app of apps) {
-    const { folder: _folder, ...request } = app;
+    const request = requestOf(app);
     const plan = appPlans.get(app.name);
     if (plan !== undefined) await importFolders(client, app, plan, context);
     const isUnchanged = plan !== undefined && linesOf(plan).length === 0 && !installs;
@@ -224,8 +225,7 @@ async function applyDifference(difference: Difference, invocation: Invocation, c
   let exit: number = machines.unchecked.length === 0 ? EXIT.ok : EXIT.partlyFailed;
   for (const name of [...deployments.map(({ request }) => request.name), ...deployedApps, ...unchanged]) {
     const view = await viewOf(client, name, context);
-    if (!unchanged.includes(name) || view.state === 'degraded')
-      exit = Math.max(exit, reportRollout(view, view.version, context));
+    if (!unchanged.includes(name) || view.state === 'degraded') exit = Math.max(exit, reportRollout(view, context));
   }
   output.document('apply', {
     changes,

@@ -2,7 +2,7 @@
 import { awaitChange, resultLines } from '#agent/features/cluster/config/public/await-change.ts';
 import type { ChangeInput } from '#agent/features/cluster/config/public/schemas.ts';
 import type { DeployRequest } from '#agent/features/deploy/services/public/deployment.ts';
-import { followDeployment } from '#agent/features/deploy/services/public/follow-deployment.ts';
+import { completeDeployment } from '#agent/features/deploy/services/public/follow-deployment.ts';
 import { stopService } from '#agent/features/deploy/services/public/stop.ts';
 import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import { reporterOf, type WorkContext } from '#agent/platform/contract/work-context.ts';
@@ -138,7 +138,8 @@ async function deploy(
     ? await api.call('services.deployment', { name })
     : await api.call('services.deploy', { ...request, ifRevision: await plan() }, { signal });
   const approve = (id: string): Promise<void> => context.approved(id, { method: 'services.deploy', input: { name } });
-  if (started !== null) await followDeployment(api, started, work, { approve, isDetached: isUnchanged });
+  const until = isUnchanged ? 'committed' : undefined;
+  if (started !== null) await completeDeployment(api, started, work, { approve, until });
 }
 
 async function changeWorkflow({ name, definition }: Of<'workflow'>, { platform: { api } }: Context): Promise<void> {

@@ -22,7 +22,7 @@ function setUp({
     ],
     'workflows.list': { runs: [], workflows: [{ name: 'auto-update-app-shop', triggers: ['daily'], nextAt: NOW }] },
     'services.deploy': { id: '1' },
-    'services.deployment': { phase, version: '2', error: { message: 'it exited' } },
+    'services.deployment': { phase, progress: [], request: null, version: '2', error: { message: 'it exited' } },
   };
   const call = vi.fn(async (method) => responses[method]);
   const members = { self: () => ({ name: 'a' }), online: () => [{ name: 'a', aid: 'a' }] };

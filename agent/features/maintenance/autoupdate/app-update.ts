@@ -9,10 +9,11 @@ import { stopped } from './public/errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 import { type AppRecord, type Records, UNCHECKED } from './records.ts';
 import { Schedules } from './schedules.ts';
+import { hasEnded } from '#agent/features/deploy/services/public/deployment.ts';
+import { followDeployment } from '#agent/features/deploy/services/public/follow-deployment.ts';
 
 type Candidate = AppRecord['available'][number] & ImagePin;
 type Version = OutputOf<Api['services.versions']>[number];
-type Deployment = NonNullable<OutputOf<Api['services.deployment']>>;
 
 /**
  * Image build dates before this time are ignored. Reproducible builds state a fixed date from before container images
@@ -93,7 +94,10 @@ export async function updateApp(
   if (started === null) return { text: `${name} stays as it is: its newer images have failed in another update` };
   const { id } = started;
   const digests = due.map(({ digest }) => digest);
-  const { phase, error, version, progress, isPostponed = false } = await endOf(platform, name, id, signal);
+  const work = { output: { note: () => undefined }, signal };
+  const { deployment } = await followDeployment(api, { name, id }, work, { until: 'postponed' });
+  const { phase, error, version, progress } = deployment;
+  const isPostponed = !hasEnded(deployment);
   const installed = { version, digests, images: describe(due).slice(0, 500) };
   const remaining = available.filter((each) => !due.includes(each));
   if (isPostponed) {
@@ -188,19 +192,4 @@ async function earlierImages({ api }: Platform, name: string): Promise<Version['
     ({ state, snapshot }) => state === 'replaced' || (state === 'failed' && snapshot !== null),
   );
   return replaced.flatMap(({ images }) => images);
-}
-
-/** Waits until the deployment has ended, or until all its remaining steps are postponed, and returns it. */
-async function endOf(
-  { api, clock }: Platform,
-  name: string,
-  id: Deployment['id'],
-  signal: AbortSignal,
-): Promise<Deployment> {
-  for (;;) {
-    await clock.sleep(LIMITS.pollMs, { signal });
-    const deployment = await api.call('services.deployment', { name, id });
-    if (deployment === null) throw stopped(`another change of ${name} has replaced the update`);
-    if (deployment.isPostponed === true || ['done', 'failed', 'undone'].includes(deployment.phase)) return deployment;
-  }
 }

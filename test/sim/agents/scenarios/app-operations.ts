@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { startOperation } from '#agent/features/cluster/operations/public/client.ts';
 import { services } from '#agent/features/deploy/services/feature.ts';
-import { changeOfApp, changeOrderOf } from '#agent/features/deploy/services/public/operations.ts';
+import { signedDeployment, changeOrderOf } from '#agent/features/deploy/services/public/operations.ts';
 import { operatorSigner } from '#mesh/driver/operator-key.ts';
 import { interrupted, onEachSize } from '../interruption.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
@@ -29,18 +29,34 @@ async function editPassword(world: World, nodes: number, losesFirstNode = false)
       const plan = await api.call('services.plan', request);
       version = plan.version;
       const { input, privateData } = changeOrderOf(plan, request, platform.members.self().aid);
-      await startOperation(api, changeOfApp, input, { privateData }, signer);
+      await startOperation(api, signedDeployment, input, { privateData }, signer);
     });
 
   const { operation, cuts } = await interrupted(world, confirm, { losesFirstNode });
 
-  assert.deepEqual([operation.state, cuts], ['done', ['preparing app1']], operation.error?.message);
+  assert.deepEqual([operation.state, cuts], ['done', ['preparing app1', 'rolling out app1']], operation.error?.message);
   assert.equal(await requests(), before + 1);
   const isUpdated = async () => {
     const [view] = await world.machines[0].api('services.list', {});
     return view.version === version && view.state === 'healthy';
   };
   assert(await world.until(isUpdated, 180_000, 1_000));
+}
+
+async function stop(world: World, nodes: number): Promise<void> {
+  await Owner.setUp(world, nodes, 1);
+  const [app] = world.apps;
+  app.wanted = 'unknown';
+
+  const { operation, cuts } = await interrupted(world, `app stop ${app.name}`, { on: world.machines.at(-1) });
+
+  assert.deepEqual([operation.state, cuts], ['done', ['preparing app1', 'rolling out app1']], operation.error?.message);
+  const history = await world.machines[0].api('services.history', { name: app.name });
+  assert.deepEqual(
+    history.map(({ spec }) => spec.replicas),
+    [1, 0],
+  );
+  assert(await world.until(() => !world.serves(app)));
 }
 
 async function spread(world: World, nodes: number, failsOver = false): Promise<void> {
@@ -63,6 +79,7 @@ async function spread(world: World, nodes: number, failsOver = false): Promise<v
 }
 
 export const scenarios: Record<string, Scenario> = {
+  ...onEachSize('services.deploy', stop, { quick: 1 }),
   ...onEachSize('services.change', editPassword),
   'an edited password is deployed although its node dies': (world) => editPassword(world, 3, true),
   ...onEachSize('services.spread', spread, { alone: ['app spread', /No move/] }),

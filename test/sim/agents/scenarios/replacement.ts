@@ -226,7 +226,7 @@ export const scenarios: Record<string, Scenario> = {
     const { app, machine } = await withoutPassword(world);
     const edit = (variables) => {
       const request = { name: app.name, target: { kind: 'edit', variables } };
-      return press(world, (api) => deployAction(api, {}, () => ({ request })), {});
+      return press(world, (api) => deployAction(api, request.name, request.target, {}), {});
     };
     await assert.rejects(edit({}), /were lost/);
     assert.match((await edit({ PASSWORD: app.password })).steps, /Only b can read/);

@@ -1,7 +1,7 @@
 /**
  * Runs a change from the web page: a button shows the change's plan, and runs only the plan that the person has read.
  */
-import type { Change, Outcome, Runner } from '#agent/platform/changes/change.ts';
+import type { Change, Outcome, Plan, Runner } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type {
   Action,
@@ -9,6 +9,7 @@ import type {
   ActionLook,
   ActionResult,
   ActionSteps,
+  Preview,
   Values,
 } from '#agent/platform/contract/panel.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -20,13 +21,31 @@ import { cautionsOf, outcomeText, shortfallsOf, stepSentences } from './wording.
 
 /** The error code for a request that the page has stopped waiting for, and that stays open. */
 const STILL_PENDING = ERROR_CODE.nodeNotBackOnline;
+/** The length of a plan's ID. A preview's ID continues with the button's token. */
+const ID_CHARACTERS = 64;
 
-interface Button<Result> extends ActionLook, Pick<ActionSteps, 'form'> {
+export interface Button<Given, Resolved, Result> extends ActionLook, Pick<ActionSteps, 'form'> {
+  /** Distinguishes buttons that have the same label and whose input is a function. */
+  readonly subject?: string;
+  /** What the form was filled from. A dialog that was opened in another state can no longer be confirmed. */
+  readonly state?: readonly unknown[];
+  /** Makes something for one dialog that planning again must not make anew, such as a code. The input gets it as `token`. */
+  readonly prepare?: (values: Values) => Promise<string> | string;
+  /** Checks the input first. With `errors`, or with empty `steps`, no plan is made. */
+  readonly check?: (given: Given, values: Values) => Promise<Partial<Preview>>;
   /** Further warnings, shown after the plan's own, from information that only the page has. */
   readonly warnings?: readonly string[] | ((values: Values) => Promise<readonly string[]>);
+  /** Adds to the dialog what only the page can show, such as a QR code, or dates in the browser's time zone. */
+  readonly show?: (plan: Plan<Resolved>, given: Given) => Partial<Preview> | Promise<Partial<Preview>>;
   /** Adds to the message of a finished change, for example a link. */
-  readonly after?: (outcome: Outcome<Result>, values: Values) => Partial<ActionResult> | Promise<Partial<ActionResult>>;
+  readonly after?: (
+    outcome: Outcome<Result>,
+    values: Values,
+    given: Given,
+  ) => Partial<ActionResult> | Promise<Partial<ActionResult>>;
 }
+
+type InputOfValues<Given> = (values: Values, token: string) => Given | Promise<Given>;
 
 /**
  * Returns a button that previews and runs a change. Its label and a fixed `input` identify the button. If `input` is a
@@ -35,40 +54,44 @@ interface Button<Result> extends ActionLook, Pick<ActionSteps, 'form'> {
 export function changeAction<Given, Input, Resolved, Result>(
   api: ApiCaller,
   change: Change<Given, Input, Resolved, Result>,
-  input: NoInfer<Given> | ((values: Values) => NoInfer<Given>),
-  {
-    after,
-    warnings = [],
-    subject,
-    ...look
-  }: Button<Result> & {
-    /** Distinguishes buttons that have the same label and whose input is a function. */
-    readonly subject?: string;
-  },
+  input: NoInfer<Given> | InputOfValues<NoInfer<Given>>,
+  { subject, state, prepare, check, warnings = [], show, after, ...look }: NoInfer<Button<Given, Resolved, Result>>,
 ): Action {
   const isFromFields = typeof input === 'function';
-  const inputOf = (values: Values): Given => (isFromFields ? (input as (values: Values) => Given)(values) : input);
+  const inputOf: InputOfValues<Given> = isFromFields ? (input as InputOfValues<Given>) : () => input;
+  const previewOf = async (values: Values, token: string): Promise<Preview> => {
+    const given = await inputOf(values, token);
+    const found = (await check?.(given, values)) ?? {};
+    if (found.errors !== undefined || found.steps?.length === 0) return { steps: [], ...found };
+    const plan = await planChange(api, change, given);
+    const shown = { steps: stepSentences(plan), warnings: cautionsOf(plan), ...(await show?.(plan, given)) };
+    const own = typeof warnings === 'function' ? await warnings(values) : warnings;
+    return { ...shown, id: idOf(plan) + token, warnings: [...shown.warnings, ...own, ...(found.warnings ?? [])] };
+  };
   const steps: ActionSteps = {
-    async preview(values) {
-      const plan = await planChange(api, change, inputOf(values));
-      const own = typeof warnings === 'function' ? await warnings(values) : warnings;
-      return { id: idOf(plan), steps: stepSentences(plan), warnings: [...cautionsOf(plan), ...own] };
-    },
+    preview: async (values) => previewOf(values, (await prepare?.(values)) ?? ''),
     async run(context) {
-      const given = inputOf(context.values);
+      const { values, plan: confirmed = '' } = context;
+      const token = confirmed.slice(ID_CHARACTERS);
+      const given = await inputOf(values, token);
       const plan = await planChange(context.api, change, given);
-      if (idOf(plan) !== context.plan)
-        return { message: 'The plan has changed meanwhile. Nothing was done.', tone: 'warning' };
+      if (idOf(plan) + token !== confirmed) return changedPlan(await previewOf(values, token));
       try {
         const outcome = await applyChange(change, given, plan, (ended) => runnerOf(context, ended));
-        return { message: outcomeText(outcome), tone: toneOf(outcome), ...(await after?.(outcome, context.values)) };
+        return { message: outcomeText(outcome), tone: toneOf(outcome), ...(await after?.(outcome, values, given)) };
       } catch (error) {
         if (!isFault(error, STILL_PENDING)) throw error;
         return { message: error.message, tone: 'active' };
       }
     },
   };
-  return { ...look, method: change.method, input: isFromFields ? { subject } : input, ...steps } as Action;
+  return { ...look, method: change.method, input: isFromFields ? { subject, state } : input, ...steps } as Action;
+}
+
+function changedPlan(newPlan: Preview): ActionResult {
+  const sentences = newPlan.steps.length === 0 ? ['Nothing would change now.'] : ['The new plan:', ...newPlan.steps];
+  const message = ['The plan has changed meanwhile. Nothing was done.', ...sentences, ...(newPlan.warnings ?? [])];
+  return { message: message.join(' '), tone: 'warning', newPlan };
 }
 
 function runnerOf({ api, approved, operate, signer, progress }: ActionContext, signal: AbortSignal): Runner {

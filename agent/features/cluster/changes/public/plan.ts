@@ -1,6 +1,7 @@
 /** Gets the plan of a change, for every kind of client. */
 import type { AgentClient, ClientOptions } from '#agent/api/client.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
+import { BODY_BYTES_MAX } from '#agent/api/limits.ts';
+import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 import type { Change, Plan } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
@@ -26,8 +27,8 @@ export async function findChange(features: readonly Feature[], name: string): Pr
 }
 
 /**
- * Gets a change's plan from the agent. If the agent is too old to have the change, the same planning code runs in this
- * client, against the agent's API.
+ * Gets a change's plan from the agent. If the agent is too old to have the change, or the input is too large for a
+ * request, the same planning code runs in this client, against the agent's API.
  */
 export async function planChange<Given, Input, Resolved>(
   client: Client,
@@ -37,10 +38,9 @@ export async function planChange<Given, Input, Resolved>(
 ): Promise<Plan<Resolved>> {
   const input = change.withoutSecrets?.(given) ?? given;
   const request = { change: change.name, input: input as Record<string, unknown> };
-  try {
-    return (await client.call('changes.plan', request, { signal, timeoutMs: 0 })) as Plan<Resolved>;
-  } catch (error) {
-    if (!isUnsupportedByPeer(error)) throw error;
+  if (Buffer.byteLength(JSON.stringify(request)) <= BODY_BYTES_MAX) {
+    const plan = await client.call('changes.plan', request, { signal, timeoutMs: 0 }).catch(ifUnsupported(undefined));
+    if (plan !== undefined) return plan as Plan<Resolved>;
   }
   await client.checkRole?.(change.method, signal);
   return computePlan(client, change, input, signal);

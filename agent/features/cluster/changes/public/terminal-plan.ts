@@ -2,7 +2,6 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { approvalText } from '#agent/features/cluster/approvals/public/approval.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/prompt.ts';
-import { subjectOf } from '#agent/platform/health/consequence.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { type DeclaredError, Fault } from '#core/errors/fault.ts';
@@ -92,29 +91,6 @@ export async function confirmPlan<Plan extends ShownPlan>(
   if (!needsAnswer || isConfirmed) return false;
   await confirm(signal);
   return true;
-}
-
-/** Throws if the present plan loses something that the confirmed plan did not list. */
-export function refuseNewLosses(confirmed: ShownPlan, present: ShownPlan): void {
-  const listed = lossesOf(confirmed);
-  const texts = [...lossesOf(present)].filter(([id]) => !listed.has(id)).map(([, text]) => text);
-  if (texts.length === 0) return;
-  throw new Fault(
-    ERROR_CODE.commandNotConfirmed,
-    printable(`the plan has changed meanwhile, and now loses more: ${texts.join('; ')}`),
-    {
-      next: 'Run the command again, and read its new plan.',
-    },
-  );
-}
-
-/** Returns the text of everything that a plan loses, by an id that is the same in every plan. */
-function lossesOf({ losses = [], consequences = [] }: ShownPlan): ReadonlyMap<string, string> {
-  const lost = consequences.filter(({ impact }) => impact === 'loses');
-  return new Map([
-    ...losses.map(({ id, text }) => [id, text] as const),
-    ...lost.map((each) => [each.loss ?? subjectOf(each), each.text] as const),
-  ]);
 }
 
 /** Prints the data that a plan loses, even with `--quiet` or `--json`. */

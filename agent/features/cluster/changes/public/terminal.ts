@@ -23,6 +23,13 @@ export interface TerminalOptions<Resolved, Result> {
   readonly document?: string;
   /** Returns the ID that `--confirm` takes, for a command that runs only a plan which the user has seen. */
   readonly planId?: (plan: Plan<Resolved>) => string;
+  /** Replaces the usual text of the plan, for one that is printed as a difference. */
+  readonly layout?: {
+    /** Prints what precedes the steps of a dry run, and returns them. */
+    dryRun(plan: Plan<Resolved>): LocalPlan;
+    /** Prints the plan, and throws unless it may run. Returns whether it has waited for a person's answer. */
+    confirm(plan: Plan<Resolved>): Promise<boolean>;
+  };
   /** Prints further output, such as a table, after the outcome's message. */
   readonly print?: (outcome: Outcome<Result>, context: VerbContext) => void;
   /** Prints further output after the plan of a dry run. */
@@ -40,32 +47,41 @@ export interface TerminalOptions<Resolved, Result> {
 
 /**
  * Plans, confirms and runs a change in the terminal, and returns the exit code. Use it in a command that must do
- * something itself first, such as reading a file; other commands use `changeCommand`.
+ * something itself first, such as reading a file; other commands use `changeCommand`. Pass the input as a function if
+ * making it has effects that a dry run must skip, such as a build.
  */
 export async function runChange<Given, Input, Resolved, Result>(
   change: Change<Given, Input, Resolved, Result>,
-  given: NoInfer<Given>,
+  input: NoInfer<Given> | ((isDryRun: boolean) => Promise<NoInfer<Given>>),
   invocation: Invocation,
   context: VerbContext,
   options: NoInfer<TerminalOptions<Resolved, Result>> = {},
 ): Promise<ExitCode> {
   const { output, signal } = context;
-  const { asks, connect = clientFor } = options;
+  const { asks, layout, connect = clientFor } = options;
   const client = await connect(invocation, signal);
   const isDryRun = invocation.flag('dryRun');
   if (!isDryRun) await options.prepare?.(client);
+  const given = input instanceof Function ? await input(isDryRun) : input;
   const needsPlan = change.isDirect !== true || isDryRun || asks !== undefined;
   let plan: Plan<Resolved> = { steps: [], resolved: undefined as Resolved };
   if (needsPlan) {
     plan = await planChange(client, change, given, signal);
-    const { confirmPlan, printDryRun, refuseNewLosses } = await import('./terminal-plan.ts');
+    const { confirmPlan, printDryRun } = await import('./terminal-plan.ts');
     if (isDryRun) {
-      const code = await printDryRun(plan, client, context, { id: options.planId?.(plan) });
+      const laidOut = layout?.dryRun(plan);
+      const extras = { id: options.planId?.(plan), details: laidOut?.details };
+      const code = await printDryRun(laidOut ?? plan, client, context, extras);
       options.printPlan?.(plan, context);
       return options.exitCode?.(undefined, plan) ?? code;
     }
-    const hasWaited = await confirmPlan(plan, { client, asks, lossError: change.lossError }, invocation, context);
-    if (hasWaited) refuseNewLosses(plan, await planChange(client, change, given, signal));
+    const question = { client, asks, lossError: change.lossError };
+    const hasWaited = await (layout?.confirm(plan) ?? confirmPlan(plan, question, invocation, context));
+    if (hasWaited) {
+      const { idOf, requireConfirmed } = await import('./plan-id.ts');
+      const present = await planChange(client, change, given, signal);
+      requireConfirmed(idOf(plan), present, 'Run the command again to confirm the new plan.');
+    }
   }
   const outcome = await applyChange(change, given, plan, (ended) =>
     runnerOf(client, { ...context, signal: AbortSignal.any([signal, ended]) }),
@@ -84,7 +100,7 @@ export interface LocalPlan extends ShownPlan {
   /** The exit code of the dry run, if the plan already shows that a part of the work would fail. */
   readonly exitCode?: ExitCode;
   /** Lines that the caller has printed itself. The JSON document of a dry run lists them after the steps. */
-  readonly details?: readonly string[];
+  readonly details?: readonly string[] | undefined;
 }
 
 /** Work that stays in the client, because it uses this computer's files, terminal or SSH connections. */

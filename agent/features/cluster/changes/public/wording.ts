@@ -56,7 +56,17 @@ export function cautionsOf(plan: ShownPlan): string[] {
 export const dryRunLines = ({ steps }: ShownPlan): string[] =>
   steps.length === 0 ? ['nothing to do'] : steps.map((step) => `would ${step}`);
 
-export const stepSentences = ({ steps }: ShownPlan): string[] => steps.map((step) => `This will ${step}.`);
+export const stepSentences = ({ steps, details = [] }: ShownPlan): string[] => [
+  ...steps.map((step) => `This will ${step}.`),
+  ...details,
+];
+
+/** Returns the whole plan as lines of text. */
+export const linesOf = (plan: ShownPlan): string[] => [
+  ...dryRunLines(plan),
+  ...(plan.details ?? []),
+  ...cautionsOf(plan),
+];
 
 export const shortfallsOf = ({ skipped = [], lost = [] }: Outcome): string[] => [...lost, ...skipped];
 

@@ -15,8 +15,9 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { copyOf, mapContainers, parseBlobId, type SavedService } from '../records/saved-service.ts';
 import { planOverrides } from './overrides.ts';
+import { SECOND } from '#core/time/time.ts';
+import { followDeployment } from '../public/follow-deployment.ts';
 
-const POLL_MS = 250;
 const UNPLACED_MS_MAX = 60_000;
 
 export async function planService(item: StateItem<SavedService>, restore: Restore): Promise<RestoreStep> {
@@ -67,11 +68,11 @@ export async function planService(item: StateItem<SavedService>, restore: Restor
       if (archives.size > 0) await fillHostPaths(name, pinned, node, archives, restore);
       started = await deploy(name, pinned, source, restore);
       if (overrides === undefined) return;
-      await follow(started, ['done'], restore);
+      await follow(started, restore);
       await overrides.apply();
     },
     verify: async () => {
-      if (started !== undefined) await follow(started, ['done'], restore);
+      if (started !== undefined) await follow(started, restore);
     },
   };
 }
@@ -182,24 +183,21 @@ async function deploy(
 ): Promise<DeploymentView> {
   const body = Readable.from([Buffer.from(JSON.stringify({ kind: 'spec', spec, source }))]);
   const started = await restore.api.call('services.deploy', { name, skipPlacement: spec.mode === 'global' }, { body });
-  await follow(started, ['rolling-out', 'done'], restore);
+  await follow(started, restore, 'committed');
   return started;
 }
 
-async function follow(
-  { name, id }: DeploymentView,
-  until: readonly DeploymentView['phase'][],
-  { api, approve }: Restore,
-): Promise<void> {
-  const signed = new Set<string | null>();
-  for (let unplacedPolls = 0; ; await systemClock.sleep(POLL_MS)) {
-    const view = await api.call('services.deployment', { name, id });
-    if (view === null) throw new Error('its deployment was interrupted; restore again');
-    if (view.error !== null) throw new Error(view.error.message);
-    if (until.includes(view.phase)) return;
-    unplacedPolls = view.unplaced === undefined ? 0 : unplacedPolls + 1;
-    if (unplacedPolls * POLL_MS > UNPLACED_MS_MAX) throw new Error(`it waits for a node: ${view.unplaced ?? ''}`);
-    if (!signed.has(view.request)) await approve(view);
-    signed.add(view.request);
+/** Throws unless the deployment succeeds. It waits a while for a node, because the restore may just have prepared one. */
+async function follow(started: DeploymentView, { api, approve }: Restore, until?: 'committed'): Promise<void> {
+  const work = { output: { note: () => undefined }, signal: new AbortController().signal };
+  const options = { approve: (request: string) => approve({ request }), until };
+  let unplacedAt: number | undefined;
+  for (; ; await systemClock.sleep(SECOND)) {
+    const { deployment, waiting } = await followDeployment(api, started, work, options);
+    if (deployment.error !== null) throw new Error(deployment.error.message);
+    if (waiting === undefined) return;
+    unplacedAt ??= systemClock.mono();
+    if (systemClock.mono() - unplacedAt > UNPLACED_MS_MAX)
+      throw new Error(`it waits for a node: ${waiting.unplaced ?? ''}`);
   }
 }

@@ -10,6 +10,7 @@ import type { VolumeLink } from '../data/volume-link.ts';
 import type { AppKeys } from './app-keys.ts';
 import type { Layouts } from './layouts.ts';
 import type { DiskStops } from '../records/disk-stops.ts';
+import type { EventEmitter } from 'node:events';
 
 export interface Parts {
   readonly platform: Platform;
@@ -23,4 +24,6 @@ export interface Parts {
   readonly replacedFolders: ReplacedFolders;
   readonly diskStops: DiskStops;
   readonly appKeys: AppKeys;
+  /** Emits when a replica or the preparation of a deployment has progressed, which the store does not show. */
+  readonly progress: EventEmitter<{ change: [] }>;
 }

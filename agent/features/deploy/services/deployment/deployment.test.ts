@@ -184,8 +184,7 @@ test("a member's comment in a protected app is refused, not dropped", async () =
   await deploy(name, compose({ privileged: true }));
   await eventually(async () => expect(await b.client.call('services.source', { name })).not.toBeNull());
   const target = { kind: 'edit', files: { 'compose.yaml': `${composeFile({ privileged: true })}\n# mine` } };
-  const { error } = await reaches(await b.client.call('services.deploy', { name, target }), 'failed', 'done');
-  expect(error?.message).toContain('only an admin may save');
+  await expect(b.client.call('services.deploy', { name, target })).rejects.toThrow('only an admin may save');
 });
 
 test('a manager edits an app, but sees no private value', async () => {

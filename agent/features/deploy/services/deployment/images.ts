@@ -38,6 +38,17 @@ export async function planImages(
   return pinned;
 }
 
+/** Returns the images of this definition that the mesh does not have yet. */
+export async function downloadsOf({ acting, current }: Draft, spec: ServiceSpec): Promise<string[]> {
+  const running = Object.values(current?.containers ?? {}).map(({ pin }) => pin?.digest);
+  const added = Object.values(spec.containers ?? {}).flatMap(({ image, pin }) =>
+    pin === undefined || running.includes(pin.digest) ? [] : [{ image, digest: pin.digest }],
+  );
+  if (added.length === 0) return [];
+  const missing = await acting.api.call('images.missing', { digests: added.map(({ digest }) => digest) });
+  return [...new Set(added.filter(({ digest }) => missing.includes(digest)).map(({ image }) => image))];
+}
+
 /** Gives each container without a pin the digest that it runs now, unless the container names another image. */
 export function withPresentPins(spec: ServiceSpec, present: ServiceSpec | undefined): ServiceSpec {
   if (spec.containers === undefined) return spec;

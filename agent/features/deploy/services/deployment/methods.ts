@@ -7,9 +7,11 @@ import type { Applied } from '../public/schemas.ts';
 import type { Parts } from '../cluster/parts.ts';
 import type { Registry } from './registry.ts';
 import { loadSource, publicSource, wholeSource } from '../records/stored-source.ts';
-import type { Jobs } from './jobs.ts';
+import { isOpen } from '#agent/platform/operations/view.ts';
+import { isDeployment, partsOfId } from '../public/operations.ts';
+import type { Preparations } from './preparations.ts';
 import { applyNow, checkFiles, makePlan } from './planner.ts';
-import { deploymentOf } from './status.ts';
+import { awaitDeployment, tagged } from './status.ts';
 import { withPresentPins } from './images.ts';
 
 type Method =
@@ -27,7 +29,7 @@ type Method =
 export function deploymentMethods(
   parts: Parts,
   registry: Registry,
-  jobs: Jobs,
+  preparations: Preparations,
 ): Pick<ApiHandlers, `services.${Method}`> {
   const { platform, records } = parts;
   const commitNow = async (request: DeployRequest, context: ApiContext): Promise<Applied> =>
@@ -35,9 +37,23 @@ export function deploymentMethods(
 
   return {
     'services.plan': async (input, context) => (await makePlan(parts, registry, input, context)).plan,
-    'services.deploy': async (input, context) => jobs.start(await makePlan(parts, registry, input, context)),
-    'services.deployment': ({ name, id }) => deploymentOf(parts, name, id),
-    'services.cancel': ({ id }) => jobs.cancel(id),
+    'services.deploy': async (input, context) => {
+      const planned = await makePlan(parts, registry, input, context);
+      const { name, version } = planned.plan;
+      const id = await preparations.start(planned, context.principal);
+      const startedAt = platform.clock.wall();
+      return tagged({ id, name, version, startedAt, phase: 'preparing', progress: [], request: null, error: null });
+    },
+    'services.deployment': (query, { signal }) => awaitDeployment(parts, query, signal),
+    'services.cancel': async ({ id }) => {
+      const operations = await platform.use('operations');
+      const operation = operations.list().find((each) => each.id === partsOfId(id).operation && isDeployment(each));
+      if (operation === undefined || !isOpen(operation)) return false;
+      const isCommitted = operation.steps > 0 || operation.remainder !== undefined;
+      if (isCommitted || preparations.liveStateOf(operation.id)?.isCommitting === true) return false;
+      await operations.cancel(operation.id);
+      return true;
+    },
     'services.check': (input, context) => checkFiles(parts, input, context),
     'services.apply': async ({ spec: given, dryRun, ...request }, context) => {
       const spec = withPresentPins(given, (await records.definitions.get(request.name))?.value.spec);

@@ -18,13 +18,19 @@ import { loadSource } from '../records/stored-source.ts';
 import { dataEffects, windowEffects } from './data-effects.ts';
 import type { Draft } from './draft.ts';
 import { effectsOf } from './effects.ts';
+import { downloadsOf } from './images.ts';
 import { sourceOf, wantedSpec } from './targets.ts';
 import { reachesBeyondItself } from '../public/versions.ts';
 import { despiteRestarts } from './restarting-nodes.ts';
+import { Readable } from 'node:stream';
 
 type Input = ParsedInputOf<Api['services.plan']>;
 
+/** A request that has its target needs no body. */
+type Context = Pick<ApiContext, 'principal' | 'signal'> & Partial<Pick<ApiContext, 'body'>>;
+
 export interface Planned {
+  readonly request: DeployRequest;
   readonly plan: DeploymentPlan;
   readonly draft: Draft;
   /** What `commit` would return. */
@@ -44,7 +50,7 @@ export async function makePlan(
   parts: Parts,
   registry: Registry,
   input: Input | DeployRequest,
-  context: ApiContext,
+  context: Context,
   undo?: Pick<Draft, 'source' | 'restore'>,
 ): Promise<Planned> {
   const request = await requestOf(input, context);
@@ -54,11 +60,12 @@ export async function makePlan(
 async function planRequest(
   parts: Parts,
   registry: Registry,
-  { target, canary, ...options }: DeployRequest,
-  context: ApiContext,
+  asked: DeployRequest,
+  context: Context,
   undo: Pick<Draft, 'source' | 'restore'> | undefined,
 ): Promise<Planned> {
   const { records, nodes } = parts;
+  const { target, canary, ...options } = asked;
   const { name } = options;
   const existing = await records.definitions.get(name);
   const revision = existing?.revision ?? 0;
@@ -109,6 +116,7 @@ async function planRequest(
     effects,
     lines: lines.length > 0 ? lines : applied.diff,
     imports: draft.imports.map(({ volume, path }) => ({ volume, path, on })),
+    downloads: await downloadsOf(draft, spec),
     needsApproval,
   };
   const commit: Planned['commit'] = async (id, awaitApproval) => {
@@ -129,17 +137,14 @@ async function planRequest(
     await awaitApproval((await draft.acting.api.call('secrets.set', newSecret)).request);
     return store(final);
   };
-  return { plan, draft, preview: applied, commit };
+  return { request: asked, plan, draft, preview: applied, commit };
 }
 
-/**
- * Runs a plan's steps and commits it within the caller's request, instead of in a job. Use this only for a target
- * without a source.
- */
-export async function applyNow({ draft: { steps, signal }, commit }: Planned): Promise<Applied> {
-  const awaitApproval = (): Promise<void> => Promise.reject(new Error('only a job can wait for an approval'));
+/** Runs a plan's steps and commits it within the caller's request. Use this only for a plan without a new secret. */
+export async function applyNow({ draft: { steps, signal }, commit }: Planned, id?: string): Promise<Applied> {
+  const awaitApproval = (): Promise<void> => Promise.reject(new Error('only an operation can wait for an approval'));
   for (const step of steps) await step({ signal, report: () => undefined });
-  return commit(undefined, awaitApproval);
+  return commit(id, awaitApproval);
 }
 
 export async function checkFiles(
@@ -152,7 +157,7 @@ export async function checkFiles(
   return (await import('./compose.ts')).checkSource(draft, await sourceOf(draft, target));
 }
 
-function emptyDraft(parts: Parts, name: string, { principal: by, signal }: ApiContext): Draft {
+function emptyDraft(parts: Parts, name: string, { principal: by, signal }: Context): Draft {
   return {
     parts,
     name,
@@ -177,7 +182,10 @@ async function earlierSourceOf({ parts, name }: Draft): Promise<AppSource | unde
   }
 }
 
-async function requestOf({ target, ...input }: Input | DeployRequest, { body }: ApiContext): Promise<DeployRequest> {
+async function requestOf(
+  { target, ...input }: Input | DeployRequest,
+  { body = Readable.from([]) }: Context,
+): Promise<DeployRequest> {
   if (target !== undefined) return { ...input, target };
   const pieces: Uint8Array[] = [];
   let bytes = 0;

@@ -1,29 +1,78 @@
-/** The state of a deployment, on any node: from the node that prepares it, and after its commit from the store. */
-import type { DeploymentView } from '../public/deployment.ts';
+/** The state of a deployment, on any node: from its operation, and after its commit from the store. */
+import { hash } from 'node:crypto';
+import { Wakeup } from '#agent/platform/control/wakeup.ts';
+import type { OperationView } from '#agent/platform/operations/view.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { Fault, ignoreFault } from '#core/errors/fault.ts';
+import { errorReport } from '#core/node/command-line/report.ts';
+import { matches } from '../cluster/nodes.ts';
+import type { Parts } from '../cluster/parts.ts';
+import { PRIVATE_VALUES } from '../public/containers.ts';
+import { type DeploymentView, hasEnded, isUncommitted } from '../public/deployment.ts';
 import { errors } from '../public/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
-import type { Parts } from '../cluster/parts.ts';
+import { deploymentIdOf, isDeployment, partsOfId, UNCHANGED } from '../public/operations.ts';
+import { versionOf } from '../public/versions.ts';
+import { KEYS } from '../records/records.ts';
 import { listServices } from '../status/views.ts';
-import { isUncommitted } from './jobs.ts';
 import { fallbackOf } from './outcomes.ts';
+import type { Preparations } from './preparations.ts';
 import { failed, judgeRollout, type Rollout, superseded } from './rollout.ts';
-import { isRemote } from '#agent/platform/peers/remote.ts';
-import { matches } from '../cluster/nodes.ts';
-import { PRIVATE_VALUES } from '../public/containers.ts';
 
-/**
- * Returns the state of the service's deployment with this id, or of its latest deployment if `id` is undefined. Null if
- * the service has had none.
- */
-export async function deploymentOf(parts: Parts, name: string, id: string | undefined): Promise<DeploymentView | null> {
+/** Events that follow each other within this time cause one query of the nodes. */
+const COALESCE_MS = 20;
+
+interface Query {
+  readonly name: string;
+  /** Undefined for the service's latest deployment. */
+  readonly id?: string | undefined;
+}
+
+/** Returns a deployment's state once it differs from the one with the tag `after`, or after some seconds. */
+export async function awaitDeployment(
+  parts: Parts,
+  { after, ...query }: Query & { readonly after?: string | undefined },
+  signal: AbortSignal,
+): Promise<DeploymentView | null> {
+  const { platform, progress } = parts;
+  if (after === undefined) return tagged(await deploymentOf(parts, query));
+  const operations = await platform.use('operations');
+  const wakeup = new Wakeup();
+  const subscriptions = [
+    operations.onChange(wakeup.wake),
+    ...[KEYS.deployments, KEYS.placements].map((keys) => platform.store.onChange(keys + query.name, wakeup.wake)),
+  ];
+  progress.on('change', wakeup.wake);
+  try {
+    const deadline = systemClock.mono() + LIMITS.deploymentWaitMsMax;
+    for (;;) {
+      const view = tagged(await deploymentOf(parts, query));
+      if (view?.tag !== after || hasEnded(view) || systemClock.mono() > deadline) return view;
+      await systemClock.sleep(COALESCE_MS, { signal });
+      // Only the leader is told when a replica's state changes.
+      await wakeup.sleep(LIMITS.deploymentRefreshMs, signal);
+    }
+  } finally {
+    progress.off('change', wakeup.wake);
+    for (const unsubscribe of subscriptions) unsubscribe();
+  }
+}
+
+export function tagged<View extends DeploymentView | null>(view: View): View {
+  return view && { ...view, tag: hash('sha256', JSON.stringify({ ...view, tag: undefined })).slice(0, 16) };
+}
+
+/** Returns null if no id is given and the service has had no deployment. */
+async function deploymentOf(parts: Parts, { name, id }: Query): Promise<DeploymentView | null> {
   const { records } = parts;
   const isRecorded = (other: string | undefined): boolean =>
     other !== undefined && records.deploymentsOf(name).last?.id === other;
-  const job = isRecorded(id) ? undefined : await findJob(parts, name, id);
-  const wanted = id ?? job?.id;
+  const found = isRecorded(id) ? undefined : await findOperation(parts, { name, id });
+  const wanted = id ?? found?.id;
   if (wanted !== undefined && !isRecorded(wanted)) {
-    if (job !== undefined && job.phase !== 'rolling-out') return job;
+    if (found !== undefined && found.phase !== 'rolling-out') return found;
     // This node's copy of the store may lack the commit.
     await records.deployments.get(name);
   }
@@ -37,16 +86,19 @@ export async function deploymentOf(parts: Parts, name: string, id: string | unde
       request: null,
       ...(await judge(parts, name, last)),
     };
-  if (job !== undefined) {
-    const undo = last?.version === job.version ? last.undo : undefined;
-    return { ...job, ...(await judge(parts, name, { version: job.version, undo })) };
+  if (found !== undefined) {
+    const spec = records.definitions.local.get(name)?.value.spec;
+    const known = [last?.version, spec && versionOf(spec)];
+    const version = known.find((each) => each?.startsWith(found.version)) ?? found.version;
+    const undo = last?.version === version ? last.undo : undefined;
+    return { ...found, version, ...(await judge(parts, name, { version, undo })) };
   }
   if (id === undefined) return null;
   const lost = new Fault(
     errors.serviceDefinitionRefused,
     `the node that prepared this deployment of ${name} is offline, or no longer knows it`,
     {
-      effect: 'No part of it is in effect. If it waits for approval, that still applies it as a whole.',
+      effect: 'No part of it is in effect. `robonet operations` shows whether it goes on when that node is back.',
       next: 'Run the command again.',
     },
   );
@@ -76,27 +128,62 @@ function isSharing({ platform, records }: Parts, name: string, committedAt = 0):
   return platform.members.online().some((node) => isRemote(node) && matches(node, spec) && !settled.has(node.aid));
 }
 
-async function findJob(
-  { platform, records }: Parts,
-  name: string,
-  id: string | undefined,
-): Promise<DeploymentView | undefined> {
+async function findOperation({ platform, records }: Parts, { name, id }: Query): Promise<DeploymentView | undefined> {
+  const { members, rpc } = platform;
   const ask = (node: string): Promise<DeploymentView | null> =>
-    platform.rpc.call(node, 'services.job', { name, id }, { timeoutMs: LIMITS.responseMsMax });
+    rpc.call(node, 'services.job', { name, id }, { timeoutMs: LIMITS.responseMsMax });
   if (id !== undefined) {
-    const node = platform.members.get(id.split('@')[1] ?? '');
+    const node = members.get(partsOfId(id).node);
     const mayRun = node?.liveness === 'up' || node?.liveness === 'suspect';
-    return mayRun ? ((await ask(node.aid)) ?? undefined) : undefined;
+    // Every node has the record of a signed operation.
+    return (await ask(mayRun ? node.aid : members.self().aid)) ?? undefined;
   }
-  const skipSilent = (error: unknown): null => {
-    if (isFault(error)) return null;
-    throw error;
-  };
-  const planners = platform.members.online().filter((node) => !isRemote(node));
-  const jobs = await Promise.all(planners.map(({ aid }) => ask(aid).catch(skipSilent)));
+  const planners = members.online().filter((node) => !isRemote(node));
+  const views = await Promise.all(planners.map(({ aid }) => ask(aid).catch(ignoreFault)));
   const committedAt = records.deploymentsOf(name).last?.at ?? 0;
-  return jobs
-    .filter((job) => job !== null)
-    .filter((job) => isUncommitted(job) || (job.phase === 'failed' && job.startedAt > committedAt))
+  return views
+    .filter((view) => view != null)
+    .filter((view) => isUncommitted(view) || (view.phase === 'failed' && view.startedAt > committedAt))
     .sort((a, b) => b.startedAt - a.startedAt)[0];
+}
+
+/** Returns what this node's records of operations say about a deployment. After the commit, the phase is `rolling-out`. */
+export async function recordedHere(
+  { platform }: Parts,
+  preparations: Preparations,
+  { name, id }: Query,
+): Promise<DeploymentView | null> {
+  const named = id === undefined ? undefined : partsOfId(id);
+  const committed = {
+    name,
+    phase: 'rolling-out',
+    progress: [],
+    request: null,
+    error: null,
+  } satisfies Partial<DeploymentView>;
+  if (id !== undefined && named?.operation.startsWith(UNCHANGED) === true)
+    return { ...committed, id, version: named.version, startedAt: 0 };
+  const operation = (await platform.use('operations'))
+    .list()
+    .filter((each) => isDeployment(each) && each.title.endsWith(` ${name}`))
+    .findLast((each) => each.id === (named?.operation ?? each.id));
+  if (operation === undefined) return null;
+  // An operation that has ended has no input.
+  const { node = operation.node, version = named?.version ?? '' } = (operation.input ?? {}) as Record<string, string>;
+  const { state, startedAt, remainder, awaitedRequest, activity } = operation;
+  const view = { ...committed, id: id ?? deploymentIdOf(operation.id, { node, version }), version, startedAt };
+  if (state === 'done' || remainder !== undefined) return view;
+  const live = preparations.liveStateOf(operation.id);
+  if (state !== 'running' && live?.isCommitting !== true)
+    return { ...view, phase: 'failed', error: errorOf(operation) };
+  const request = platform.clock.mono() < (live?.quietUntil ?? 0) ? null : awaitedRequest;
+  const progress = [...(live?.progress ?? []), ...(activity.startsWith('trying again') ? [activity] : [])];
+  return { ...view, phase: request === null ? 'preparing' : 'approval', request, progress };
+}
+
+function errorOf({ error }: OperationView): DeploymentView['error'] {
+  const effect = 'The service was not changed.';
+  const { losses: _losses, ...report } =
+    error ?? errorReport(new Fault(ERROR_CODE.interrupted, 'the deployment was cancelled', { effect }));
+  return report;
 }

@@ -1,4 +1,4 @@
-/** The changes of running services. A deployment has a plan of its own, from `services.plan`. */
+/** The changes of running services. */
 import * as z from 'zod';
 import { reportingWaits } from '#agent/features/cluster/holds/public/report-waits.ts';
 import { defineChange, methodChange, type Runner } from '#agent/platform/changes/change.ts';

@@ -1,26 +1,23 @@
-/**
- * Runs a deployment from a command: shows the plan, asks for confirmation, uploads folders, and follows the progress.
- */
+/** Runs a deployment from a command: prints the plan as a difference, uploads folders, and reports the rollout. */
 import { resolve } from 'node:path/posix';
-import { Readable } from 'node:stream';
-import type { AgentClient, ClientOptions } from '#agent/api/client.ts';
-import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/prompt.ts';
-import { type LocalPlan, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { type LocalPlan, runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { archiveOf, withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
-import { EXIT } from '#core/errors/exit-codes.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { ignoreFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable } from '#core/terminal/table.ts';
 import { nativePath } from '#core/node/portable-path.ts';
+import { printable } from '#core/terminal/table.ts';
 import { describePrivileges } from './containers.ts';
+import { deployService, type DeployInput, planDeployment } from './deploy-change.ts';
 import type { DeploymentPlan, DeployRequest } from './deployment.ts';
+import { signedDeployment } from './operations.ts';
 import { remarksOf, textsOf } from './plan-texts.ts';
-import { followDeployment, viewOf } from './follow-deployment.ts';
 import { reportRollout } from './rollout-progress.ts';
-import type { ServiceView } from './schemas.ts';
-import { unconfirmedStopText } from './stop.ts';
 import { reportVolumes } from './volume-options.ts';
 
 /** The differences from Docker that no particular Compose key causes. They are shown once, when an app is created. */
@@ -30,35 +27,119 @@ const DIFFERENCES_FROM_DOCKER =
 export interface CommandRequest extends DeployRequest {
   /** The project's folder in the portable form, if the source was read on this computer. */
   readonly folder?: string | undefined;
-  /**
-   * The grants that the user has already confirmed, for a command that deploys repeatedly. The grants of this plan are
-   * added to the set.
-   */
+}
+
+export const requestOf = ({ folder: _folder, ...request }: CommandRequest): DeployRequest => request;
+
+export interface Layout {
+  /** The type of the JSON document with the service's state. */
+  readonly document: string;
+  /** Prints the plan's changes before a real run. */
+  printChanges(plan: DeploymentPlan, request: DeployRequest, context: VerbContext): void;
+  /** Prints the details of a dry run, and returns its steps. */
+  dryRun(plan: DeploymentPlan, request: DeployRequest, context: VerbContext): LocalPlan;
+}
+
+export const APP_LAYOUT: Layout = {
+  document: 'app-status',
+  printChanges(plan, request, context) {
+    printDifference(plan, request, context);
+    const mayDiffer = plan.effects.some(({ kind }) => kind === 'file-kept' || kind === 'file-conflict');
+    if (plan.lines.length === 0)
+      context.output.line(`${plan.name} is up to date${mayDiffer ? ', apart from the files below' : ''}.`);
+  },
+  dryRun(plan, request, context) {
+    const { name, needsApproval, spec } = plan;
+    const lines = plan.lines.map(printable);
+    const condition = needsApproval ? ` after approval of ${describePrivileges(spec, name)}` : '';
+    const verb = ['stop', 'start'].includes(request.target.kind) ? request.target.kind : 'deploy';
+    const what = lines.length === 0 && !needsApproval ? `leave ${name} unchanged` : `${verb} ${name}${condition}`;
+    printDifference(plan, request, context);
+    context.output.line(...remarksOf(plan));
+    return { steps: [what], details: lines.length === 0 ? [] : [...lines, ...remarksOf(plan)] };
+  },
+};
+
+function printDifference({ lines, change }: DeploymentPlan, { target }: DeployRequest, { output }: VerbContext): void {
+  output.line(...lines.map(printable));
+  if (change === 'created' && target.kind === 'compose') output.note(DIFFERENCES_FROM_DOCKER);
+}
+
+interface Options {
+  readonly layout?: Layout;
+  /** The texts of the effects that the user has confirmed already. The grants of this plan are added to the set. */
   readonly confirmed?: Set<string> | undefined;
 }
 
 /**
- * Returns the arguments of the API call for a request. A target with a source goes in the request body, because it may
- * exceed the size limit of an input.
+ * Runs a command that deploys, and returns its exit code. The command must have the options `--dry-run`, `--yes`,
+ * `--detach` and `--reason`.
  */
-function callOf(
-  { target, folder: _folder, confirmed: _confirmed, ...input }: CommandRequest,
-  signal: AbortSignal,
-): [Omit<DeployRequest, 'target'> | DeployRequest, ClientOptions] {
-  return 'source' in target
-    ? [input, { signal, body: Readable.from([Buffer.from(JSON.stringify(target))]) }]
-    : [
-        { ...input, target },
-        { signal, timeoutMs: 0 },
-      ];
+export function runDeployment(
+  given: CommandRequest | ((isDryRun: boolean) => Promise<CommandRequest>),
+  invocation: Invocation,
+  context: VerbContext,
+  { layout = APP_LAYOUT, confirmed }: Options = {},
+): Promise<ExitCode> {
+  const client = clientFor(invocation);
+  const isDetached = invocation.flag('detach');
+  let request: CommandRequest;
+  let exit: ExitCode | undefined;
+  const inputOf = async (isDryRun: boolean): Promise<DeployInput> => {
+    const asked = typeof given === 'function' ? await given(isDryRun) : given;
+    const canAsk = invocation.flag('yes') || process.stdin.isTTY;
+    const target = asked.target.kind === 'compose' && canAsk ? { ...asked.target, namesLoopback: true } : asked.target;
+    request = { reason: invocation.text('reason'), canary: invocation.text('canary'), ...asked, target };
+    return { ...requestOf(request), isDetached };
+  };
+  const run: typeof deployService.run = async (plan, runner) => {
+    await importFolders(client, request, plan, context);
+    const {
+      message,
+      skipped,
+      result: view,
+    } = await deployService.run(plan, runner).catch(async (error: unknown) => {
+      await dismissStopped(client, plan.name).catch(ignoreFault);
+      throw error;
+    });
+    const mayStillRun = message === '';
+    exit = EXIT.tryAgain;
+    if (mayStillRun || view === undefined) return { message, skipped, ...(view && { result: view }) };
+    if (view.spec.volumes !== undefined && view.spec.replicas > 0) await reportVolumes(client, view.name, context);
+    exit = reportRollout(view, context, isDetached && plan.lines.length > 0);
+    const hasSentFiles = plan.effects.some(({ kind }) => kind === 'file-sent') && !isDetached;
+    if (exit === EXIT.ok && hasSentFiles) exit = await checkDelivery(client, request, context);
+    return { message: '', result: view };
+  };
+  return runChange({ ...deployService, run }, inputOf, invocation, context, {
+    connect: () => client,
+    document: layout.document,
+    exitCode: () => exit,
+    layout: {
+      dryRun: ({ resolved }) => layout.dryRun(resolved, request, context),
+      async confirm({ resolved: plan }) {
+        layout.printChanges(plan, request, context);
+        const effects = plan.effects.filter(({ text }) => confirmed?.has(text) !== true);
+        const hasWaited = await confirmEffects({ ...plan, effects }, invocation, context);
+        for (const { kind, text } of effects) if (kind === 'grant') confirmed?.add(text);
+        return hasWaited;
+      },
+    },
+  });
 }
 
-export function planDeployment(
-  client: AgentClient,
-  request: CommandRequest,
-  { signal }: VerbContext,
-): Promise<DeploymentPlan> {
-  return client.call('services.plan', ...callOf(request, signal));
+/** Prints the plan's notices and questions. Returns whether it has waited for an answer. */
+export async function confirmEffects(
+  plan: DeploymentPlan,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<boolean> {
+  const questions = textsOf(plan, 'confirm');
+  for (const text of textsOf(plan, 'notice')) context.output.note(text);
+  for (const text of questions) context.output.complain(text);
+  const asks = questions.length > 0 && !invocation.flag('yes');
+  if (asks) await confirm(context.signal);
+  return asks;
 }
 
 /** Fills the new volumes from this computer's folders. */
@@ -77,140 +158,16 @@ export async function importFolders(
   }
 }
 
-export async function applyPlan(
-  client: AgentClient,
-  request: CommandRequest,
-  plan: DeploymentPlan,
-  context: VerbContext,
-  isDetached = false,
-): Promise<ServiceView> {
-  await importFolders(client, request, plan, context);
-  const call = callOf({ ...request, ifRevision: plan.revision }, context.signal);
-  const approve = (id: string): Promise<null> => approved(client, { request: id, value: null }, context);
-  const deployment = await client.call('services.deploy', ...call);
-  const waiting = await followDeployment(client, deployment, context, { approve, isDetached });
-  return waiting ?? viewOf(client, request.name, context);
-}
-
-export async function confirmPlan(plan: DeploymentPlan, invocation: Invocation, context: VerbContext): Promise<void> {
-  const questions = textsOf(plan, 'confirm');
-  for (const text of textsOf(plan, 'notice')) context.output.note(text);
-  for (const text of questions) context.output.complain(text);
-  if (questions.length > 0 && !invocation.flag('yes')) await confirm(context.signal);
-}
-
-/**
- * Asks for confirmation if the plan needs it, applies the plan, and reports the result. The command must have the
- * options `--yes` and `--detach`.
- */
-export async function confirmAndApply(
-  client: AgentClient,
-  request: CommandRequest,
-  plan: DeploymentPlan,
-  invocation: Invocation,
-  context: VerbContext,
-): Promise<{ readonly view: ServiceView; readonly exit: number }> {
-  const { confirmed } = request;
-  const effects = plan.effects.filter(({ text }) => confirmed?.has(text) !== true);
-  await confirmPlan({ ...plan, effects }, invocation, context);
-  for (const { kind, text } of effects) if (kind === 'grant') confirmed?.add(text);
-  const isDetached = invocation.flag('detach');
-  const awaitsStop = request.target.kind === 'stop' && !isDetached;
-  const before = awaitsStop ? await viewOf(client, request.name, context) : undefined;
-  const view = await applyPlan(client, request, plan, context, isDetached);
-  if (before !== undefined && !(await hasStopped(client, before, context))) return { view, exit: EXIT.tryAgain };
-  if (view.spec.volumes !== undefined && view.spec.replicas > 0) await reportVolumes(client, view.name, context);
-  return { view, exit: reportRollout(view, view.version, context, isDetached && plan.lines.length > 0) };
-}
-
-/**
- * Waits until the replicas have stopped, and returns whether all nodes confirmed that. A deployment is done as soon as
- * its replicas are unassigned, when their containers may still write.
- */
-async function hasStopped(
-  client: AgentClient,
-  { name, replicas }: ServiceView,
-  { output, signal }: VerbContext,
-): Promise<boolean> {
-  const nodes = replicas.map(({ aid }) => aid);
-  const { unconfirmed } = await client.call('services.await-stop', { name, nodes }, { signal, timeoutMs: 0 });
-  if (unconfirmed.length > 0) output.complain(unconfirmedStopText(name, unconfirmed));
-  return unconfirmed.length === 0;
-}
-
-/**
- * Runs a command that changes an app, and returns its exit code. The command must also have the options `--dry-run` and
- * `--reason`.
- */
-export function runDeployment(
-  client: AgentClient,
-  given: CommandRequest,
-  invocation: Invocation,
-  context: VerbContext,
-): Promise<number> {
-  const plan = (): Promise<LocalPlan> => previewDeployment(client, given, invocation, context);
-  const run = (): Promise<number> => deployAndReport(client, given, invocation, context);
-  return runLocalChange({ plan, run }, invocation, context);
-}
-
-/** Gets the agent's plan, and prints the difference. */
-async function showDifference(
-  client: AgentClient,
-  given: CommandRequest,
-  invocation: Invocation,
-  context: VerbContext,
-): Promise<{ request: CommandRequest; plan: DeploymentPlan }> {
-  const { output } = context;
-  let request = { reason: invocation.text('reason'), canary: invocation.text('canary'), ...given };
-  let plan = await planDeployment(client, request, context);
-  const canAsk = invocation.flag('yes') || process.stdin.isTTY;
-  if (canAsk && given.target.kind === 'compose' && plan.effects.some(({ kind }) => kind === 'private-port')) {
-    request = { ...request, target: { ...given.target, namesLoopback: true } };
-    plan = await planDeployment(client, request, context);
-  }
-  output.line(...plan.lines.map(printable));
-  if (plan.change === 'created' && given.target.kind === 'compose') output.note(DIFFERENCES_FROM_DOCKER);
-  return { request, plan };
-}
-
-/** The dry run of `runDeployment`. */
-export async function previewDeployment(
-  client: AgentClient,
-  given: CommandRequest,
-  invocation: Invocation,
-  context: VerbContext,
-): Promise<LocalPlan> {
-  const { plan } = await showDifference(client, given, invocation, context);
-  const { name, needsApproval, spec } = plan;
-  const lines = plan.lines.map(printable);
-  const condition = needsApproval ? ` after approval of ${describePrivileges(spec, name)}` : '';
-  const verb = ['stop', 'start'].includes(given.target.kind) ? given.target.kind : 'deploy';
-  const what = lines.length === 0 && !needsApproval ? `leave ${name} unchanged` : `${verb} ${name}${condition}`;
-  context.output.line(...remarksOf(plan));
-  return { steps: [what], details: lines.length === 0 ? [] : [...lines, ...remarksOf(plan)] };
-}
-
-/** The real run of `runDeployment`. Returns the exit code. */
-export async function deployAndReport(
-  client: AgentClient,
-  given: CommandRequest,
-  invocation: Invocation,
-  context: VerbContext,
-): Promise<number> {
-  const { output } = context;
-  const { request, plan } = await showDifference(client, given, invocation, context);
-  const { name, lines } = plan;
-  const mayDiffer = plan.effects.some(({ kind }) => kind === 'file-kept' || kind === 'file-conflict');
-  if (lines.length === 0) output.line(`${name} is up to date${mayDiffer ? ', apart from the files below' : ''}.`);
-  const { view, exit } = await confirmAndApply(client, request, plan, invocation, context);
-  output.document('app-status', view);
-  const hasSentFiles = plan.effects.some(({ kind }) => kind === 'file-sent') && !invocation.flag('detach');
-  return exit === EXIT.ok && hasSentFiles ? checkDelivery(client, request, context) : exit;
+/** The user has seen why a signed deployment stopped, so `status` need not report it. */
+async function dismissStopped(client: AgentClient, name: string): Promise<void> {
+  for (const { id, kind, title, state } of await client.call('operations.list', { knownHere: true }))
+    if (kind === signedDeployment.name && state === 'stopped' && title.endsWith(` ${name}`))
+      await client.call('operations.cancel', { id });
 }
 
 /** Plans again to find edits that the node did not apply, and reports them. Returns the exit code. */
-async function checkDelivery(client: AgentClient, request: CommandRequest, context: VerbContext): Promise<number> {
-  const problems = await planDeployment(client, request, context).then(
+async function checkDelivery(client: AgentClient, request: CommandRequest, context: VerbContext): Promise<ExitCode> {
+  const problems = await planDeployment(client, requestOf(request), context.signal).then(
     ({ effects }) => effects.filter(({ kind }) => kind === 'file-conflict').map(({ text }) => text),
     (error: unknown) => [`Cannot check that your edits arrived: ${messageOf(error)}. Run \`robonet app up\` again.`],
   );

@@ -121,6 +121,7 @@ export const deploymentPlan = z.object({
   imports: z
     .array(z.object({ volume: z.string(), path: z.string(), on: z.string().optional() }))
     .describe('folders that fill new volumes; `volumes.import` keeps their owners, and a partial one needs it'),
+  downloads: z.array(z.string()).optional().describe('the images that the mesh must fetch first'),
   needsApproval: z.boolean(),
 });
 export type DeploymentPlan = Immutable<z.infer<typeof deploymentPlan>>;
@@ -137,6 +138,7 @@ export const deploymentView = z.object({
   request: z.string().nullable().describe('the approval that it waits for'),
   unplaced: z.string().optional().describe('why it waits for a node'),
   isPostponed: z.boolean().optional().describe('all that remains waits for holds or weekly windows'),
+  tag: z.string().optional().describe('of this state, for `after`'),
   failedOn: z.string().optional().describe('the node whose log may show the cause'),
   error: z
     .object({
@@ -151,3 +153,7 @@ export const deploymentView = z.object({
     .nullable(),
 });
 export type DeploymentView = z.infer<typeof deploymentView>;
+
+export const isUncommitted = ({ phase }: DeploymentView): boolean => phase === 'preparing' || phase === 'approval';
+
+export const hasEnded = ({ phase }: DeploymentView): boolean => ['done', 'failed', 'undone'].includes(phase);

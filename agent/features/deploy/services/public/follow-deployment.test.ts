@@ -9,7 +9,7 @@ test.each([
   const phases = [{ phase: 'rolling-out', unplaced: 'pi is offline' }, { phase: 'done' }];
   const view = { unplaced, replicas: [] };
   const client = { call: (method) => (method === 'services.list' ? [view] : { ...deployment, ...phases.shift() }) };
-  const waiting = await followDeployment(client, deployment, { signal: new AbortController().signal }, {});
+  const { waiting } = await followDeployment(client, deployment, { signal: new AbortController().signal }, {});
   expect(phases).toHaveLength(unreadPhases);
   expect(waiting).toBe(unplaced === null ? undefined : view);
 });

@@ -1,83 +1,117 @@
-/** Follows a deployment, for a command or an operation. */
+/** Follows a deployment, for every client and operation. */
 import { stripVTControlCharacters } from 'node:util';
 import type { ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { WorkContext } from '#agent/platform/contract/work-context.ts';
+import type { Reporter } from '#agent/platform/contract/work-context.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { Fault, faultFromReport } from '#core/errors/fault.ts';
+import { Fault, faultFromReport, ignoreFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
-import { nextBackoffMs } from '#core/time/backoff.ts';
-import type { DeploymentView } from './deployment.ts';
+import { isTransient } from '#agent/platform/operations/rules.ts';
+import { type DeploymentView, hasEnded, isUncommitted } from './deployment.ts';
 import { errors } from './errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { patienceFor } from './patience.ts';
 import type { ServiceView } from './schemas.ts';
 
-const FIRST_POLL_MS = 20;
-const POLL_MS = 300;
-const POSTPONED_POLL_MS = 1_000;
+/** The pause before the next call, after a failed one, or if the agent cannot wait for a change. */
+const PAUSE_MS = 300;
 const FAILURE_LINES = 10;
 
 type Client = ApiCaller<ClientOptions>;
+type Started = Pick<DeploymentView, 'name' | 'id'>;
+type Work = { readonly output: Pick<Reporter, 'note'>; readonly signal: AbortSignal };
 
 interface FollowOptions {
   /** Gets an approval request approved, and resolves when the request is done. */
-  readonly approve: (request: string) => Promise<unknown>;
-  readonly isDetached: boolean;
+  readonly approve?: (request: string) => Promise<unknown>;
+  /** Stops following at the commit, or once the rest of the rollout waits for holds or weekly windows. */
+  readonly until?: 'committed' | 'postponed' | undefined;
+}
+
+interface Followed {
+  readonly deployment: DeploymentView;
+  /** The view that shows that the rest waits for a node. A later view may show a replica that has not started yet. */
+  readonly waiting?: ServiceView;
 }
 
 /**
- * Follows a deployment: gets its requests approved and reports its progress. Returns when the deployment is done or
- * waits for a node, or with `isDetached` when it is committed. Aborting cancels an uncommitted deployment. If the
- * deployment waits for a node, returns the view that shows this, because a later view may show a replica that has not
- * started yet.
+ * Gets a deployment's requests approved and reports its progress, until it has ended or waits for a node. Throws if it
+ * makes no progress. The deployment goes on if the signal is aborted.
  */
 export async function followDeployment(
   client: Client,
-  { name, id }: DeploymentView,
-  context: WorkContext,
-  { approve, isDetached }: FollowOptions,
-): Promise<ServiceView | undefined> {
-  const { output, signal } = context;
+  started: Started,
+  work: Work,
+  { approve, until }: FollowOptions = {},
+): Promise<Followed> {
   const shown = new Set<string>();
+  let deployment: DeploymentView | undefined;
   let signed: string | null = null;
   let progressAt = systemClock.mono();
   let viewedAt = -Infinity;
-  try {
-    for (let delayMs = FIRST_POLL_MS; ; delayMs = nextBackoffMs(delayMs, POLL_MS)) {
-      await systemClock.sleep(delayMs, { signal });
-      const deployment = await client.call('services.deployment', { name, id }, { signal });
-      assert(deployment !== null, 'a deployment with an id has a state');
-      const { phase, request, error, progress } = deployment;
-      const isPreparing = phase === 'preparing' || phase === 'approval';
-      const isRefused = error !== null && error.code !== ERROR_CODE.serviceUnhealthy;
-      if (isDetached && !isPreparing && !isRefused) return undefined;
-      const news = progress.filter((line) => !shown.has(line));
-      for (const line of news) {
-        shown.add(line);
-        output.note(printable(line));
-      }
-      if (error !== null) {
-        await showLog(client, deployment, context);
-        throw faultFromReport(error);
-      }
-      if (request !== null && request !== signed) await approve(request);
-      signed = request;
-      if (isPreparing || news.length > 0 || deployment.isPostponed === true) progressAt = systemClock.mono();
-      if (phase === 'done') return undefined;
-      if (deployment.isPostponed === true) await systemClock.sleep(POSTPONED_POLL_MS, { signal });
-      // A view of the service queries every node, even over a link that a download needs.
-      if (deployment.unplaced === undefined && systemClock.mono() - viewedAt < LIMITS.startupGraceMs) continue;
-      const settled = await viewIfSettled(client, deployment, systemClock.mono() - progressAt, context);
-      if (settled !== undefined) return settled;
-      viewedAt = systemClock.mono();
+  for (;;) {
+    deployment = await nextState(client, started, deployment, work.signal);
+    const { request, progress, isPostponed = false } = deployment;
+    if (until === 'committed' && !isUncommitted(deployment)) return { deployment };
+    const news = progress.filter((line) => !shown.has(line));
+    for (const line of news) {
+      shown.add(line);
+      work.output.note(printable(line));
     }
-  } catch (error) {
-    if (signal.aborted) await client.call('services.cancel', { id }).catch(() => false);
-    throw error;
+    if (hasEnded(deployment) || (isPostponed && until === 'postponed')) return { deployment };
+    if (request !== null && request !== signed) await approve?.(request);
+    signed = request;
+    if (isUncommitted(deployment) || news.length > 0 || isPostponed) progressAt = systemClock.mono();
+    // A view of the service queries every node, even over a link that a download needs.
+    if (deployment.unplaced === undefined && systemClock.mono() - viewedAt < LIMITS.startupGraceMs) continue;
+    const waiting = await viewIfSettled(client, deployment, systemClock.mono() - progressAt, work);
+    if (waiting !== undefined) return { deployment, waiting };
+    viewedAt = systemClock.mono();
   }
+}
+
+/** Waits until the deployment's state differs from `known`, or for some seconds. Outlasts a restart of the agent. */
+async function nextState(
+  client: Client,
+  { name, id }: Started,
+  known: DeploymentView | undefined,
+  signal: AbortSignal,
+): Promise<DeploymentView> {
+  if (known !== undefined && known.tag === undefined) await systemClock.sleep(PAUSE_MS, { signal });
+  const deadline = systemClock.mono() + LIMITS.deploymentReconnectMsMax;
+  for (; ; await systemClock.sleep(PAUSE_MS, { signal })) {
+    try {
+      const deployment = await client.call('services.deployment', { name, id, after: known?.tag }, { signal });
+      assert(deployment !== null, 'a deployment with an id has a state');
+      return deployment;
+    } catch (error) {
+      if (!isTransient(error) || systemClock.mono() > deadline) throw error;
+    }
+  }
+}
+
+/**
+ * Follows a deployment that the caller has started. Aborting cancels it unless it is committed. Throws if it fails,
+ * after the last lines of the failed version's log.
+ */
+export async function completeDeployment(
+  client: Client,
+  started: Started,
+  work: Work,
+  options: FollowOptions,
+): Promise<Followed> {
+  const followed = await followDeployment(client, started, work, options).catch(async (error: unknown) => {
+    const uninterrupted = { signal: new AbortController().signal };
+    if (work.signal.aborted) await client.call('services.cancel', { id: started.id }, uninterrupted).catch(ignoreFault);
+    throw error;
+  });
+  const { error } = followed.deployment;
+  const failsAfterCommit = error?.code === ERROR_CODE.serviceUnhealthy;
+  if (error === null || (failsAfterCommit && options.until === 'committed')) return followed;
+  await showLog(client, followed.deployment, work);
+  throw faultFromReport(error);
 }
 
 /**
@@ -88,7 +122,7 @@ async function viewIfSettled(
   client: Client,
   { name, version, unplaced }: DeploymentView,
   idleMs: number,
-  context: WorkContext,
+  context: Work,
 ): Promise<ServiceView | undefined> {
   const isSlow = idleMs > LIMITS.startupGraceMs;
   if (unplaced === undefined && !isSlow) return undefined;
@@ -110,7 +144,7 @@ async function viewIfSettled(
 async function showLog(
   client: Client,
   { name, version, phase, failedOn: node }: DeploymentView,
-  { output, signal }: WorkContext,
+  { output, signal }: Work,
 ): Promise<void> {
   if (node === undefined) return;
   const log = await Array.fromAsync(client.stream('services.logs', { name, node }, { signal }));
@@ -120,7 +154,7 @@ async function showLog(
     output.note(printable(`${node} | ${stripVTControlCharacters(text)}`));
 }
 
-export async function viewOf(client: Client, name: string, { signal }: WorkContext): Promise<ServiceView> {
+export async function viewOf(client: Client, name: string, { signal }: Pick<Work, 'signal'>): Promise<ServiceView> {
   const [view] = await client.call('services.list', { name }, { signal });
   assert(view !== undefined, 'a named service is listed or refused');
   return view;

@@ -20,8 +20,14 @@ export const SERVICE_LIMITS = {
    * The number of an app's latest versions whose source is kept, besides the versions that run or were last healthy.
    */
   sourcesMax: 6,
-  /** The most deployments that one node prepares or remembers; it refuses to prepare more. */
-  deploymentsMax: 32,
+  /** The largest request that a deployment's operation stores. With a larger one, a restart of the agent ends it. */
+  storedRequestBytesMax: 512 * 1024,
+  /** The longest time that `services.deployment` waits for a deployment's state to change. */
+  deploymentWaitMsMax: 5 * SECOND,
+  /** The longest time between two looks at the replicas of a deployment that somebody follows. */
+  deploymentRefreshMs: SECOND,
+  /** How long a client that follows a deployment keeps trying to reach its agent. */
+  deploymentReconnectMsMax: 60 * SECOND,
   /** The most processes and threads of one replica. */
   processesMax: 1_024,
   /** Default time between SIGTERM and SIGKILL. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { changeOfApp, spreading } from './operations.ts';
+import { signedDeployment, spreading } from './operations.ts';
 
 const put = (key, value = true) => ({ kind: 'put', key, value });
 const remove = (key) => ({ kind: 'delete', key });
@@ -18,7 +18,7 @@ describe("an app's signed change", () => {
   ];
 
   test('covers its definition, its approval and its secret', () => {
-    expect(changeOfApp.approves(change, { writes: own })).toBe(true);
+    expect(signedDeployment.approves(change, { writes: own })).toBe(true);
   });
 
   test.each([
@@ -35,7 +35,7 @@ describe("an app's signed change", () => {
     ['all definitions', { kind: 'delete-prefix', prefix: 'services/trusted/definitions/' }],
     ['a rule', { kind: 'rule', prefix: 'services/trusted/', writers: 'members', quotaBytes: null }],
   ])('does not cover %s', (_, write) => {
-    expect(changeOfApp.approves(change, { writes: [...own, write] })).toBe(false);
+    expect(signedDeployment.approves(change, { writes: [...own, write] })).toBe(false);
   });
 
   test.each([
@@ -43,7 +43,7 @@ describe("an app's signed change", () => {
     ['services.private-source', 'notes', false],
     ['services.exec-here', 'wiki', false],
   ])('permits %s of %s: %s', (method, name, isPermitted) => {
-    expect(changeOfApp.permits(change, { method, input: { name } })).toBe(isPermitted);
+    expect(signedDeployment.permits(change, { method, input: { name } })).toBe(isPermitted);
   });
 });
 

@@ -1,9 +1,12 @@
-/** The long operations of services: a change that needs approval, and the spreading of apps. */
+/** The operations of services: a deployment, and the spreading of apps. */
 import * as z from 'zod';
 import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
 import { appLock, type Call, type OperationKind, type RequestedWrites } from '#agent/platform/contract/operation.ts';
 import { digestOf, type Salted, salted } from '#agent/platform/operations/signature.ts';
+import type { OperationView } from '#agent/platform/operations/view.ts';
+import { HOUR } from '#core/time/time.ts';
 import type { DeploymentPlan, DeployRequest } from './deployment.ts';
+import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { serviceName } from './spec.ts';
 
 export const appChange = z.object({
@@ -32,8 +35,72 @@ const PLANNING_METHODS = ['services.plan', 'services.deploy', 'services.private-
 export const plansOrDeploys = (name: string, { method, input }: Call): boolean =>
   method === 'services.missing-here' || (PLANNING_METHODS.includes(method) && input['name'] === name);
 
-const changeOrder = appChange.extend({
+/** The input of a deployment's operation. It holds no part of the definition, because viewers can read it. */
+export interface DeploymentOrder extends Pick<AppChange, 'name' | 'revision' | 'version'> {
   /** The node that has planned the change. */
+  readonly node: string;
+  /** Names the plan in that node's memory. A signed deployment has none. */
+  readonly handle?: string;
+  /** True if the step of another operation has started it. */
+  readonly isChild?: boolean;
+}
+
+/** Begins the id of a deployment that has left the definition as it is, and so had no operation. */
+export const UNCHANGED = 'same-';
+
+/** The id names the version, because the record of an operation that has ended no longer does. */
+export const deploymentIdOf = (
+  operation: string,
+  { node, version }: Pick<DeploymentOrder, 'node' | 'version'>,
+): string => `${operation}@${node}@${version.slice(0, 12)}`;
+
+export function partsOfId(id: string): { operation: string; node: string; version: string } {
+  const [operation = '', node = '', version = ''] = id.split('@');
+  return { operation, node, version };
+}
+
+/**
+ * Whether an operation stores this request, encrypted, so that it can continue after a restart. Without a download, the
+ * commit follows within moments, and storing the request would only wear the disk.
+ */
+export const mustOutlastRestart = (request: DeployRequest, { downloads = [] }: DeploymentPlan): boolean =>
+  downloads.length > 0 && Buffer.byteLength(JSON.stringify(request)) <= LIMITS.storedRequestBytesMax;
+
+const ACTIVITIES: Readonly<Record<string, string>> = {
+  update: 'updating',
+  rollback: 'rolling back',
+  place: 'moving',
+  restart: 'restarting',
+  stop: 'stopping',
+  start: 'starting',
+};
+
+const unsignedOrder = appChange
+  .pick({ name: true, revision: true, version: true })
+  .extend({ node: z.string(), handle: z.string(), isChild: z.boolean(), action: z.string() });
+
+/**
+ * The operation that `services.deploy` starts, with its caller's rights. It holds no lock, so that a rollback never
+ * waits: of two deployments of one revision, the one that commits first wins. Its result is the id of the deployment.
+ */
+export const unsignedDeployment: OperationKind<z.output<typeof unsignedOrder>> = {
+  name: 'services.deploy',
+  input: unsignedOrder,
+  needsAdmin: false,
+  isLocal: true,
+  reportsItself: true,
+  endsOnFailure: true,
+  patienceMs: HOUR,
+  title: ({ name, action }) => `${ACTIVITIES[action] ?? 'deploying'} ${name}`,
+  locks: () => [],
+  permits: () => false,
+};
+
+/** The title of such an operation ends with the name of its service. */
+export const isDeployment = ({ kind }: OperationView): boolean =>
+  kind === unsignedDeployment.name || kind === signedDeployment.name;
+
+const changeOrder = appChange.extend({
   node: z.string(),
   privateDigest: z.string().length(64),
 });
@@ -52,14 +119,14 @@ export const makesAppChange = (change: AppChange, { writes }: RequestedWrites): 
   writes.every((write) => isPartOf(change, write));
 
 /**
- * The operation that installs or changes an app. Its private data is the `DeployRequest`, which may hold passwords. Its
- * result is the id of the deployment.
+ * A deployment that an admin signs before its images are downloaded, so that its approval needs no client afterwards.
+ * Its private data is the `DeployRequest`, which may hold passwords. Its result is the id of the deployment.
  */
-export const changeOfApp: OperationKind<ChangeOrder> = {
+export const signedDeployment: OperationKind<ChangeOrder> = {
   name: 'services.change',
   input: changeOrder,
   needsAdmin: true,
-  title: ({ name, revision }) => `${revision === 0 ? 'installing' : 'changing'} ${name}`,
+  title: ({ name }) => `deploying ${name}`,
   locks: ({ name }) => [appLock(name)],
   permits: ({ name }, call) => plansOrDeploys(name, call),
   approves: makesAppChange,

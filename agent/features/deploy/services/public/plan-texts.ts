@@ -1,5 +1,30 @@
+/** Words the plan of a deployment. Pure. */
+import type { Plan } from '#agent/platform/changes/change.ts';
 import { printable } from '#core/terminal/table.ts';
-import type { DeploymentPlan, Effect } from './deployment.ts';
+import type { DeploymentPlan, DeployRequest, Effect, FieldDiff } from './deployment.ts';
+
+/** Matches the fields that a plan does not list, because its first sentence already covers them. */
+const IMPLIED_FIELDS = /^(?:generation|secrets?)$/;
+
+const NEEDS_APPROVAL = "Unless you are an admin, this waits for an admin's approval.";
+
+const FIELD_WORDS: Readonly<Record<string, string>> = {
+  env: 'variable',
+  environment: 'variable',
+  mounts: 'folder',
+  on: 'choice of nodes',
+  publish: 'published name',
+  restart: 'restart policy',
+};
+
+/** Replacement sentences, by kind, for the effects whose own text is a line of a diff or is written for a terminal. */
+const EFFECT_SENTENCES: Readonly<Record<string, string>> = {
+  author: 'You become its author.',
+  retry: 'Try the version that failed again.',
+  'private-values': 'Its private values are stored encrypted.',
+  restore: 'Its volumes return to a snapshot.',
+  'writes-set-aside': 'What it has written since then is set aside as a snapshot, so you can undo this.',
+};
 
 export const textsOf = ({ effects }: DeploymentPlan, level: Effect['level']): string[] =>
   effects.filter((effect) => effect.level === level).map(({ text }) => printable(text));
@@ -7,3 +32,87 @@ export const textsOf = ({ effects }: DeploymentPlan, level: Effect['level']): st
 /** Returns the notices and warnings that a dry run prints besides the changes. */
 export const remarksOf = ({ effects }: DeploymentPlan): string[] =>
   effects.filter(({ level, kind }) => level !== 'change' && kind !== 'grant').map(({ text }) => printable(text));
+
+export function planOf(request: DeployRequest, plan: DeploymentPlan): Plan<DeploymentPlan> {
+  const { revision, fields, effects, lines, needsApproval } = plan;
+  const { kind } = request.target;
+  const sentencesOf = (isWarning: boolean): string[] => {
+    const chosen = effects.filter(({ level }) => (level === 'confirm') === isWarning);
+    return [...new Set(chosen.map((effect) => EFFECT_SENTENCES[effect.kind] ?? effect.text))];
+  };
+  const changedFields = kind === 'stop' || kind === 'start' ? [] : fieldSentences(plan);
+  const steps = lines.length > 0 ? [stepOf(request)] : stepsIfUnchanged(request, plan);
+  return {
+    steps,
+    details: lines.length > 0 ? [...changedFields, ...sentencesOf(false)] : [],
+    warnings: [...sentencesOf(true), ...(needsApproval ? [NEEDS_APPROVAL] : [])],
+    // A catalogue generates new passwords for each plan, and the name of their secret derives from them.
+    comparedBy: [
+      steps,
+      revision,
+      fields.filter(({ field }) => !IMPLIED_FIELDS.test(field)),
+      effects.filter(({ level }) => level !== 'notice').map(({ text }) => text),
+    ],
+    resolved: plan,
+  };
+}
+
+function stepOf({ name, target, adopt }: DeployRequest): string {
+  if (adopt === true) return `accept ${name}, and run it with your rights`;
+  switch (target.kind) {
+    case 'stop':
+      return `stop ${name}, and keep its data`;
+    case 'start':
+    case 'restart':
+    case 'update':
+      return `${target.kind} ${name}`;
+    case 'rollback':
+      return `return ${name} to an earlier version${target.withData === true ? ', with its data' : ''}`;
+    case 'place':
+      return `run ${name} only on ${target.node}`;
+    case 'edit':
+      return `change ${name}${Object.keys(target.variables ?? {})
+        .map((each) => `, and set ${each}`)
+        .join('')}`;
+    case 'compose':
+    case 'spec':
+      return `deploy ${name}`;
+  }
+}
+
+/** An edit is stored even if it leaves the definition as it is, and a rollback after an undo ends that warning. */
+function stepsIfUnchanged({ name, target }: DeployRequest, { effects }: DeploymentPlan): string[] {
+  if (target.kind === 'edit')
+    return Object.keys({ ...target.files, ...target.variables }).map((each) => `save ${each}, and restart nothing`);
+  return effects.some(({ kind }) => kind === 'data-stays') ? [`keep the present version of ${name}`] : [];
+}
+
+function fieldSentences({ change, fields }: DeploymentPlan): string[] {
+  if (change === 'created') return fields.flatMap((each) => newFieldSentence(each) ?? []);
+  return fields.filter(({ field }) => !IMPLIED_FIELDS.test(field)).map(fieldSentence);
+}
+
+/**
+ * Describes a main field of a new app for its plan, and returns undefined for other fields. Grants are listed among the
+ * plan's effects.
+ */
+function newFieldSentence({ container, field, key, after }: FieldDiff): string | undefined {
+  if (container === undefined || after === null) return undefined;
+  if (field === 'image') return `Container ${container} runs ${after}.`;
+  if (field === 'ports') return `Container ${container} publishes ${after}.`;
+  return field === 'mounts' ? `Container ${container} gets ${key} from ${after}.` : undefined;
+}
+
+export function fieldSentence({ container, field, key, before, after }: FieldDiff): string {
+  // The values of a service's own fields carry their unit.
+  const withoutUnit = container === undefined ? field.replace(/(?:Ms|Bytes)$/, '') : field;
+  const words = FIELD_WORDS[field] ?? withoutUnit.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+  const subject = [words, key, container && `of ${container}`].filter(Boolean).join(' ');
+  const withoutDigests = (value: string | null): string | undefined => value?.replace(/ \([\da-f]{12,}\)/g, '');
+  if (field === 'image' && after !== null && withoutDigests(before) === withoutDigests(after))
+    return `Change the ${subject} to another build of ${after}.`;
+  if (field === 'mounts' && after !== null && withoutDigests(before) === withoutDigests(after))
+    return `Change the files in the ${subject}.`;
+  if (after === null) return `Remove the ${subject}.`;
+  return before === null ? `Set the ${subject} to ${after}.` : `Change the ${subject} from ${before} to ${after}.`;
+}

@@ -7,10 +7,12 @@ import { PRIVATE_VALUES } from '#agent/features/deploy/services/public/container
 import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import { serviceName } from '#agent/features/deploy/services/public/spec.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { Action, ActionLook, ActionResult, Field, Values } from '#agent/platform/contract/panel.ts';
+import type { Action, ActionLook, ActionResult, Field, Preview, Values } from '#agent/platform/contract/panel.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { START_PANEL } from '../panels/protocol.ts';
+import { deployService } from '#agent/features/deploy/services/public/deploy-change.ts';
+import type { DeployRequest } from '#agent/features/deploy/services/public/deployment.ts';
 
 const COMPOSE_FILE = 'compose.yaml';
 const ENV_FILE = '.env';
@@ -26,7 +28,8 @@ export function installAction(
   look: ActionLook,
   filesOf: (name: string, values: Values) => Promise<Rendered> | Rendered,
 ): Action {
-  return deployAction(api, { ...look, submit: 'Install', input: {} }, async (values) => {
+  const warnings = new WeakMap<DeployRequest, readonly string[]>();
+  const requestOf = async (values: Values): Promise<DeployRequest> => {
     const name = (values[NAME_FIELD.name] ?? '').trim().toLowerCase().replace(/\s+/g, '-');
     if (!serviceName.safeParse(name).success)
       throw new Fault(ERROR_CODE.invalidCommandLine, `An app cannot be named "${name}".`, {
@@ -35,19 +38,32 @@ export function installAction(
     const present = (await api.call('services.list', {})).find((each) => each.name === name);
     if (present !== undefined && !(COMPOSE_FILE in values && (await hasLostValues(api, present))))
       throw new Fault(ERROR_CODE.invalidCommandLine, `${name} is already installed.`, { next: 'Choose another name.' });
-    const { compose, env, warnings } = await filesOf(name, values);
+    const { compose, env, warnings: ofCatalog } = await filesOf(name, values);
     const files = { [COMPOSE_FILE]: compose, ...(env.trim() !== '' && { [ENV_FILE]: env }) };
-    return {
-      request: {
-        name,
-        target: { kind: 'compose', source: { files }, namesLoopback: true },
-        ifRevision: present?.revision ?? 0,
-      },
-      summary: present === undefined ? `Install ${name}.` : `Replace the files and lost passwords of ${name}.`,
-      warnings,
-      link: { panel: START_PANEL, item: name },
-    };
+    const target = { kind: 'compose', source: { files }, namesLoopback: true } as const;
+    const request = { name, target, ifRevision: present?.revision ?? 0 };
+    const replacement = present === undefined ? [] : [`This replaces the files and lost passwords of ${name}.`];
+    warnings.set(request, [...replacement, ...ofCatalog]);
+    return request;
+  };
+  return changeAction(api, deployService, requestOf, {
+    ...look,
+    submit: 'Install',
+    check: (request) => checkFiles(api, request, warnings.get(request)),
+    after: (_outcome, _values, { name }) => ({ link: { panel: START_PANEL, item: name } }),
   });
+}
+
+/** Returns the errors of a request's Compose files with their lines, or else their warnings after `warnings`. */
+export async function checkFiles(
+  api: ApiCaller,
+  { name, target }: DeployRequest,
+  warnings: readonly string[] = [],
+): Promise<Partial<Preview>> {
+  const found = await api.call('services.check', { name, target });
+  if (found.errors.length > 0)
+    return { errors: found.errors.map(({ file, line, text }) => ({ field: file, line, text })) };
+  return { warnings: [...warnings, ...found.warnings.map(({ file, line, text }) => `${file}, line ${line}: ${text}`)] };
 }
 
 async function hasLostValues(api: ApiCaller, { spec }: ServiceView): Promise<boolean> {
@@ -75,20 +91,13 @@ export function pasteAction(api: ApiCaller): Action {
 }
 
 export function updateAction(api: ApiCaller, { name }: Pick<ServiceView, 'name'>): Action {
-  const request = { name, target: { kind: 'update' } } as const;
-  return deployAction(api, { label: 'Update', input: request }, () => ({
-    request,
-    summary: `Update ${name} to its newest version.`,
-  }));
+  return deployAction(api, name, { kind: 'update' }, { label: 'Update' });
 }
 
 /** Returns the button that ends an update whose new version has not become healthy. */
 export function endUpdateAction(api: ApiCaller, { name }: Pick<ServiceView, 'name'>): Action {
-  const request = { name, target: { kind: 'rollback' } } as const;
-  return deployAction(api, { label: 'End this update', input: request }, () => ({
-    request,
-    summary: `Stop the new version of ${name}, and start the earlier one.`,
-  }));
+  const warnings = [`The new version of ${name} stops, and the earlier one starts.`];
+  return deployAction(api, name, { kind: 'rollback' }, { label: 'End this update', warnings });
 }
 
 /**
@@ -98,10 +107,8 @@ export function endUpdateAction(api: ApiCaller, { name }: Pick<ServiceView, 'nam
 export function restartAction(api: ApiCaller, { name, spec, replicas }: ServiceView, node?: string): Action {
   const unfinished = replicas.flatMap(({ containers = [] }) => containers.filter(({ state }) => state !== 'completed'));
   const running = [...new Set(unfinished.map((container) => container.name))];
-  if (spec.containers === undefined || running.length === 0) {
-    const request = { name, target: { kind: 'restart' } } as const;
-    return deployAction(api, { label: 'Restart', input: request }, () => ({ request, summary: `Restart ${name}.` }));
-  }
+  if (spec.containers === undefined || running.length === 0)
+    return deployAction(api, name, { kind: 'restart' }, { label: 'Restart' });
   const label = node === undefined ? 'Restart' : 'Restart here';
   return changeAction(api, restartContainers, { name, containers: running, node }, { label });
 }

@@ -1,11 +1,13 @@
 /** The buttons that edit an app's stored source. Private values can be replaced, but are never sent to the browser. */
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
-import type { DeploymentView } from '#agent/features/deploy/services/public/deployment.ts';
-import { type Change, deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
+import type { DeploymentView, DeployRequest } from '#agent/features/deploy/services/public/deployment.ts';
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import { deployService } from '#agent/features/deploy/services/public/deploy-change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Field, Values } from '#agent/platform/contract/panel.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { checkFiles } from './changes.ts';
 import { type InlineVariable, inlineVariables, withVariables } from './variables.ts';
 
 const DEFAULT_FILES = /^(?:docker-)?compose(?:\.override)?\.ya?ml$/;
@@ -23,33 +25,45 @@ export function editActions(
   { name, revision, spec }: ServiceView,
   last: DeploymentView | null,
 ): readonly Action[] {
-  // The input identifies the button, so a dialog that was opened before another change cannot overwrite it.
-  // A saved comment is a new deployment of the same revision.
-  const shared = { submit: 'Apply', input: { name, ifRevision: revision, after: { deployment: last?.id } } };
+  const shared = {
+    submit: 'Apply',
+    subject: name,
+    // A saved comment is a new deployment of the same revision.
+    state: [revision, last?.id],
+    check: (request: DeployRequest) => checkFiles(api, request),
+    warnings: spec.replicas === 0 ? [`${name} is stopped, and a change starts it.`] : [],
+  };
   const read = (): Promise<Editable> => readEditable(api, name);
-  const change = ({ files }: Editable, edit: (path: string, text: string) => string, variables: Values): Change => {
+  const change = (
+    { files }: Editable,
+    edit: (path: string, text: string) => string,
+    variables: Values,
+  ): DeployRequest => {
     const edited = files
       .map(([path, text]) => [path, edit(path, text)] as const)
       .filter(([, text], index) => text !== files[index]?.[1]);
-    return {
-      request: { name, target: { kind: 'edit', files: Object.fromEntries(edited), variables } },
-      summary: [`Change ${name}.`, ...Object.keys(variables).map((each) => `Set ${each}.`)].join(' '),
-      warnings: spec.replicas === 0 ? [`${name} is stopped, and a change starts it.`] : [],
-    };
+    return { name, target: { kind: 'edit', files: Object.fromEntries(edited), variables } };
   };
+  const ofVariables = async (values: Values): Promise<DeployRequest> => {
+    const editable = await read();
+    const replaced = Object.entries(values).filter(([key, value]) => editable.variables.includes(key) && value !== '');
+    const edit = (path: string, text: string): string =>
+      withVariables(text, (each) => values[fieldNameOf(path, each)] ?? each.value);
+    return change(editable, edit, Object.fromEntries(replaced));
+  };
+  const ofFiles = async (values: Values): Promise<DeployRequest> =>
+    change(await read(), (path, text) => values[path] ?? text, parseAdded(values[ADDED] ?? ''));
   return [
-    deployAction(api, { ...shared, label: 'Variables', form: () => read().then(variableFields) }, async (values) => {
-      const editable = await read();
-      const replaced = Object.entries(values).filter(
-        ([key, value]) => editable.variables.includes(key) && value !== '',
-      );
-      const edit = (path: string, text: string): string =>
-        withVariables(text, (each) => values[fieldNameOf(path, each)] ?? each.value);
-      return change(editable, edit, Object.fromEntries(replaced));
+    changeAction(api, deployService, ofVariables, {
+      ...shared,
+      label: 'Variables',
+      form: () => read().then(variableFields),
     }),
-    deployAction(api, { ...shared, label: 'Compose file', form: () => read().then(fileFields) }, async (values) =>
-      change(await read(), (path, text) => values[path] ?? text, parseAdded(values[ADDED] ?? '')),
-    ),
+    changeAction(api, deployService, ofFiles, {
+      ...shared,
+      label: 'Compose file',
+      form: () => read().then(fileFields),
+    }),
   ];
 }
 

@@ -3,10 +3,11 @@ import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { restoreVolumes } from '#agent/features/deploy/volumes/public/data-changes.ts';
 import type { HistoryEntry, ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { SnapshotView } from '#agent/features/deploy/volumes/public/schemas.ts';
-import type { DeployRequest } from '#agent/features/deploy/services/public/deployment.ts';
+import { stepSentences } from '#agent/features/cluster/changes/public/wording.ts';
+import { fieldSentence } from '#agent/features/deploy/services/public/plan-texts.ts';
 import { hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
 import { fieldDiffs } from '#agent/features/deploy/services/public/difference.ts';
-import { deployAction, fieldSentence } from '#agent/features/deploy/services/public/panel-parts.ts';
+import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { Action, PanelRequest, Row, Table } from '#agent/platform/contract/panel.ts';
 import { nodeLink } from '../panels/shared.ts';
 
@@ -52,9 +53,16 @@ export async function versionsTable({ api, formatDate }: PanelRequest, { name }:
   const history = await api.call('services.history', { name });
   const rows = versions.toReversed().map(({ version, at, author, state, images, snapshot }): Row => {
     const rollBack = (label: string, data: string, withData = false): Action => {
-      const request: DeployRequest = { name, target: { kind: 'rollback', version, withData } };
-      const summary = `Return ${name} to its version of ${at === null ? 'before' : formatDate(at)}. ${data}`;
-      return deployAction(api, { label, input: request }, () => ({ request, summary }));
+      const sentence = `That is its version of ${at === null ? 'before' : formatDate(at)}. ${data}`;
+      return deployAction(
+        api,
+        name,
+        { kind: 'rollback', version, withData },
+        {
+          label,
+          show: (plan) => ({ steps: stepSentences({ ...plan, details: [sentence, ...(plan.details ?? [])] }) }),
+        },
+      );
     };
     const actions = [
       rollBack('Roll back', 'Its data stays as it is.'),

@@ -1,5 +1,6 @@
 /** Removed apps whose definition the mesh still has. */
-import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import { deployService } from '#agent/features/deploy/services/public/deploy-change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Row, Table } from '#agent/platform/contract/panel.ts';
 import { START_PANEL } from '../panels/protocol.ts';
@@ -13,11 +14,12 @@ export async function removedAppsTable(api: ApiCaller): Promise<Table> {
     if (removal?.spec !== null || spec == null) return [];
     // The page removes only a stopped app.
     const replicas = changes.findLast((change) => (change.spec?.replicas ?? 0) > 0)?.spec?.replicas ?? 0;
-    const reinstall = deployAction(api, { label: 'Reinstall', input: { name } }, () => ({
-      request: { name, target: { kind: 'spec', spec: { ...spec, replicas } }, ifRevision: 0 },
-      summary: `Reinstall ${name} with the settings that it had${replicas > 0 ? ', and start it' : ''}.`,
-      link: { panel: START_PANEL, item: name },
-    }));
+    const request = { name, target: { kind: 'spec', spec: { ...spec, replicas } }, ifRevision: 0 } as const;
+    const reinstall = changeAction(api, deployService, () => request, {
+      label: 'Reinstall',
+      subject: name,
+      after: () => ({ link: { panel: START_PANEL, item: name } }),
+    });
     return [{ cells: [name, time(removal.at), removal.author], actions: [reinstall] }];
   });
   return { kind: 'table', title: 'Removed apps', columns: ['App', 'Removed', 'By'], rows, pageRows: 3, empty: '' };

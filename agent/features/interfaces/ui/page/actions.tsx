@@ -1,7 +1,7 @@
 /** Buttons, and the message with their progress and result. */
 import { type ComponentChildren, createContext, type JSX } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
-import type { Values } from '#agent/platform/contract/panel.ts';
+import type { Preview, Values } from '#agent/platform/contract/panel.ts';
 import type { Button, Message, Outcome, Route } from '../panels/protocol.ts';
 import { noticeOf, runJob } from './api.ts';
 import { ActionDialog } from './dialog.tsx';
@@ -54,7 +54,12 @@ interface Props {
 }
 
 export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.Element {
-  const [asking, setAsking] = useState<{ route: Route; button: Button; draft: Values | undefined }>();
+  const [asking, setAsking] = useState<{
+    route: Route;
+    button: Button;
+    draft: Values | undefined;
+    newPlan?: Preview;
+  }>();
   const [message, setMessage] = useState<Message & { code?: string | undefined }>();
   const running = useRef(new Set<string>());
   /** What was typed for an action that failed, so that it need not be typed again. */
@@ -86,13 +91,16 @@ export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.El
       onDone();
     }
   };
-  const run = async (from: Route, { id, label }: Button, values: Values, plan?: string): Promise<void> => {
+  const run = async (from: Route, button: Button, values: Values, plan?: string): Promise<void> => {
+    const { id, label } = button;
     if (running.current.has(id)) return;
     running.current.add(id);
     const place = label + hrefOf(from);
-    const isDone = await track(`${label}: working… Keep this page open.`, (progress) =>
-      runJob('action', { route: from, id, values, plan }, progress),
-    );
+    const isDone = await track(`${label}: working… Keep this page open.`, async (progress) => {
+      const outcome = await runJob('action', { route: from, id, values, plan }, progress);
+      if (outcome.newPlan !== undefined) setAsking({ route: from, button, draft: values, newPlan: outcome.newPlan });
+      return outcome;
+    });
     if (!isDone) drafts.current.set(place, values);
     running.current.delete(id);
   };

@@ -14,19 +14,21 @@ interface Props {
   hasLeft: boolean;
   button: Button;
   draft: Values | undefined;
+  /** Replaces a plan that had changed by the time it was confirmed. */
+  newPlan?: Preview;
   onConfirm: (values: Values, plan: string | undefined) => void;
   onClose: () => void;
 }
 
 const presetOf = ({ value, choices }: Field): string => value ?? choices?.[0]?.value ?? '';
 
-export function ActionDialog({ route, hasLeft, button, draft = {}, onConfirm, onClose }: Props): JSX.Element {
+export function ActionDialog({ route, hasLeft, button, draft = {}, newPlan, onConfirm, onClose }: Props): JSX.Element {
   const { id, label } = button;
   const dialog = useRef<HTMLDialogElement>(null);
   const planView = useRef<HTMLDivElement>(null);
   const [fields, setFields] = useState(button.fields ?? []);
   const [typed, setTyped] = useState(draft);
-  const [preview, setPreview] = useState<Preview>();
+  const [preview, setPreview] = useState(newPlan);
   const [errors, setErrors] = useState<readonly FieldError[]>([]);
   const [message, setMessage] = useState<Message>();
   const values = Object.fromEntries(fields.map((field) => [field.name, typed[field.name] ?? presetOf(field)]));
@@ -126,6 +128,9 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, onConfirm, on
         )}
         {preview && (
           <div ref={planView} class="preview" role="group" aria-label="Plan" tabIndex={-1}>
+            {preview === newPlan && (
+              <NoticeView tone="warning" text="The plan has changed, so nothing was done." next="Read it again." />
+            )}
             {changesNothing ? (
               <p>Nothing would change.</p>
             ) : (

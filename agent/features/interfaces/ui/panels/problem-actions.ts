@@ -47,6 +47,8 @@ import { confirmAction } from './add-node.ts';
 import { forgetAction, prepareAction, rejoinAction, restoreAction, takeOverAction } from './node-actions.ts';
 import { cancelRequestAction, powerAction } from './power-actions.ts';
 import { systemUpdateAction } from './system-update-action.ts';
+import { deployService } from '#agent/features/deploy/services/public/deploy-change.ts';
+import type { DeployRequest } from '#agent/features/deploy/services/public/deployment.ts';
 
 /**
  * Builds the button for a remedy, or returns undefined for none. `names` holds the string fields of the remedy's input.
@@ -131,16 +133,8 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
       };
     },
   }),
-  'services.restart': ({ name = '' }) => ({
-    label: 'Restart',
-    input: { name },
-    confirm: `Restart ${name}?`,
-  }),
-  'services.rollback': ({ name = '' }) => ({
-    label: 'Roll back',
-    input: { name },
-    confirm: `Return ${name} to its previous version?`,
-  }),
+  'services.restart': ({ name = '' }, _, api) => deployAction(api, name, { kind: 'restart' }, { label: 'Restart' }),
+  'services.rollback': ({ name = '' }, _, api) => deployAction(api, name, { kind: 'rollback' }, { label: 'Roll back' }),
   'services.spread': (_names, _input, api) => changeAction(api, spreadApps, {}, { label: 'Spread the apps' }),
   'services.deploy': ({ name = '' }, { adopt, target }, api) => {
     const { data } = placement.safeParse(target);
@@ -148,7 +142,9 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     if (adopt === true) return adoptAction(api, name);
     const { withData } = dataChoice.safeParse(target).data ?? {};
     if (withData !== undefined) return goBackAction(api, name, withData);
-    return start.safeParse(target).success ? startAction(api, { name }) : keepAction(name);
+    if (start.safeParse(target).success) return startAction(api, { name });
+    // After a change was undone, a rollback changes nothing and only clears the problem.
+    return deployAction(api, name, { kind: 'rollback' }, { label: 'Keep this version' });
   },
   'ingress.set-https': (_names, _input, api) =>
     changeAction(api, renewCertificate, {}, { label: 'Renew the certificate', after: () => ({ tone: 'active' }) }),
@@ -234,53 +230,27 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
 };
 
 function placeAction(api: ApiCaller, name: string, node: string): Action {
-  const request = { name, target: { kind: 'place', node } } as const;
-  return deployAction(api, { label: `Move back to ${node}`, input: request }, () => ({
-    request,
-    summary: `Run ${name} only on ${node}, with the data that it left there.`,
-    warnings: ['What it has written to folders on other nodes stays there.'],
-  }));
+  const warnings = [
+    `It uses the data that it left on ${node}. What it has written to folders on other nodes stays there.`,
+  ];
+  return deployAction(api, name, { kind: 'place', node }, { label: `Move back to ${node}`, warnings });
 }
 
 /** Returns one of the two buttons of an app that a failed update has stopped. */
 function goBackAction(api: ApiCaller, name: string, withData: boolean): Action {
-  const request = { name, target: { kind: 'rollback', withData } } as const;
   const label = withData ? EARLIER_DATA : 'Go back with the present data';
-  return deployAction(api, { label, danger: withData, input: request }, () => ({
-    request,
-    summary: `Start the earlier version of ${name} on ${withData ? 'the data from before the update' : 'the present data'}.`,
-  }));
+  const warnings = [
+    `The earlier version of ${name} starts on ${withData ? 'the data from before the update' : 'the present data'}.`,
+  ];
+  return deployAction(api, name, { kind: 'rollback', withData }, { label, danger: withData, warnings });
 }
 
 function adoptAction(api: ApiCaller, name: string): Action {
-  return deployAction(api, { label: 'Take over', input: { name, adopt: true } }, async () => {
+  const requestOf = async (): Promise<DeployRequest> => {
     const [service] = await api.call('services.list', { name });
-    const kind = service?.spec.replicas === 0 ? 'stop' : 'start';
-    return {
-      request: { name, adopt: true, target: { kind } },
-      summary: `Accept ${name} as it is, and run it with your rights.`,
-    };
-  });
-}
-
-/**
- * Returns the "Keep this version" button. After a change was undone, a rollback changes nothing and only clears the
- * reported problem.
- */
-function keepAction(name: string): Action {
-  return {
-    label: 'Keep this version',
-    method: 'services.deploy',
-    input: { name },
-    async run({ api }) {
-      const request = { name, target: { kind: 'rollback' } } as const;
-      const { change, revision } = await api.call('services.plan', request);
-      if (change !== 'unchanged')
-        return { message: `${name} has changed meanwhile. Nothing was done.`, tone: 'warning' };
-      await api.call('services.deploy', { ...request, ifRevision: revision });
-      return { message: `${name} keeps its present version.` };
-    },
+    return { name, adopt: true, target: { kind: service?.spec.replicas === 0 ? 'stop' : 'start' } };
   };
+  return changeAction(api, deployService, requestOf, { label: 'Take over', subject: name });
 }
 
 /**

@@ -1,0 +1,95 @@
+/** The change that deploys, updates, rolls back, restarts, stops or starts an app or a service. */
+import { Readable } from 'node:stream';
+import * as z from 'zod';
+import type { ClientOptions } from '#agent/api/client.ts';
+import { startOperation } from '#agent/features/cluster/operations/public/client.ts';
+import { defineChange, type Outcome, type Runner } from '#agent/platform/changes/change.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import {
+  type DeploymentPlan,
+  type DeploymentView,
+  type DeployRequest,
+  deployRequest,
+  deployTarget,
+} from './deployment.ts';
+import { completeDeployment, viewOf } from './follow-deployment.ts';
+import { changeOrderOf, deploymentIdOf, mustOutlastRestart, signedDeployment } from './operations.ts';
+import { planOf } from './plan-texts.ts';
+import { describeRollout } from './describe-rollout.ts';
+import type { ServiceView } from './schemas.ts';
+import { unconfirmedStopText } from './stop.ts';
+
+export const deployService = defineChange({
+  name: 'services.deploy',
+  summary: 'Deploy, update, roll back, restart, stop or start an app or service.',
+  method: 'services.deploy',
+  input: deployRequest.extend({
+    target: deployTarget,
+    isDetached: z.boolean().optional().describe('do not wait for the rollout'),
+  }) as z.ZodType<DeployInput, DeployInput>,
+  async plan({ isDetached: _isDetached, ...request }, { api }) {
+    return planOf(request, await planDeployment(api, request));
+  },
+  async run(plan, context): Promise<Outcome<ServiceView>> {
+    const { api, input } = context;
+    const { isDetached = false, ...request } = input;
+    const { name } = request;
+    const before = request.target.kind === 'stop' && !isDetached ? await viewOf(api, name, context) : undefined;
+    const started = await start({ ...request, ifRevision: plan.revision }, plan, context);
+    const { waiting } = await completeDeployment(api, started, context, {
+      approve: (id) => context.approved(id, { method: 'services.deploy', input: { name } }),
+      until: isDetached ? 'committed' : undefined,
+    });
+    const view = waiting ?? (await viewOf(api, name, context));
+    // A deployment is done as soon as its replicas are unassigned, when their containers may still write.
+    const nodes = before?.replicas.map(({ aid }) => aid);
+    const { unconfirmed = [] } = nodes === undefined ? {} : await api.call('services.await-stop', { name, nodes });
+    if (unconfirmed.length > 0) return { message: '', skipped: [unconfirmedStopText(name, unconfirmed)], result: view };
+    return outcomeOf(view, isDetached && plan.lines.length > 0);
+  },
+});
+
+export type DeployInput = DeployRequest & { readonly isDetached?: boolean | undefined };
+
+export function planDeployment(
+  api: ApiCaller<ClientOptions>,
+  request: DeployRequest,
+  signal?: AbortSignal,
+): Promise<DeploymentPlan> {
+  const [input, options] = callOf(request);
+  return api.call('services.plan', input, { ...options, ...(signal && { signal }) });
+}
+
+/** A target with a source goes in the request body, because it may exceed the size limit of an input. */
+function callOf({ target, ...input }: DeployRequest): [Omit<DeployRequest, 'target'> | DeployRequest, ClientOptions] {
+  return 'source' in target
+    ? [input, { body: Readable.from([Buffer.from(JSON.stringify(target))]) }]
+    : [{ ...input, target }, { timeoutMs: 0 }];
+}
+
+/**
+ * The approval request appears only after the downloads, when the client may have closed. An admin therefore signs the
+ * whole operation first.
+ */
+async function start(
+  request: DeployRequest,
+  plan: DeploymentPlan,
+  { api, signer }: Runner,
+): Promise<Pick<DeploymentView, 'name' | 'id'>> {
+  const key = plan.needsApproval && mustOutlastRestart(request, plan) ? await signer() : undefined;
+  if (key === undefined) return api.call('services.deploy', ...callOf(request));
+  const { input, privateData } = changeOrderOf(plan, request, (await api.call('status', {})).self.aid);
+  const { id } = await startOperation(api, signedDeployment, input, { privateData }, key);
+  return { name: request.name, id: deploymentIdOf(id, input) };
+}
+
+function outcomeOf(view: ServiceView, isUnderWay: boolean): Outcome<ServiceView> {
+  const { name, spec } = view;
+  const { lines, complaints, exit } = describeRollout(view, isUnderWay);
+  if (isUnderWay) return { message: `The change of ${name} is stored.`, result: view };
+  if (exit === EXIT.ok)
+    return { message: `${name} is ${spec.replicas === 0 ? 'stopped' : 'running'}.`, details: complaints, result: view };
+  const skipped = complaints.length > 0 ? complaints : [`${name} is ${view.state}.`];
+  return { message: `${lines[0] ?? name}.`, skipped, hasFailed: exit === EXIT.failed, result: view };
+}
