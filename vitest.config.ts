@@ -13,7 +13,6 @@ const BUSY = [
   'real-programs',
   'mishaps',
   'updates',
-  'upgrade-apps',
   'whole-restore',
   'growing',
   'docker-parity',
@@ -24,7 +23,6 @@ const BUSY = [
   'undo',
   'containers',
   'bulk-provisioning',
-  'feature-upgrade',
 ];
 /** These LAN files mostly wait for timers. The longest come first. */
 const WAITING = [
@@ -39,7 +37,6 @@ const WAITING = [
   'mesh-formation',
   'monitoring',
   'leader-failure',
-  'npm-upgrade',
 ];
 const journeys = 'test/lan/journeys/*.test.ts';
 const recorders = 'test/lan/recorders/*.test.ts';
@@ -79,7 +76,7 @@ const lansAtOnce = Number(process.env['ROBONET_LANS'] ?? 2);
 const SLOW = [
   /\/test\/(?:sim\/(?:agents\/)?)?[^/]+$|\.long\.test\.ts$/,
   /\/journeys\/(?:installation|app-failover|voters|ui|operators)/,
-  /\/lan\/(?:plugins|https|services|pools|update|vpn|key-rotation|rolling-upgrade|ingress|apply|app-files|approvals)\./,
+  /\/lan\/(?:plugins|https|services|pools|update|vpn|key-rotation|ingress|apply|app-files|approvals)\./,
 ];
 
 /** Merges lists so that each is spread over the whole result, in its own order. */

@@ -1,6 +1,6 @@
 /**
  * Everything that a protected app depends on, against each lesser principal. Real agents run the real handlers. The app has no replicas,
- * so no container starts; test/lan/upgrade-apps.test.ts covers its unpublished ports, and ingress/rights.test.ts its name.
+ * so no container starts; ingress/rights.test.ts covers its name.
  */
 import { generateKeyPairSync, hash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';

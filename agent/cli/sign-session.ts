@@ -22,7 +22,7 @@ async function sign(env: Environment, nodeOf: () => Promise<string>, expiresAt: 
     const signer = file === null ? undefined : await unlockQuietly(file, env);
     return signer === undefined ? undefined : await signSession(signer, await nodeOf(), expiresAt);
   } catch (error) {
-    // An unusable key or an older agent: the call goes out in the node's name.
+    // With an unusable key, the call goes out in the node's name.
     if (isFault(error)) return undefined;
     throw error;
   }

@@ -50,7 +50,7 @@ robonet volume import bench/data data; rm -r data`,
   const restic = `. ./s3.env; RESTIC_PASSWORD=bench restic -r s3:$AWS_ENDPOINT_URL/bucket/restic`;
   await sh(node, `${restic} init`);
   const both = async (): Promise<Comparison> => ({
-    ours: await costOf('robonet store backup s3://bucket/speed --credentials s3.env'),
+    ours: await costOf('robonet backup run s3://bucket/speed --credentials s3.env'),
     restic: await costOf(`${restic} backup ${folder}`),
   });
   const first = await both();
@@ -73,7 +73,7 @@ const interrupt = async (): Promise<Figures> => {
   const target = `admin@${nas.address}:cut`;
   const change =
     'head -c 1M /dev/urandom | tee small/file | robonet store put - file >/dev/null; robonet volume import small/data small >/dev/null';
-  const backup = `robonet store backup ${target}`;
+  const backup = `robonet backup run ${target}`;
   const kept: { readonly at: string; readonly hash: string }[] = [];
   let runMs = 0;
   const complete = async (): Promise<void> => {
@@ -106,7 +106,7 @@ const interrupt = async (): Promise<Figures> => {
   await complete();
   let failed = 0;
   for (const { at, hash } of kept) {
-    const restore = `robonet store restore --from ${target} --as-of ${at}`;
+    const restore = `robonet backup restore --from ${target} --as-of ${at} --yes`;
     const script = `{ ${restore} && ${restore} --volume small; } >log 2>&1 || cat log
 robonet store get file - | sha256sum; robonet volume export small/data - 2>/dev/null | tar -xO ./file | sha256sum`;
     const output = await sh(laptop, script).catch(String);
@@ -127,20 +127,20 @@ const restoreExample = async (): Promise<Figures> => {
   await sh(
     laptop,
     `robonet app exec feeds db -- sh -c 'head -c ${(mebibytes / 2) * 2 ** 20} /dev/urandom >/var/lib/postgresql/data/padding'
-robonet store backup s3://bucket/home --credentials s3.env --include images`,
+robonet backup run s3://bucket/home --credentials s3.env --include images`,
   );
   await destroy(laptop, nas, [node]);
   const blank = await lab.addHost(blankNode('new'));
   const startedAt = performance.now();
   await provision(laptop, 'second', [blank]);
-  await sh(laptop, 'robonet store restore --from s3://bucket/home --key-file recovery.key --yes');
+  await sh(laptop, 'robonet backup restore --from s3://bucket/home --key-file recovery.key --yes');
   await eventually(nas, `${CATEGORIES} | grep 'Before the fire'`);
   return { restoreSeconds: (performance.now() - startedAt) / 1_000 };
 };
 
 try {
   await Promise.all([provision(laptop, 'home', [node]), startS3(nas, [laptop, node])]);
-  await sh(laptop, 'robonet store recovery-key');
+  await sh(laptop, 'robonet backup key');
   const figures: Figures = {};
   for (const [part, measure] of Object.entries({
     speed: compareWithRestic,

@@ -100,8 +100,8 @@ const downloadOf = async (script: string): Promise<string> => {
 const measureFaults = async (): Promise<void> => {
   const target = 's3://bucket/faulty --credentials faulty.env';
   const round = `mkdir -p small; head -c ${Math.min(files * 2_000, 20e6)} /dev/urandom >small/file
-robonet store put small/file file; robonet volume import small/data small; robonet store backup ${target}
-robonet store rm file; robonet store restore file --from ${target}; robonet store restore --volume small --yes --from ${target}
+robonet store put small/file file; robonet volume import small/data small; robonet backup run ${target}
+robonet store rm file; robonet backup restore --files file --yes --from ${target}; robonet backup restore --volume small --yes --from ${target}
 robonet store get file - | cmp - small/file; robonet volume export small/data - | tar -xO ./file | cmp - small/file`;
   let finished = 0;
   for (let count = 0; count < ROUNDS; count += 1)

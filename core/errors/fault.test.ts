@@ -25,11 +25,8 @@ test('changedNothing belongs to the effect, whatever its words', () => {
   });
 });
 
-test('a report carries the flag, and one of release 0.1.0 is read by its effect', () => {
+test('a report carries the flag', () => {
   const report = errorReport(new Fault(kind, 'no room'));
   expect(faultFromReport(report).changedNothing).toBe(true);
   expect(faultFromReport({ ...report, code: 'RN-CLI-001', changedNothing: false }).changedNothing).toBe(false);
-  expect(faultFromReport({ ...report, effect: 'Nothing was stored.', changedNothing: undefined }).changedNothing).toBe(
-    true,
-  );
 });

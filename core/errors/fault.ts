@@ -106,9 +106,7 @@ export function faultFromReport(report: unknown): Fault {
   const next = text('next');
   const exit = Object.values(EXIT).find((known) => known === fields['exit'] && known !== EXIT.ok);
   const retry = (['never', 'later', 'now'] as const).find((known) => known === fields['retry']);
-  // Agents of release 0.1.0 do not send `changedNothing`.
-  const changedNothing =
-    typeof fields['changedNothing'] === 'boolean' ? fields['changedNothing'] : /^Nothing (?:was|has) /.test(effect);
+  const changedNothing = fields['changedNothing'] === true;
   const losses = parseLosses(fields['losses']);
   if (isFaultCode(code))
     return new Fault(code, message, { effect, changedNothing, next, retry: retry ?? catalogue[code].retry, losses });

@@ -69,8 +69,8 @@ test('a replacement that was asked for and did not happen is an error', async ()
   await expect(run({ agrees: true, refusal: 'no quorum' })).rejects.toThrow('was not confirmed: no quorum');
 });
 
-test('a partial restore is an error, but only a warning where 0.3 succeeded', async () => {
+test('a partial restore is an error, on the same board and on another', async () => {
   const partial = { flag: true, failures: ['Not restored: notes'] };
   await expect(run({ ...partial, ...SAME_BOARD })).rejects.toThrow('partly restored');
-  expect(await run(partial)).toMatchObject({ result: 'attic', note: expect.stringContaining('Not restored: notes') });
+  await expect(run(partial)).rejects.toThrow('partly restored');
 });

@@ -58,7 +58,12 @@ export function createReplacer(
         names.includes(name.toLowerCase()) &&
         (fingerprint === null || own?.name.toLowerCase().startsWith(`${name.toLowerCase()}-`) === true),
     );
-    const restore = (aid: string): Promise<readonly string[]> => inTurn(() => sponsor.restore(aid, signal));
+    const restore = async (aid: string): Promise<void> => {
+      const failures = await inTurn(() => sponsor.restore(aid, signal));
+      if (failures.length === 0) return;
+      const details = { effect: 'It is a member.', next: printable(failures.join(' ')) };
+      throw new Fault(ERROR_CODE.replacementFailed, `${label} is only partly restored`, details);
+    };
     const hasOfflineNamesake = old !== undefined && isOffline(old);
     const isKnownBoard = own?.capabilities?.macs?.some((mac) => offlineMemberWith(mac, nodes) !== undefined) === true;
     const steps = isKnownBoard && !hasOfflineNamesake ? await sponsor.planRestore(own.aid, signal) : null;
@@ -68,10 +73,7 @@ export function createReplacer(
         note(`${question} If you have re-flashed it, run \`robonet node restore ${own.name}\``);
         return undefined;
       }
-      const failures = await restore(own.aid);
-      const details = { effect: 'It is a member.', next: printable(failures.join(' ')) };
-      if (failures.length > 0)
-        throw new Fault(ERROR_CODE.replacementFailed, `${label} is only partly restored`, details);
+      await restore(own.aid);
       return (await sponsor.sees(own.fingerprint))?.name;
     }
     if (old === undefined) {
@@ -129,8 +131,7 @@ export function createReplacer(
     ) {
       const { name = own.name } = (await sponsor.sees(own.fingerprint)) ?? {};
       if (name === own.name) continue;
-      // Scripts written for 0.3 expect success here, and then bring the apps back with `robonet apply`.
-      for (const failure of await restore(own.aid)) note(printable(failure));
+      await restore(own.aid);
       note(`it replaced ${whom}; run \`robonet apply\` with your file to restore packages and files`);
       return name;
     }

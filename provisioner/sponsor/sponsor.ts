@@ -199,7 +199,7 @@ export class Sponsor {
     return reply.kind === 'refused' && reply.code === ERROR_CODE.nodeHasOnlyCopies ? reply.message : null;
   }
 
-  /** What the plan of `robonet node close` says is lost or stops without the member. Empty for an agent of release 0.5. */
+  /** What the plan of `robonet node close` says is lost or stops without the member. */
   async dependenciesOf(aid: string, signal: AbortSignal): Promise<readonly string[]> {
     const plan = z.object({ warnings: z.string().array().default([]) });
     const reply = await this.#ask(['node', 'close', aid, '--dry-run'], plan, signal);

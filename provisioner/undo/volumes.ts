@@ -32,8 +32,6 @@ export function onlyCopiesFault(reply: Reply<unknown>): Fault | null {
  */
 export function volumesFault(node: string, reply: Reply<z.infer<typeof volumeListSchema>>): Fault | null {
   if (reply.kind === 'refused') {
-    // Version 0.1 has no volumes, and no such command.
-    if (reply.code === ERROR_CODE.invalidCommandLine) return null;
     return new Fault(
       ERROR_CODE.hostHoldsData,
       printable(`${node} may hold volumes, and cannot list them: ${reply.message}`),

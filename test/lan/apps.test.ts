@@ -112,6 +112,6 @@ test('the data outlives the app, and an apply file brings it back', async () => 
   await expect(page()).rejects.toThrow();
   await sh(`printf 'apps:\\n  shop: {file: compose.yaml}\\n' > mesh.yaml; robonet apply mesh.yaml --yes`);
   expect(await sh('robonet app exec shop db -- cat /www/old /www/new')).toBe('kept\nnew');
-  expect(await sh('robonet apply mesh.yaml --prune --dry-run')).toBe('would change nothing');
+  expect(await sh('robonet apply mesh.yaml --prune --dry-run')).toBe('nothing to do');
   await expectNobodyQuarantined(lan);
 });

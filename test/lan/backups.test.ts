@@ -29,9 +29,9 @@ const lan = useLan(
 
 test('a full, read-only or unmounted disk is an error, and what was copied can be restored', async () => {
   await sh('a', 'mkdir stick; mount -t tmpfs -o size=4m stick stick');
-  expect(await attempt('a', 'robonet store backup stick')).toMatch(/is full.*exit 1$/s);
+  expect(await attempt('a', 'robonet backup run stick')).toMatch(/is full.*exit 1$/s);
   await sh('a', 'robonet store rm -r --purge photos');
-  expect(await attempt('a', 'robonet store restore --from stick')).toMatch(
+  expect(await attempt('a', 'robonet backup restore --yes --from stick')).toMatch(
     /interrupted before it was copied.*exit 2$/s,
   );
   expect(
@@ -39,32 +39,30 @@ test('a full, read-only or unmounted disk is an error, and what was copied can b
   ).toMatch(/downloaded [4-8] objects/);
   await sh(
     'a',
-    'robonet store put photos; mount -o remount,size=20m stick; robonet store backup stick; mount -o remount,ro stick',
+    'robonet store put photos; mount -o remount,size=20m stick; robonet backup run stick; mount -o remount,ro stick',
   );
-  expect(await attempt('a', 'robonet store backup stick')).toMatch(/is read-only.*exit 1$/s);
-  await sh('a', 'robonet store restore --from stick; umount stick');
-  expect(await attempt('a', 'robonet store backup stick')).toMatch(/not mounted at \/srv\/stick.*exit 1$/s);
+  expect(await attempt('a', 'robonet backup run stick')).toMatch(/is read-only.*exit 1$/s);
+  await sh('a', 'robonet backup restore --yes --from stick; umount stick');
+  expect(await attempt('a', 'robonet backup run stick')).toMatch(/not mounted at \/srv\/stick.*exit 1$/s);
   expect(await sh('a', 'ls -A stick')).toBe('');
   expect(await problemsOnA()).toMatchObject([{ code: 'BACKUP_FAILED' }]);
-  await sh('a', 'robonet store backup stick --off');
+  await sh('a', 'robonet backup run stick --off');
   await until('the files are known to have no backup', async () => (await problemsOnA()).length > 0);
   expect(await problemsOnA()).toMatchObject([MISSING]);
 }, 300_000);
 
 test('a scheduled backup waits for its disk, and another node reports it', async () => {
   await sh('b', 'mkdir usb');
-  expect(await attempt('a', 'robonet store backup /srv/usb/backup --on b --every 1d')).toMatch(
+  expect(await attempt('a', 'robonet backup run /srv/usb/backup --on b --every 1d')).toMatch(
     /no disk is mounted.*exit 1$/s,
   );
   expect(await sh('b', 'ls -A usb')).toBe('');
   expect(await problemsOnA()).toMatchObject([{ code: 'BACKUP_FAILED', severity: 'critical' }, MISSING]);
   await sh('b', 'mount -t tmpfs usb usb');
-  expect(await sh('a', 'robonet store backup /srv/usb/backup --on b')).toContain(
-    'generation 1 is complete: 12 objects',
-  );
+  expect(await sh('a', 'robonet backup run /srv/usb/backup --on b')).toContain('generation 1 is complete: 12 objects');
   expect(await problemsOnA()).toEqual([]);
   expect(await sh('a', 'robonet status || true')).toMatch(/last good backup: .* ago \(\/srv\/usb\/backup on b\)/);
-  expect(await sh('b', 'robonet store backups usb/backup')).toContain('complete');
+  expect(await sh('b', 'robonet backup list usb/backup')).toContain('complete');
   await expectNobodyQuarantined(lan);
 }, 300_000);
 

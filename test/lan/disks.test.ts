@@ -40,7 +40,7 @@ test('a hung network mount is reported, and holds up neither commands nor a rest
   await sh(
     'for job in "put /mnt/nas/photos" "backup /mnt/nas/backup"; do setsid -f robonet store $job </dev/null >/dev/null 2>&1; done',
   );
-  await sh('robonet store backup /mnt/nas/daily --on box --every 1d >/dev/null; sleep 3');
+  await sh('robonet backup run /mnt/nas/daily --on box --every 1d >/dev/null; sleep 3');
   expect(await sh('echo kept | robonet store put - note; robonet store get note -')).toContain('kept');
   await sh('systemctl restart robonet');
   await until('status names it again', isNamed, 60_000);

@@ -45,7 +45,7 @@ test('SECU-01 two unknown nodes meet, and both ends show the same phrase', async
   const attic = lan.host('attic');
   const member = await fingerprintOf(kitchen);
   expect(member).toMatch(PHRASE);
-  await robonetOk(attic, ['join', '--request', '--expect', member]);
+  await robonetOk(attic, ['join', '--expect', member]);
   const waiting = await waitForRequest('attic');
   const own = await fingerprintOf(attic);
   expect(own).toMatch(PHRASE);
@@ -123,7 +123,7 @@ test('SECU-01 a joiner that expects another phrase ends the handshake and record
   const shed = lan.host('shed');
   const answer = await robonet<{ readonly error?: { readonly code: string; readonly message: string } }>(
     shed,
-    ['join', '--request', '--expect', WRONG_PHRASE, '--wait', '15'],
+    ['join', '--expect', WRONG_PHRASE, '--wait', '15'],
     {
       timeoutMs: 60_000,
     },
@@ -144,7 +144,7 @@ test('SECU-01 a request the person denies ends, is recorded at both ends, and le
   const kitchen = lan.host('kitchen');
   const shed = lan.host('shed');
   const attic = lan.host('attic');
-  const joined = await robonetOk<Record<string, unknown>>(shed, ['join', '--request']);
+  const joined = await robonetOk<Record<string, unknown>>(shed, ['join']);
   expect(JSON.stringify(joined)).toContain(await fingerprintOf(kitchen));
   const waiting = await waitForRequest('shed');
   await robonetOk(kitchen, ['deny', waiting.fingerprint, '--reason', 'the phrase on its screen was another one']);

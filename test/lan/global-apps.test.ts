@@ -3,11 +3,9 @@ import { cp, writeFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 import { waitFor } from './lab/wait-for.ts';
 import { tinyImage } from './stage/container-image.ts';
-import { allowOlderDocuments } from './stage/documents.ts';
 import { useLan } from './stage/lan.ts';
-import { adopt, waitForMembers } from './stage/mesh.ts';
+import { adopt, found, waitForMembers } from './stage/mesh.ts';
 import { robonetProgram } from './stage/programs.ts';
-import { foundUnfinalized, releasedProgram } from './stage/released.ts';
 
 const LONG = { timeout: 600_000 };
 const APP = 'sensor-logger';
@@ -23,18 +21,11 @@ const isHealthyOn = (count) => eventually(`robonet service list --check >list; g
 const instanceOn = (host) =>
   sh(`systemctl show --value -p InvocationID robonet-container-${APP}.logger | grep .`, host);
 
-const released = releasedProgram('robonet', 'a0c9b775');
-
-allowOlderDocuments();
-
 const lan = useLan(
-  () => [
-    ...['a', 'b', 'c', 'd'].map((name) => ({ name, kind: 'full', programs: { robonet: robonetProgram() } })),
-    { name: 'old', kind: 'full', programs: { robonet: released } },
-  ],
+  () => ['a', 'b', 'c', 'd'].map((name) => ({ name, kind: 'full', programs: { robonet: robonetProgram() } })),
   async () => {
     const [a, ...others] = ['a', 'b', 'c'].map(lan.host);
-    await foundUnfinalized(a, released);
+    await found(a);
     await adopt(a, others);
     await waitForMembers(a, ['a', 'b', 'c']);
     await writeFile(a.path('/root/base.tar'), await tinyImage({ name: 'localhost/tiny:1', text: '' }));
@@ -96,17 +87,6 @@ test("one node's data returns from a backup", LONG, async () => {
   await sh(`robonet app exec ${APP} --on c -- sh -c 'echo spoilt >/data/readings.csv'`);
   await sh(`robonet backup restore ${APP}@c --yes`);
   await eventually(`grep ,c, ${READINGS}; ! grep spoilt ${READINGS}`, 'c');
-  expect(await instanceOn('a')).toBe(untouched);
-});
-
-test('a node of release 0.3 is named, and disturbs nothing', LONG, async () => {
-  const untouched = await instanceOn('a');
-  await adopt(lan.host('a'), [lan.host('old')]);
-  await sh('robonet node verify old');
-  await eventually('robonet app list | grep "old: its agent is too old"');
-  await sh('robonet service run plain --on old --volume data -- sleep 9999', 'old');
-  await sh(`! robonet service stop ${APP}`, 'old');
-  expect(await sh('robonet status --verbose || :', 'old')).not.toMatch(/keeps failing|schema/);
   expect(await instanceOn('a')).toBe(untouched);
 });
 

@@ -1,6 +1,6 @@
 /**
  * nginx, Miniflux, PostgreSQL, Mosquitto and dnsmasq, through a deployment, an edit and an update, and the last two
- * through a move and a failover. upgrade-apps.test.ts fails PostgreSQL over.
+ * through a move and a failover. postgres-failover.test.ts fails PostgreSQL over.
  */
 import { readFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';

@@ -86,7 +86,7 @@ test('SECU-07 fifty identities of one host change nothing, are held back, and ar
     const requests = (await statusOf(owner)).requests;
     expect(requests.length).toBeGreaterThan(0);
     expect(requests.length).toBeLessThanOrEqual(WAITING_PER_MACHINE);
-    await robonetOk(newcomer, ['join', '--request', '--peer', `${owner.address}:${PORT}`]);
+    await robonetOk(newcomer, ['join', '--peer', `${owner.address}:${PORT}`]);
     const listed = await waitFor(
       'the honest machine is listed',
       { withinMs: 20_000, evidence: lan.evidence },

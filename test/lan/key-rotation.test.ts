@@ -286,7 +286,7 @@ test('SECU-05 a node that lost all keys re-enters as new with trust 0, and its o
   const fresh = await identityOf('cellar');
   expect([fresh.aid === old.aid, fresh.rotation]).toEqual([false, 0]);
   const askedAt = performance.now();
-  await robonetOk(cellar, ['join', '--request']);
+  await robonetOk(cellar, ['join']);
   await waitFor('the request waits', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
     (await statusOf(laptop)).requests.some((request) => request.aid === fresh.aid),
   );

@@ -131,7 +131,7 @@ test('PHYS-10 a replacement takes over name and role, with a new identity and tr
   const former = (await statusOf(shed)).nodes.find(({ name }) => name === 'pi')!;
   await spare.powerOn();
   await spare.writeFile('/etc/robonet/config.yaml', 'name: pi\n');
-  await robonetOk(spare, ['join', '--request']);
+  await robonetOk(spare, ['join']);
   const fingerprint = await fingerprintOf(spare);
   await waitFor('the replacement waits', { withinMs: 20_000, evidence: lan.evidence }, async () => {
     const { requests } = await statusOf(laptop);

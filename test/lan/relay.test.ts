@@ -2,11 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { waitFor } from './lab/wait-for.ts';
-import { allowOlderDocuments } from './stage/documents.ts';
 import { useLan } from './stage/lan.ts';
-import { adopt, invite, joinByToken, waitForMembers } from './stage/mesh.ts';
+import { adopt, found, invite, joinByToken, waitForMembers } from './stage/mesh.ts';
 import { robonetProgram } from './stage/programs.ts';
-import { foundUnfinalized, releasedProgram } from './stage/released.ts';
 import { expectNobodyQuarantined } from './stage/sentinel.ts';
 
 const NAME = 'home.example.org';
@@ -22,21 +20,19 @@ const eventually = (host, script) =>
   );
 const updateName = () => sh('van', `printf '127.0.0.1 localhost van\\n${sites.homeAddress} ${NAME}\\n' >/etc/hosts`);
 
-const released = releasedProgram('robonet', '7c9d13a4');
-allowOlderDocuments();
 const lan = useLan(
   () =>
-    ['a', 'b', 'van', 'old'].map((name) => ({
+    ['a', 'b', 'van'].map((name) => ({
       name,
       kind: 'booted',
-      programs: { robonet: name === 'old' ? released : robonetProgram(), busybox: '/bin/busybox' },
+      programs: { robonet: robonetProgram(), busybox: '/bin/busybox' },
     })),
   async () => {
     sites = await lan.lab.sites();
     await sites.forward(lan.host('b'), PORT);
     site = await sites.add([lan.host('van')]);
     await updateName();
-    await foundUnfinalized(lan.host('a'), released);
+    await found(lan.host('a'));
     await adopt(lan.host('a'), [lan.host('b')]);
     await sh('a', `robonet config set public_addresses ${NAME}:${PORT}`);
   },
@@ -107,13 +103,9 @@ test('it returns after both public addresses have changed', async () => {
   await eventually('a', 'timeout 10 robonet shell van -- true');
 });
 
-test('without the mark it is still relayed, and a member of release 0.4 works beside it', async () => {
+test('without the mark it is still relayed', async () => {
   await sh('a', 'robonet node remote van --undo --yes');
-  await adopt(lan.host('a'), [lan.host('old')]);
-  await waitForMembers(lan.host('old'), ['a', 'b', 'van', 'old']);
-  for (const name of ['old', 'van']) {
-    await eventually('a', `robonet run --on ${name} -- true`);
-    await eventually(name, `robonet kv put from ${name}`);
-  }
+  await eventually('a', 'robonet run --on van -- true');
+  await eventually('van', 'robonet kv put from van');
   await expectNobodyQuarantined(lan);
 });

@@ -212,7 +212,7 @@ test('STOR-09 a deleted object is restored, and a backup fills a new mesh with a
   await sh('a', 'robonet store rm first; robonet store rm big; robonet store rm more');
   await sh('b', 'robonet store restore first');
   await expectIntact('a', 'first');
-  const { done } = await json('a', 'store backup usb/backup');
+  const { done } = await json('a', 'backup run usb/backup');
   const hash = await sh(
     'a',
     `robonet store key > usb/key; rm usb/backup/data/${done.find(({ name }) => name === 'risky').version}; sha256sum < first`,
@@ -220,7 +220,10 @@ test('STOR-09 a deleted object is restored, and a backup fills a new mesh with a
   await lan.host('fresh').copyFolderFrom(lan.host('a'), '/srv/usb');
   for (const host of lan.lab.hosts) if (host.name !== 'fresh') await host.powerCut();
   await found(lan.host('fresh'), { name: 'rebuilt' });
-  const report = await sh('fresh', 'robonet store restore --from usb/backup --key-file usb/key 2>&1 || echo "exit $?"');
+  const report = await sh(
+    'fresh',
+    'robonet backup restore --yes --from usb/backup --key-file usb/key 2>&1 || echo "exit $?"',
+  );
   for (const { name } of done)
     expect(report).toContain(name === 'risky' ? 'failed: risky: missing from the backup' : `verified: ${name}`);
   expect(report).toMatch(/exit 2$/);

@@ -122,7 +122,7 @@ test('CONF-08 the power fails in the middle of an update: the machine comes back
   expect((await eventsOf(server)).map(({ code }) => code)).toContain('UPDATE_DONE');
 });
 
-// Not shown: mixed versions. These releases differ only in their build id; `rolling-upgrade.test.ts` and `feature-upgrade.test.ts` mix real ones.
+// Not shown: mixed versions. These releases differ only in their build id; `upgrade-itself.test.ts` mixes real ones.
 test('CONF-08 neighbours pass a release on, and an interrupted copy goes on where it stopped', async () => {
   const laptop = lan.host('laptop');
   // Whose releases count is for each machine to know.

@@ -76,24 +76,24 @@ test('an idle volume is not written, and any kind of change ends that', async ()
 test('a scheduled backup holds the volume, copies only changes, and restores it here and on a new mesh', async () => {
   const [holder] = await holderAndStandby();
   await sh(
-    'mkdir /srv/usb; mount -t tmpfs usb /srv/usb; robonet store backup /srv/usb/backup --on keeper --every 1d; robonet store key >/srv/usb/key',
+    'mkdir /srv/usb; mount -t tmpfs usb /srv/usb; robonet backup run /srv/usb/backup --on keeper --every 1d; robonet store key >/srv/usb/key',
   );
   await sh(`echo three >${DATA}/note`, holder);
-  expect(await sh('robonet store backup /srv/usb/backup')).toMatch(
+  expect(await sh('robonet backup run /srv/usb/backup')).toMatch(
     /1 volume \(1 GiB\); ([\d.]+ KiB|[1-8](\.\d+)? MiB) copied/,
   );
-  expect(await sh('robonet store backups /srv/usb/backup')).toMatch(/^2 .* complete +db\/data$/m);
-  expect(await sh('robonet store restore --from /srv/usb/backup 2>&1')).toContain(
+  expect(await sh('robonet backup list /srv/usb/backup')).toMatch(/^2 .* complete +db\/data$/m);
+  expect(await sh('robonet backup restore --yes --from /srv/usb/backup 2>&1')).toContain(
     'volume db/data exists and was not restored',
   );
-  await sh('robonet store restore --from /srv/usb/backup --volume db --generation 1');
+  await sh('robonet backup restore --yes --from /srv/usb/backup --volume db --generation 1');
   expect(await sh(`cat ${DATA}/note`, holder)).toBe('two');
 
   await found(lan.host('fresh'), { name: 'new' });
   await lan.host('fresh').copyFolderFrom(lan.host('keeper'), '/srv/usb');
   // Without --yes, the service itself is left out.
   expect(
-    await sh('robonet store restore --from /srv/usb/backup --key-file /srv/usb/key || echo "exit $?"', 'fresh'),
+    await sh('robonet backup restore --yes --from /srv/usb/backup --key-file /srv/usb/key || echo "exit $?"', 'fresh'),
   ).toMatch(/exit 2$/);
   expect(await sh(`cd ${DATA}; cat note; stat -c '%u:%g %a' note; stat -c '%s %b' holes; readlink link`, 'fresh')).toBe(
     'three\n7:8 604\n1073741824 0\nlarge',

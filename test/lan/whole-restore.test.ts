@@ -60,7 +60,7 @@ async function listings() {
     'volume retention notes': ['retention'],
     'auto-update list': ['schedule', 'minAgeMs'],
     'ui devices': ['url'],
-    'store backups': ['everyMs', 'drillEveryMs'],
+    'backup list': ['everyMs', 'drillEveryMs'],
     'https status': ['fingerprint'],
   };
   const found = {};
@@ -116,21 +116,19 @@ test(
   'an SFTP server that is unknown, off or full gets its own error, and one that refuses deletes works',
   async () => {
     const { address } = lan.host('nas');
-    expect(await laptop(`! robonet store backup ${sftp('home')}`)).toContain('host key');
+    expect(await laptop(`! robonet backup run ${sftp('home')}`)).toContain('host key');
     await nas(`chown admin /srv/small
 sed -i 's/^Subsystem.*/Subsystem sftp internal-sftp -P remove,rmdir,rename,posix-rename/' /etc/ssh/sshd_config; systemctl restart ssh`);
     await laptop(`ssh-keyscan ${address} >>.ssh/known_hosts 2>/dev/null`);
-    expect(await laptop(`! robonet store backup ${sftp('/srv/small/home')}`)).toContain('is full');
-    await laptop(`robonet store backup ${sftp('/srv/small/home')} --off`);
-    const first = await laptop(`robonet store backup ${sftp('home')} --keep 1`);
+    expect(await laptop(`! robonet backup run ${sftp('/srv/small/home')}`)).toContain('is full');
+    await laptop(`robonet backup run ${sftp('/srv/small/home')} --off`);
+    const first = await laptop(`robonet backup run ${sftp('home')} --keep 1`);
     expect(first).toContain('not in the backup: /srv/media of notes');
     expect(first).toContain('not in the backup: pulled images');
     await nas('systemctl stop ssh');
-    expect(await laptop(`! robonet store backups ${sftp('home')}`)).toContain('cannot be reached');
+    expect(await laptop(`! robonet backup list ${sftp('home')}`)).toContain('cannot be reached');
     await nas('systemctl start ssh');
-    expect(await laptop(`robonet kv put size large; robonet store backup ${sftp('home')}`)).toContain(
-      'refuses deletes',
-    );
+    expect(await laptop(`robonet kv put size large; robonet backup run ${sftp('home')}`)).toContain('refuses deletes');
   },
   TIMEOUT_MS,
 );
@@ -139,7 +137,7 @@ test(
   'a scheduled drill starts each app without a network, notices data that does not start, and leaves nothing',
   async () => {
     await laptop(
-      'robonet store backup s3://bucket/home --credentials s3.env --every 1d --drill-every 30d --include images,host-paths',
+      'robonet backup run s3://bucket/home --credentials s3.env --every 1d --drill-every 30d --include images,host-paths',
     );
     const status = await eventually(
       lan.host('laptop'),
@@ -147,8 +145,8 @@ test(
     );
     for (const app of ['feeds', 'notes'])
       expect(status).toMatch(new RegExp(`${app}: backed up .* ago, restored in a drill`));
-    await laptop(`robonet app exec notes web -- touch /data/broken; robonet store backup ${sftp('home')}`);
-    expect(await laptop(`! robonet store drill ${sftp('home')} --app notes`)).toContain('notes: FAILED');
+    await laptop(`robonet app exec notes web -- touch /data/broken; robonet backup run ${sftp('home')}`);
+    expect(await laptop(`! robonet backup drill ${sftp('home')} --app notes`)).toContain('notes: FAILED');
     expect(await nas('grep -c url: calls')).toBe('1');
     expect(
       await sh(
@@ -167,7 +165,7 @@ test(
     await destroy(lan.host('laptop'), lan.host('nas'), [lan.host('a')]);
     const node = await lan.lab.addHost(blankNode('new'));
     await provision(lan.host('laptop'), 'second', [node]);
-    await laptop('robonet store restore --from s3://bucket/home --key-file recovery.key --yes');
+    await laptop('robonet backup restore --from s3://bucket/home --key-file recovery.key --yes');
     expect(await page('feeds')).toBe('Before the fire');
     expect(await laptop('robonet app exec notes web -- cat /data/index.html /media/film /www/page')).toBe(
       'remembered\nfilm\npage',
@@ -175,7 +173,7 @@ test(
     expect(await sh(node, 'stat -c %u /srv/media /srv/media/film')).toBe('1234\n1234');
     expect(await laptop('robonet app export feeds feeds; cat feeds/.env')).toContain('DB_PASSWORD=hunter11');
     expect(await listings()).toEqual(before);
-    expect(await laptop('robonet store backup s3://bucket/home')).toContain('apps and services: feeds, notes');
+    expect(await laptop('robonet backup run s3://bucket/home')).toContain('apps and services: feeds, notes');
     expect(await laptop('robonet status || true')).not.toContain('the restore from');
   },
   TIMEOUT_MS,
@@ -184,7 +182,7 @@ test(
 test(
   'one app returns under another name, beside the original',
   async () => {
-    const restore = 'robonet store restore --from s3://bucket/home --key-file recovery.key --yes --app feeds';
+    const restore = 'robonet backup restore --from s3://bucket/home --key-file recovery.key --yes feeds';
     expect(await laptop(`! ${restore}`)).toContain('feeds exists');
     await laptop('robonet backup get feeds/database/index.html got.html; robonet backup get /srv/media');
     expect(await laptop('cat got.html media/film')).toBe('Before the fire\nfilm');
@@ -204,9 +202,9 @@ test(
     await laptop(`robonet app down copy --yes; robonet app down feeds --yes; echo first | robonet secret set word
 robonet service run films --image localhost/tiny:1 --port 8090 --health /film --start-period 40s --secret WORD=word \\
   --write /srv/media --yes -- sh -c '[ $WORD = first ] && exec httpd -f -p 8090 -h /srv/media'
-robonet store backup disk; echo second | robonet secret set word`);
+robonet backup run disk; echo second | robonet secret set word`);
     // The copy has an empty folder there.
-    expect(await laptop('! robonet store drill disk --app films')).toContain('GET /film returned 404');
+    expect(await laptop('! robonet backup drill disk --app films')).toContain('GET /film returned 404');
     await laptop('robonet service stop films --yes');
   },
   TIMEOUT_MS,

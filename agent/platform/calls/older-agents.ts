@@ -5,7 +5,7 @@
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 
-/** Matches every release's error message for an unknown method; "no method" is from 0.1. */
+/** Matches the error messages for an unknown method, change or operation. */
 const UNKNOWN_METHOD = /does not support this request|^no method | has no operation /;
 const UNKNOWN_FIELD = /: (?:unknown field |Unrecognized key)/;
 

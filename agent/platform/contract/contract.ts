@@ -124,7 +124,7 @@ export type OperationHandlers<Specs> = {
   ) => Promise<string> | string;
 };
 
-/** Method names start with the feature's name, as in `kv.put`. Routes released in version 0.1 have no prefix. */
+/** Method names start with the feature's name, as in `kv.put`. The oldest routes have no prefix. */
 export interface Contract {
   readonly api?: Readonly<Record<string, ApiMethodSpec>>;
   readonly rpc?: Readonly<Record<string, RpcMethodSpec>>;

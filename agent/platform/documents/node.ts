@@ -100,7 +100,7 @@ const access = z.strictObject({
   rights: z.strictObject({
     read: flag.describe('makes read-only queries'),
     host: flag.describe('runs ordinary tasks and holds data'),
-    own: flag.optional().describe('runs the work that is meant for it; absent up to release 0.4'),
+    own: flag.optional().describe('runs the work that is meant for it'),
     work: flag.describe('starts ordinary work on other members'),
     fullSpeed: flag.describe('has no rate limit'),
     receivesPrompts: flag.describe('may be sent private prompts'),

@@ -87,7 +87,7 @@ export class Mandates {
     const mandate = { ...declared, input: validate(kind.input, input), acceptLosses };
     if (!isUnsigned) {
       const signer = this.signerOf(intent, this.#records.ticket(id, created));
-      // An agent of release 0.4 believes the author of a definition only with a session token.
+      // A session token proves the author of a definition on every node, not only on the signature's nodes.
       const session = own?.by.key === signer.key ? own?.by.proof : undefined;
       return { ...mandate, principal: { ...signer, operation: { ...signer.operation, id, session } } };
     }

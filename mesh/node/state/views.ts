@@ -49,7 +49,7 @@ export interface Capabilities {
   readonly labels?: Readonly<Record<string, string>>;
   /** The stage of the node's drain; absent unless the node is draining or drained. */
   readonly drain?: DrainStage;
-  /** The node class that the owner has set. Absent if none is set, and for agents up to release 0.5. */
+  /** The node class that the owner has set. Absent if none is set. */
   readonly class?: NodeClass;
   /** True if the node is a laptop, by its configured class or, without one, by its hardware. */
   readonly sleeps?: true;
@@ -61,7 +61,7 @@ export interface Capabilities {
    * release's choice of voters is kept. Absent for agents of those releases.
    */
   readonly origin?: (typeof ORIGINS)[number];
-  /** The hardware devices attached to the node. Absent for agents of release 0.3. */
+  /** The hardware devices attached to the node. */
   readonly devices?: readonly Device[];
 }
 

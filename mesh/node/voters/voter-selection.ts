@@ -81,13 +81,6 @@ export class VoterSelection {
     const { voters, quorum } = mesh.log.config;
     if (voters.some((text) => !mesh.ledger.approvers.granted.has(text))) return;
     const standards = this.#criteria(mesh);
-    // A leader of release 0.5 does not support node classes, and would restore a vote that was moved because of a
-    // class.
-    const hasOlderVoter = voters.some((text) => {
-      const capabilities = this.#capabilitiesOf(text);
-      return capabilities !== null && capabilities.origin === undefined;
-    });
-    const staying = hasOlderVoter ? voters.filter((text) => !traitsOf(this.#capabilitiesOf(text)).sleeps) : [];
     const step = planVoters(
       members.map((member) => this.#candidate(member, mesh, standards.scoreMin)),
       {
@@ -95,7 +88,7 @@ export class VoterSelection {
         voters,
         quorum,
         // Without an operator key, the founder's vote is what lets its user confirm commands.
-        pinned: hasAdmin(mesh.approvals.operators) ? [...mesh.ledger.approvers.witnesses, ...staying] : voters,
+        pinned: hasAdmin(mesh.approvals.operators) ? [...mesh.ledger.approvers.witnesses] : voters,
         coming: [...mesh.ledger.approvers.granted].filter((text) => !voters.includes(text)),
         grownMs: now.wall - (mesh.registry.votedAt ?? mesh.mesh.genesis.foundedAt),
       },

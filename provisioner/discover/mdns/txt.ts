@@ -17,7 +17,7 @@ export interface PendingProperties {
 export interface AgentProperties {
   /** The first 16 hexadecimal digits of the mesh's ID; null while the agent is in no mesh. */
   readonly meshTag: string | null;
-  /** The mesh's name. Absent while the agent is in no mesh, and from agents up to release 0.3. */
+  /** The mesh's name. Absent while the agent is in no mesh. */
   readonly meshName?: string | undefined;
   readonly state: AdvertisedState;
   readonly name: string;

@@ -23,10 +23,10 @@ test.runIf(process.arch === 'x64')('the app, its image, volume, name and backup 
   await openState(host, RELEASED_APP_STATE);
   await expectAppData(host, 'later');
 
-  await shell(host, 'robonet store restore --from /root/backup --volume notes --yes');
+  await shell(host, 'robonet backup restore --from /root/backup --volume notes --yes');
   await expectAppData(host, 'earlier');
 
-  const check = () => host.run(['robonet', 'store', 'restore', '--from', '/root/backup', '--dry-run']);
+  const check = () => host.run(['robonet', 'backup', 'restore', '--yes', '--from', '/root/backup', '--dry-run']);
   expect(await check()).toMatchObject({ code: 0 });
   await shell(host, 'for chunk in /root/backup/volumes/data/*; do echo rot >$chunk; done');
   expect(await check()).toMatchObject({ code: 2, stdout: expect.stringMatching(/volume notes\/\w+: damaged/) });

@@ -31,7 +31,7 @@ describe.runIf(process.arch === 'x64')('the state of release 0.4', () => {
   test('restores a volume from its restic backup', async () => {
     const host = lan.host('attic');
     expect(await shell(host, "find /root/backup -path '*/snapshots/*'")).toMatch(/[\da-f]{64}/);
-    await shell(host, 'robonet store restore --from /root/backup --volume notes --yes');
+    await shell(host, 'robonet backup restore --from /root/backup --volume notes --yes');
     await expectAppData(host, 'earlier');
   });
 

@@ -156,9 +156,9 @@ export const FEATURE_USES: readonly FeatureUse[] = [
     name: 'backups',
     setUp: async ({ laptop, pis }) => {
       await sh(pis[2]!, `mkdir ${USB_DISK}/backup`);
-      await robonet(laptop, `store backup ${USB_DISK}/backup --on shed --every 1d`);
+      await robonet(laptop, `backup run ${USB_DISK}/backup --on shed --every 1d`);
     },
-    use: async (host) => expect(await robonet(host, 'store backups')).toContain('shed'),
+    use: async (host) => expect(await robonet(host, 'backup list')).toContain('shed'),
   },
   {
     name: 'forge',

@@ -65,6 +65,6 @@ export async function expectFeatureData(host: Host, attic: Host): Promise<void> 
 export async function expectLaptopData(laptop: Host): Promise<void> {
   await shell(
     laptop,
-    'robonet store s3 --env | grep AWS_SECRET | grep -Ff - /root/s3.env; robonet store restore --from /root/backup --dry-run',
+    'robonet store s3 --env | grep AWS_SECRET | grep -Ff - /root/s3.env; robonet backup restore --from /root/backup --dry-run',
   );
 }

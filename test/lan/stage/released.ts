@@ -51,24 +51,6 @@ export function releasedProgram(name: 'robonet' | 'provision', release: Release 
   return join(dist, `${name}-linux-${process.arch}`);
 }
 
-/**
- * Creates a mesh with an earlier release, and then installs the host's own `robonet`. Such a mesh still admits nodes of
- * earlier releases, because it has not been finalized.
- */
-export async function foundUnfinalized(host: Host, released: string): Promise<void> {
-  await copyFile(released, host.path('/srv/released'));
-  await shell(
-    host,
-    `./released agent >/dev/null 2>&1 &
-until [ -S /run/robonet/agent.sock ]; do sleep 0.2; done
-./released init homelab --no-start
-kill $!
-wait
-rm released
-robonet agent install`,
-  );
-}
-
 /** Stops the agent, and saves its state with the volumes, the admin's keys, the backup and the key for releases. */
 export async function recordState(host: Host, fixture: string, expected: { recordedAt: number }): Promise<void> {
   await shell(

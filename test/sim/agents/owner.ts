@@ -93,7 +93,7 @@ export class Owner {
   async backUp(): Promise<boolean> {
     const startedAt = now();
     const heads = this.#world.apps.flatMap((app) => (app.head === undefined ? [] : [[app, app.head.at] as const]));
-    const isDone = await this.run(`store backup ${BACKUP} --system-disk`);
+    const isDone = await this.run(`backup run ${BACKUP} --system-disk`);
     for (const [app, at] of heads) {
       const isExact = isDone && app.rewinds.size === 0 && !this.#world.faults.explains(startedAt);
       if (isDone || this.backups.has(app))
@@ -103,7 +103,7 @@ export class Owner {
   }
 
   restoreBackup(app: App): Promise<boolean> {
-    return this.rewind(app, `store restore --from ${BACKUP} --volume ${app.name} --yes`, this.backups.get(app));
+    return this.rewind(app, `backup restore --from ${BACKUP} --volume ${app.name} --yes`, this.backups.get(app));
   }
 
   /** Runs a command that returns an app to older data. */

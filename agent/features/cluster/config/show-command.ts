@@ -59,8 +59,7 @@ async function show(
   for (const { node, settings } of view.nodes)
     for (const { conflict } of settings)
       if (conflict !== null) output.note(printable(`Conflict on ${node}: ${conflict}.`));
-  if (view.unreachable.length > 0)
-    output.note(`No answer from ${view.unreachable.join(', ')}: offline, or running an older agent.`);
+  if (view.unreachable.length > 0) output.note(`No answer from ${view.unreachable.join(', ')}: offline, or too busy.`);
   return view.nodes.length === 0 ? EXIT.unavailable : EXIT.ok;
 }
 

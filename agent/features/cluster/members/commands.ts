@@ -214,7 +214,6 @@ export const commands: readonly CommandGroup[] = [
         arguments: [{ form: '[mesh]', text: 'name or ID of the mesh (default: the only one discovered)' }],
         options: [
           { flags: '--token-file <file>', text: 'file with an invitation, - for standard input' },
-          { flags: '--request', text: 'request approval (the default without an invitation)', hidden: true },
           { flags: '--expect <fingerprint>', text: 'join only through the member with this fingerprint' },
           peerOption,
           {

@@ -169,11 +169,6 @@ function joinOptions(invocation: Invocation): JoinOptions {
   const mesh = invocation.argument(0) ?? null;
   const peers = invocation.texts('peer');
   if (file !== undefined) {
-    if (invocation.flag('request'))
-      throw new Fault(
-        ERROR_CODE.invalidCommandLine,
-        '--token-file and --request cannot be used together: an invitation needs no approval',
-      );
     return { mode: 'token', token: readToken(file), peers };
   }
   if (mesh?.startsWith('rnj1.') === true) {

@@ -60,5 +60,5 @@ export function applySeed(invocation: Invocation, context: VerbContext): Promise
     // A board with a bad seed still starts its agent, which tells the LAN what is wrong.
     return EXIT.ok;
   };
-  return runLocalChange({ plan: { steps: steps.length === 0 ? ['change nothing'] : steps }, run }, invocation, context);
+  return runLocalChange({ plan: { steps }, run }, invocation, context);
 }

@@ -75,7 +75,7 @@ function chooseHolder(parts: Parts, service: string, record: VolumeSet, preferre
   if (chosen !== undefined) return chosen;
   throw refused(
     `no online node can run ${service} and hold its volumes`,
-    `If it is tied to ${nameOf(parts, record.holder)}, restore it with --app ${service}. Otherwise run \`robonet node prepare NODE\`.`,
+    `If it is tied to ${nameOf(parts, record.holder)}, run \`robonet backup restore ${service}\`. Otherwise run \`robonet node prepare NODE\`.`,
   );
 }
 

@@ -78,7 +78,7 @@ function listerOf(api: ApiCaller, { skills, status }: Known, signal: AbortSignal
 }
 
 /**
- * Returns the names of the features that the mesh uses, or undefined if the call fails, as it does on an older agent.
+ * Returns the names of the features that the mesh uses, or undefined if the call fails.
  */
 async function featuresInUse(api: ApiCaller, signal: AbortSignal): Promise<readonly string[] | undefined> {
   try {

@@ -27,7 +27,7 @@ import { trustPanel } from './panels/trust.ts';
 import { formatDate, knownTimeZone } from './panels/dates.ts';
 import { noticeOf, problemNotices } from './panels/problems.ts';
 import { type Button, MORE_PANEL, type Page, type PageBlock, type Route, START_PANEL } from './panels/protocol.ts';
-import { callNearby, FLEET_PANELS } from './panels/nearby.ts';
+import { FLEET_PANELS } from './panels/nearby.ts';
 import { recent } from './recent.ts';
 import { operatorText, type Session } from './session.ts';
 
@@ -57,9 +57,9 @@ export class Pages {
   readonly #session: Session;
   readonly #panels: readonly CorePanel[];
   readonly #methods: ReadonlyMap<string, ApiMethodSpec>;
-  readonly #metrics = recent(5 * SECOND, () => callNearby(this.#session.client, 'metrics.current'));
-  readonly #apps = recent(3 * SECOND, () => callNearby(this.#session.client, 'services.list'));
-  readonly #nearbyHealth = recent(3 * SECOND, () => callNearby(this.#session.client, 'status.checked'));
+  readonly #metrics = recent(5 * SECOND, () => this.#session.client.call('metrics.current', { skipRemote: true }));
+  readonly #apps = recent(3 * SECOND, () => this.#session.client.call('services.list', { skipRemote: true }));
+  readonly #nearbyHealth = recent(3 * SECOND, () => this.#session.client.call('status.checked', { skipRemote: true }));
   readonly #health = recent(3 * SECOND, () => readCheckedStatus(this.#session.client));
   readonly #alerts = recent(SECOND, () => this.#session.client.call('alerts.list', {}));
 

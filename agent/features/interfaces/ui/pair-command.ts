@@ -1,12 +1,10 @@
 /** `robonet ui pair` and `devices`. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approvingCaller } from '#agent/features/cluster/approvals/public/approval.ts';
 import { checkedOperator } from '#agent/features/cluster/approvals/public/operators.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { operate } from '#agent/features/cluster/operations/public/command.ts';
 import { qrLines } from '#agent/lib/qr/qr-code.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -62,10 +60,7 @@ async function pair(
   output.line(...qrLines(scanned), link, `Code: ${code}`);
   const key = isRecoveryCode ? pairing.recoveryKeyOf(code) : await pairing.receiveKey(client, code, signal);
   const device = { name, role, key, ...(isRecoveryCode && { isRecoveryCode }) } as const;
-  await operate(client, devicePairing, device, context).catch((error: unknown) => {
-    if (!isUnsupportedByPeer(error)) throw error;
-    return pairing.addDevice(approvingCaller(client, context), device);
-  });
+  await operate(client, devicePairing, device, context);
   output.document('ui-paired', { name, role, key });
   output.line(`Paired ${name} as ${role}.`);
   output.note(`If it is lost, run \`robonet operator revoke ${name}\`.`);

@@ -65,10 +65,7 @@ export async function receiveKey(api: Api, code: string, signal?: AbortSignal): 
   return key;
 }
 
-/**
- * Pairs a browser with two approved calls instead of an operation: for a mesh that has no admin yet, and for an agent
- * of release 0.4.
- */
+/** Pairs a browser with two approved calls instead of an operation, for a mesh that has no admin yet. */
 export async function addDevice(callApproved: ActionContext['callApproved'], device: NewDevice): Promise<void> {
   const { name: _name, ...record } = device;
   await callApproved('ui.add-device', record);

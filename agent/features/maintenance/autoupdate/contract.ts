@@ -25,7 +25,7 @@ export type NodeProgress = z.infer<typeof nodeProgress>;
 
 /**
  * A node's report on its step of the rollout. An update that a hold or weekly window has postponed has the phase `done`
- * and `isPostponed`, because release 0.5 understands no other phase for it.
+ * and `isPostponed`.
  */
 const turnReport = nodeProgress.extend({ isPostponed: z.boolean().optional(), isDownloading: z.boolean().optional() });
 export type TurnReport = z.infer<typeof turnReport>;

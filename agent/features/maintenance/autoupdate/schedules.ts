@@ -1,6 +1,5 @@
 /** Each schedule is a saved workflow with one step, and an approval for what that step may do. */
 import { AUTO_UPDATE_PREFIX } from '#agent/features/work/workflows/public/schedule-draft.ts';
-import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -132,10 +131,7 @@ export class Schedules {
   async #protections(policy: NodePolicy): Promise<string[]> {
     const { members, rpc } = this.#platform;
     const ask = async ({ aid, name }: NodeView): Promise<{ name: string; text: string }> => {
-      const plan = await rpc
-        .call(aid, 'autoupdate.protection', {})
-        .catch(ifUnsupported({ can: true, text: 'a failed update is not undone until its agent is updated' }))
-        .catch(ignoreFault);
+      const plan = await rpc.call(aid, 'autoupdate.protection', {}).catch(ignoreFault);
       if (plan?.can === false)
         throw stopped(`${name}: ${plan.text}`, 'Free that space, or leave the node out with --on.');
       return { name, text: plan?.text ?? 'it did not say whether a failed update is undone' };

@@ -20,12 +20,13 @@ afterEach(async () => {
   vi.restoreAllMocks();
   await store('rm', '-r', '--purge', 'f');
   for (const backup of await a.client.call('backups.list', {}))
-    await store('backup', backup.path, '--on', backup.host, '--off');
+    await backups('run', backup.path, '--on', backup.host, '--off');
 });
 
 const path = (name) => join(mesh.folder, name);
 const store = (...words) => a.robonet(['store', ...words]);
-const json = async (...words) => JSON.parse((await store(...words, '--json')).out);
+const backups = (...words) => a.robonet(['backup', ...words]);
+const json = async (...words) => JSON.parse((await backups(...words, '--json')).out);
 const put = (name, content) => a.client.call('objects.put', { name: `f/${name}` }, { body: [Buffer.from(content)] });
 const putWithClockOff = (offset, name, content) => {
   const { clock } = a.platform('objects');
@@ -40,7 +41,7 @@ const contentOf = async (agent = a) => {
 };
 const restored = async (folder, ...words) => {
   await store('rm', '-r', '--purge', 'f');
-  await store('restore', '--from', folder, ...words);
+  await backups('restore', '--yes', '--from', folder, ...words);
   return contentOf();
 };
 const flipByte = (file) => {
@@ -75,21 +76,23 @@ test('each change makes a generation, and the oldest go by count whatever the cl
     const dated = vi.spyOn(BackupFolder.prototype, 'writeGeneration').mockImplementation(function (generation) {
       return write.call(this, { ...generation, time: Date.UTC(year, 0) });
     });
-    expect((await json('backup', folder, ...(index === 0 ? ['--keep', '3'] : []))).backup.generation).toBe(index + 1);
+    expect((await json('run', folder, ...(index === 0 ? ['--keep', '3'] : []))).backup.generation).toBe(index + 1);
     dated.mockRestore();
   }
-  expect(await json('backup', folder)).toMatchObject({
+  expect(await json('run', folder)).toMatchObject({
     done: [],
     backup: { generation: 4, generations: 3, pruned: [] },
   });
-  expect((await json('backups', folder)).generations.map(({ number }) => number)).toEqual([2, 3, 4]);
+  expect((await json('list', folder)).generations.map(({ number }) => number)).toEqual([2, 3, 4]);
   expect(readdirSync(join(folder, 'data'))).toHaveLength(4);
-  expect((await store('backup', folder, '--keep', '2', '--dry-run')).out).toContain('would delete generation 2');
+  expect((await backups('run', folder, '--keep', '2', '--dry-run')).out).toContain('would delete generation 2');
   await store('rm', '-r', '--purge', 'f');
-  expect(await json('backup', folder)).toMatchObject({ failed: [], backup: { generation: 5, pruned: [2] } });
+  expect(await json('run', folder)).toMatchObject({ failed: [], backup: { generation: 5, pruned: [2] } });
   expect(await restored(folder, '--generation', '3')).toEqual({ stays: 'x', changes: 'v3' });
   expect(await restored(folder, '--as-of', '2040-01-01')).toEqual({});
-  expect((await store('restore', '--from', folder, '--generation', '2')).err).toContain('no intact generation 2');
+  expect((await backups('restore', '--yes', '--from', folder, '--generation', '2')).err).toContain(
+    'no intact generation 2',
+  );
 });
 
 test('a backup of format 1 restores and continues, and keeps what the store has no record of', async () => {
@@ -99,18 +102,18 @@ test('a backup of format 1 restores and continues, and keeps what the store has 
     { name: 'f/known', version, content: 'old' },
     { name: 'f/lost', version: '0'.repeat(32), content: 'only here' },
   ]);
-  expect((await store('restore', '--from', folder, '--dry-run')).out).toContain('would restore f/lost');
+  expect((await backups('restore', '--yes', '--from', folder, '--dry-run')).out).toContain('would restore f/lost');
   await put('known', 'new');
-  const run = await store('backup', folder, '--keep', '1');
+  const run = await backups('run', folder, '--keep', '1');
   expect(run).toMatchObject({ code: 2, err: expect.stringContaining('no record of 1 object') });
   expect(existsSync(join(folder, 'index'))).toBe(false);
   cpSync(folder, path('shrunk'), { recursive: true });
-  expect((await store('backup', path('shrunk'), '--allow-shrink')).code).toBe(0);
+  expect((await backups('run', path('shrunk'), '--allow-shrink')).code).toBe(0);
   expect(readdirSync(path('shrunk/data'))).toHaveLength(1);
   await put('known', 'newest');
-  await store('restore', '--from', folder, '--missing');
+  await backups('restore', '--yes', '--from', folder, '--missing');
   expect(await contentOf()).toEqual({ known: 'newest', lost: 'only here' });
-  expect((await store('backup', folder)).code).toBe(0);
+  expect((await backups('run', folder)).code).toBe(0);
 });
 
 test('--missing keeps a later change and cures a loss, also after a wrong clock', async () => {
@@ -119,28 +122,30 @@ test('--missing keeps a later change and cures a loss, also after a wrong clock'
     { name: 'f/lost', version: 'f'.repeat(32), content: 'from the future', etag: hash('md5', 'from the future') },
   ]);
   await put('edited', 'old');
-  expect((await store('backup', folder)).code).toBe(2);
+  expect((await backups('run', folder)).code).toBe(2);
   // The id of the next version begins with a time before that of the version which it replaces.
   const edit = await putWithClockOff(-600_000, 'edited', 'new');
   expect(Number.parseInt(edit.version.slice(0, 12), 16)).toBeLessThan(edit.previousAt);
-  expect((await json('restore', '--from', folder, '--missing')).done).toMatchObject([{ name: 'f/lost' }]);
+  expect((await json('restore', '--yes', '--from', folder, '--missing')).done).toMatchObject([{ name: 'f/lost' }]);
   expect(await contentOf()).toEqual({ edited: 'new', lost: 'from the future' });
-  expect((await store('restore', '--from', folder, '--missing', '--dry-run')).err).toContain('The backup was not read');
-  expect((await store('backup', folder)).code).toBe(0);
+  expect((await backups('restore', '--yes', '--from', folder, '--missing', '--dry-run')).err).toContain(
+    'The backup was not read',
+  );
+  expect((await backups('run', folder)).code).toBe(0);
 });
 
 test('a generation is not dated before the objects that it adds', async () => {
   const { storedAt } = await putWithClockOff(60_000, 'ahead', 'x');
-  await store('backup', path('dated'));
+  await backups('run', path('dated'));
   expect(
-    (await store('restore', '--from', path('dated'), '--as-of', new Date(storedAt - 1).toISOString())).err,
+    (await backups('restore', '--yes', '--from', path('dated'), '--as-of', new Date(storedAt - 1).toISOString())).err,
   ).toContain('generation from that time');
 });
 
 test('a run that fails at any write leaves every object restorable, and the next one finishes', async () => {
   const start = path('interrupted');
   for (const name of ['one', 'two']) await put(name, 'old');
-  await store('backup', start, '--keep', '1');
+  await backups('run', start, '--keep', '1');
   for (const name of ['one', 'two', 'three']) await put(name, 'new');
   const folders = [];
   for (let allowed = 0, code = 1; code !== 0; allowed += 1) {
@@ -157,13 +162,13 @@ test('a run that fails at any write leaves every object restorable, and the next
           : real.apply(this, values);
       });
     }
-    const result = await store('backup', folder);
+    const result = await backups('run', folder);
     ({ code } = result);
     vi.restoreAllMocks();
     if (code !== 0) expect(result.err).toContain('is full');
     folders.push([folder, Math.min(3, Math.max(0, allowed - 1))]);
     cpSync(folder, `${folder}-resumed`, { recursive: true });
-    expect((await store('backup', `${folder}-resumed`)).code).toBe(0);
+    expect((await backups('run', `${folder}-resumed`)).code).toBe(0);
     expect(readdirSync(`${folder}-resumed/data`)).toHaveLength(3);
   }
   expect(folders.length).toBeGreaterThan(7);
@@ -179,35 +184,36 @@ test('a first run is listed before it has finished', async () => {
   const { write } = DataFiles.prototype;
   let during;
   vi.spyOn(DataFiles.prototype, 'write').mockImplementation(async function (...values) {
-    during = (await store('backups')).out;
+    during = (await backups('list')).out;
     return write.apply(this, values);
   });
-  await store('backup', path('first'));
+  await backups('run', path('first'));
   expect(during).toMatch(/the first run to .*first on a has not finished/);
-  expect((await store('backups')).out).not.toContain('has not finished');
+  expect((await backups('list')).out).not.toContain('has not finished');
 });
 
 test('a version that is current again is copied again when a lower --keep has deleted its file', async () => {
   const folder = path('returned');
   await put('doc', 'first');
-  await store('backup', folder);
+  await backups('run', folder);
   const { version } = await put('doc', 'second');
-  await store('backup', folder);
+  await backups('run', folder);
   await (await (await a.platform('backups').use('objects')).open()).purge('f/doc', version);
-  expect((await store('backup', folder, '--keep', '1')).code).toBe(0);
+  expect((await backups('run', folder, '--keep', '1')).code).toBe(0);
   expect(await restored(folder)).toEqual({ doc: 'first' });
 });
 
 test('--as-of names a generation that it passes over because of a date in the future', async () => {
   const folder = path('future');
   await put('doc', 'first');
-  await store('backup', folder);
+  await backups('run', folder);
   await putWithClockOff(40 * 86_400_000, 'doc', 'second');
-  await store('backup', folder);
-  const restore = () => store('restore', '--from', folder, '--as-of', new Date(Date.now()).toISOString(), '--dry-run');
+  await backups('run', folder);
+  const restore = () =>
+    backups('restore', '--yes', '--from', folder, '--as-of', new Date(Date.now()).toISOString(), '--dry-run');
   expect(await restore()).toMatchObject({ code: 2, out: expect.stringContaining('generation 2: dated in the future') });
   await put('doc', 'third');
-  await store('backup', folder);
+  await backups('run', folder);
   expect(await restore()).toMatchObject({ code: 0, err: expect.stringContaining('restoring generation 3') });
   expect((await store('get', 'f/doc', '-', '--as-of', new Date(Date.now()).toISOString())).out).toBe('third');
 });
@@ -220,9 +226,9 @@ test('--as-of does not trust a generation that is dated before an earlier one', 
     const dated = vi.spyOn(BackupFolder.prototype, 'writeGeneration').mockImplementation(function (generation) {
       return write.call(this, { ...generation, time: Date.now() - days * 86_400_000 });
     });
-    await store('backup', folder).finally(() => dated.mockRestore());
+    await backups('run', folder).finally(() => dated.mockRestore());
   }
-  const restore = (time) => store('restore', '--from', folder, '--as-of', time, '--dry-run');
+  const restore = (time) => backups('restore', '--yes', '--from', folder, '--as-of', time, '--dry-run');
   expect(await restore('5d')).toMatchObject({
     code: 2,
     out: expect.stringContaining('generation 2: dated after a later generation'),
@@ -238,22 +244,22 @@ test('an object that is too large for the disk does not keep the others out', as
       ? Promise.reject(Object.assign(new Error('EFBIG'), { code: 'EFBIG', syscall: 'write' }))
       : write.call(this, entry, content);
   });
-  expect(await json('backup', path('fat'))).toMatchObject({
+  expect(await json('run', path('fat'))).toMatchObject({
     done: [{ name: 'f/photo' }],
     failed: [{ name: 'f/film' }],
   });
   cpSync(path('fat'), path('fat-without'), { recursive: true });
   vi.restoreAllMocks();
   // The disk never had the file, so it has lost nothing.
-  expect(await json('backup', path('fat'))).toMatchObject({
+  expect(await json('run', path('fat'))).toMatchObject({
     done: [{ name: 'f/film' }],
     backup: { generation: 1, repaired: [] },
   });
   const { version } = await a.client.call('objects.stat', { name: 'f/film' });
   rmSync(join(path('fat'), 'data', version));
-  expect((await json('backup', path('fat'))).backup.repaired).toEqual(['f/film']);
+  expect((await json('run', path('fat'))).backup.repaired).toEqual(['f/film']);
   await store('rm', '--purge', 'f/film');
-  expect(await json('backup', path('fat-without'))).toMatchObject({ failed: [], backup: { generation: 2, lost: [] } });
+  expect(await json('run', path('fat-without'))).toMatchObject({ failed: [], backup: { generation: 2, lost: [] } });
 });
 
 test('an object that is purged during a run is no failure', async () => {
@@ -263,19 +269,19 @@ test('an object that is purged during a run is no failure', async () => {
     await store('rm', '--purge', 'f/temporary');
     return write.apply(this, values);
   });
-  expect((await store('backup', path('racing'))).code).toBe(0);
-  expect((await json('backups', path('racing'))).generations).toMatchObject([{ state: 'complete', objects: 0 }]);
+  expect((await backups('run', path('racing'))).code).toBe(0);
+  expect((await json('list', path('racing'))).generations).toMatchObject([{ state: 'complete', objects: 0 }]);
 });
 
 test('damaged and missing files are repaired, also those of older generations', async () => {
   const folder = path('damaged');
   const old = await put('doc', 'first');
   const purged = await put('purged', 'x');
-  await store('backup', folder);
+  await backups('run', folder);
   await store('rm', '--purge', 'f/purged');
   const current = await put('doc', 'second');
   const other = await put('other', 'y');
-  await store('backup', folder);
+  await backups('run', folder);
   for (const file of [
     `data/${old.version}`,
     `data/${current.version}`,
@@ -285,7 +291,7 @@ test('damaged and missing files are repaired, also those of older generations', 
   ])
     flipByte(join(folder, file));
   rmSync(join(folder, 'data', other.version));
-  const { backup } = await json('backup', folder);
+  const { backup } = await json('run', folder);
   expect([backup.repaired.toSorted(), backup.lost]).toEqual([['f/doc', 'f/doc', 'f/other'], ['f/purged']]);
   const problems = () =>
     a
@@ -293,36 +299,36 @@ test('damaged and missing files are repaired, also those of older generations', 
       .problems()
       .filter(({ code }) => code.startsWith('BACKUP_'));
   expect(problems()).toMatchObject([{ code: 'BACKUP_DAMAGED', text: expect.stringContaining('1 older version') }]);
-  expect((await store('backup', folder, '--verify')).code).toBe(2);
+  expect((await backups('run', folder, '--verify')).code).toBe(2);
   expect(readFileSync(join(folder, 'generations/2.a'))).toEqual(readFileSync(join(folder, 'generations/2.b')));
 
   for (const copy of ['a', 'b']) flipByte(join(folder, `generations/2.${copy}`));
-  expect((await store('restore', '--from', folder, '--dry-run')).out).toContain(
+  expect((await backups('restore', '--yes', '--from', folder, '--dry-run')).out).toContain(
     'generation 2: damaged; generation 1 was used',
   );
-  expect((await store('backup', folder)).err).toContain('generation 2 was damaged');
-  expect(await json('backup', folder)).toMatchObject({ failed: [], backup: { generation: 3 } });
+  expect((await backups('run', folder)).err).toContain('generation 2 was damaged');
+  expect(await json('run', folder)).toMatchObject({ failed: [], backup: { generation: 3 } });
   expect(problems()).toMatchObject([{ code: 'BACKUP_DAMAGED', text: expect.stringContaining('1 generation') }]);
   expect(await restored(folder, '--generation', '1')).toEqual({ doc: 'first' });
   for (const copy of [1, 2]) rmSync(join(folder, `generations/2.damaged-${copy}`));
-  await store('backup', folder, '--keep', '1');
+  await backups('run', folder, '--keep', '1');
   expect(problems()).toEqual([]);
 });
 
 test('--verify reads what it has just written, and a plain run reads the files that no generation lists', async () => {
   const folder = path('adopted');
   const { version } = await put('doc', 'content');
-  expect((await json('backup', folder, '--verify')).backup.verifiedBytes).toBe(7);
+  expect((await json('run', folder, '--verify')).backup.verifiedBytes).toBe(7);
   flipByte(join(folder, 'data', version));
   rmSync(join(folder, 'generations'), { recursive: true });
-  expect((await store('restore', '--from', folder)).err).toContain('are missing');
-  expect((await json('backup', folder)).backup).toMatchObject({ generation: 2, repaired: ['f/doc'], vanished: 1 });
+  expect((await backups('restore', '--yes', '--from', folder)).err).toContain('are missing');
+  expect((await json('run', folder)).backup).toMatchObject({ generation: 2, repaired: ['f/doc'], vanished: 1 });
   const { write } = DataFiles.prototype;
   vi.spyOn(DataFiles.prototype, 'write').mockImplementation(function (entry, content) {
     return write.call(this, entry, content).then(() => flipByte(join(folder, 'data', entry.version)));
   });
   await put('doc', 'changed');
-  expect(await json('backup', folder, '--verify')).toMatchObject({ failed: [{ name: 'f/doc' }] });
+  expect(await json('run', folder, '--verify')).toMatchObject({ failed: [{ name: 'f/doc' }] });
   expect(await restored(folder)).toEqual({ doc: 'content' });
 });
 
@@ -335,14 +341,14 @@ test('a vanished generation and a blank disk are warnings, and the return of a r
       .flatMap(({ code, text }) => (code === 'BACKUP_DAMAGED' ? [text] : []));
   for (const content of ['first', 'second', 'third']) {
     await put('doc', content);
-    await store('backup', folder);
+    await backups('run', folder);
   }
   for (const copy of ['a', 'b']) rmSync(join(folder, `generations/3.${copy}`));
-  expect(await store('restore', '--from', folder, '--dry-run')).toMatchObject({
+  expect(await backups('restore', '--yes', '--from', folder, '--dry-run')).toMatchObject({
     code: 2,
     out: expect.stringContaining('generation 3: missing'),
   });
-  expect(await store('backup', folder)).toMatchObject({
+  expect(await backups('run', folder)).toMatchObject({
     code: 2,
     err: expect.stringContaining('generation 3 has vanished'),
   });
@@ -353,12 +359,12 @@ test('a vanished generation and a blank disk are warnings, and the return of a r
   vi.spyOn(DataFiles.prototype, 'write').mockRejectedValueOnce(
     Object.assign(new Error('full'), { code: 'ENOSPC', syscall: 'write' }),
   );
-  expect((await store('backup', folder)).code).toBe(1);
-  expect(await store('backup', folder)).toMatchObject({ code: 0, err: expect.stringContaining('was found empty') });
+  expect((await backups('run', folder)).code).toBe(1);
+  expect(await backups('run', folder)).toMatchObject({ code: 0, err: expect.stringContaining('was found empty') });
   expect(warnings()).toEqual([expect.stringContaining('found its folder empty')]);
   rmSync(folder, { recursive: true });
   renameSync(path('shelf'), folder);
-  expect((await store('backup', folder)).code).toBe(0);
+  expect((await backups('run', folder)).code).toBe(0);
   expect(warnings()).toEqual([]);
 });
 
@@ -372,8 +378,8 @@ test('a restore names the retention that the backup had', async () => {
       retention: { ...generation.retention, folders: [{ folder: 'f', keepMs: 90 * 86_400_000 }] },
     });
   });
-  await store('backup', folder);
-  expect((await store('restore', '--from', folder)).err).toContain('`robonet store retention f 90d`');
+  await backups('run', folder);
+  expect((await backups('restore', '--yes', '--from', folder)).err).toContain('`robonet store retention f 90d`');
 });
 
 test('a backup restores on another mesh with its key, and names what is damaged', async () => {
@@ -381,16 +387,18 @@ test('a backup restores on another mesh with its key, and names what is damaged'
   const rotten = await put('rotten', 'x');
   const absent = await put('absent', 'y');
   await put('large', 'z'.repeat(2 * 1024 * 1024 + 1));
-  await store('backup', folder);
+  await backups('run', folder);
   writeFileSync(path('key'), `\uFEFF# home\r\n${(await store('key')).out.toUpperCase().replace('-', '\r\n')}`);
   rmSync(join(folder, 'data', absent.version));
   flipByte(join(folder, 'data', rotten.version));
   const fresh = await startAgents(['new']);
   try {
-    const run = (...words) => fresh.agents[0].robonet(['store', ...words]);
-    expect((await run('restore', '--from', folder)).err).toContain('--key-file');
-    expect((await run('backup', folder)).err).toContain('another store');
-    const { failed } = JSON.parse((await run('restore', '--from', folder, '--key-file', path('key'), '--json')).out);
+    const run = (...words) => fresh.agents[0].robonet(['backup', ...words]);
+    expect((await run('restore', '--yes', '--from', folder)).err).toContain('--key-file');
+    expect((await run('run', folder)).err).toContain('another store');
+    const { failed } = JSON.parse(
+      (await run('restore', '--yes', '--from', folder, '--key-file', path('key'), '--json')).out,
+    );
     expect(failed.map(({ name, error }) => `${name}: ${error}`).sort()).toEqual([
       'f/absent: missing from the backup',
       'f/rotten: damaged in the backup',
@@ -402,10 +410,10 @@ test('a backup restores on another mesh with its key, and names what is damaged'
 });
 
 test('a folder with other files, or one that another run uses, is refused', async () => {
-  expect((await store('backup', mesh.folder)).err).toContain('is not empty');
+  expect((await backups('run', mesh.folder)).err).toContain('is not empty');
   mkdirSync(path('busy'));
   const unlock = await lockFolder(path('busy'));
-  expect(await store('backup', path('busy')).finally(unlock)).toMatchObject({ code: 75 });
+  expect(await backups('run', path('busy')).finally(unlock)).toMatchObject({ code: 75 });
   expect(await a.client.call('backups.list', {})).toEqual([]);
 });
 
@@ -425,10 +433,10 @@ test.each([
   enterNewFolder(hash('sha1', address));
   await put('note', 'precious');
   for (const words of [
-    ['backup', address],
-    ['backup', address, '--dry-run'],
-    ['backup', address, '--every', '1d'],
-    ['backups', address],
+    ['run', address],
+    ['run', address, '--dry-run'],
+    ['run', address, '--every', '1d'],
+    ['list', address],
     ['restore', '--from', address],
     ['restore', '--from', address, '--volume', 'db'],
   ]) {
@@ -443,9 +451,9 @@ test.each([
 test('a local folder that is named like an address is written and restored with ./', async () => {
   enterNewFolder('colons');
   await put('note', 'precious');
-  await store('backup', './s3://bucket/home');
+  await backups('run', './s3://bucket/home');
   expect(readdirSync('.')).toEqual(['s3:']);
   expect(await restored('./s3://bucket/home')).toEqual({ note: 'precious' });
-  await store('backup', './s3://bucket/home', '--off');
+  await backups('run', './s3://bucket/home', '--off');
   expect(await a.client.call('backups.list', {})).toEqual([]);
 });

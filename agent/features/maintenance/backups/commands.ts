@@ -32,15 +32,15 @@ const bandwidth: OptionSpec = {
   parse: (text) => (text === 'off' ? parsed(0) : parseBytes(text.replace(/\/s$/, ''))),
 };
 
-const backup: VerbSpec = {
-  name: 'backup',
+const run: VerbSpec = {
+  name: 'run',
   summary: 'write an encrypted copy of the whole mesh to a folder or a remote target, once or on a schedule',
   description:
     'Each run adds a generation, which is the state at that time. It copies only what has changed, and verifies and repairs earlier files. The first run saves the recovery key, which a restore on another mesh needs.',
   arguments: [
     {
-      form: '<target>',
-      text: 'a folder, s3://BUCKET/FOLDER, sftp://USER@HOST/FOLDER, USER@HOST:FOLDER, or REMOTE:FOLDER of rclone',
+      form: '[target]',
+      text: 'a folder, s3://BUCKET/FOLDER, sftp://USER@HOST/FOLDER, USER@HOST:FOLDER, or REMOTE:FOLDER of rclone (default: the scheduled one)',
     },
   ],
   options: [
@@ -91,9 +91,6 @@ const backup: VerbSpec = {
       text: 'end the schedule and stop reporting on this backup; its files stay',
       conflicts: ['every', 'keep'],
     },
-    // An agent of version 0.4 or earlier passes these two flags, also after a package has replaced its executable.
-    { flags: '--scheduled', text: 'the agent has started this run', hidden: true },
-    { flags: '--drill', text: 'the agent wants a drill after this run', hidden: true },
     dryRunOption,
   ],
   examples: [
@@ -110,11 +107,11 @@ const backup: VerbSpec = {
     agentSilent,
     notApproved,
   ],
-  run: async (invocation, context) => (await import('./cli/schedule-command.ts')).backupOrSchedule(invocation, context),
+  run: async (invocation, context) => (await import('./cli/schedule-command.ts')).runBackup(invocation, context),
 };
 
 const list: VerbSpec = {
-  name: 'backups',
+  name: 'list',
   summary: 'list the backups, or the generations of one',
   arguments: [{ form: '[target]', text: 'a folder or address that `robonet backup run` wrote' }],
   options: [keyFile, credentials],
@@ -153,7 +150,7 @@ const drill: VerbSpec = {
 };
 
 const recoveryKey: VerbSpec = {
-  name: 'recovery-key',
+  name: 'key',
   summary: 'create, check or replace the recovery key, the file that opens the backups',
   options: [
     { flags: '--key-file <file>', text: 'check this copy of the recovery key' },
@@ -207,12 +204,6 @@ const restoreOptions: readonly OptionSpec[] = [
     text: 'the node that gets new volumes and apps (default: those of the same names)',
     complete: nodeNames,
   },
-  {
-    flags: '--app <name>',
-    text: 'the same as the argument',
-    hidden: true,
-    conflicts: ['missing', 'volume'],
-  },
   { flags: '--as <name>', text: 'restore the app under this name, beside the original' },
   keyFile,
   credentials,
@@ -252,32 +243,28 @@ const restoreFor = (features: LoadFeatures): VerbSpec => ({
   exits: [notFound, someFailed, agentSilent, tooFew],
   run: async (typed, context) => {
     const named = typed.argument(0);
-    if (named !== undefined && ((typed.text('app') ?? typed.text('volume')) !== undefined || typed.flag('missing')))
-      throw new Fault(ERROR_CODE.invalidCommandLine, 'the name of an app excludes --app, --volume and --missing');
+    if (named !== undefined && (typed.text('volume') !== undefined || typed.flag('missing')))
+      throw new Fault(ERROR_CODE.invalidCommandLine, 'the name of an app excludes --volume and --missing');
     if (typed.text('files') === '')
       throw new Fault(ERROR_CODE.invalidCommandLine, '--files needs the name of a file or folder');
-    const invocation = typed.with([typed.text('files')], { app: named ?? typed.text('app') });
+    const invocation = typed.with([typed.text('files')], { app: named });
     if (invocation.flag('dismiss') || invocation.flag('cancel'))
       return (await import('./cli/dismiss-command.ts')).dismiss(invocation, context);
     const { restoreBackup, resume } = await import('./cli/restore-command.ts');
-    return invocation.flag('resume')
-      ? resume(invocation, context)
-      : restoreBackup(features, 'backup restore', invocation, context);
+    return invocation.flag('resume') ? resume(invocation, context) : restoreBackup(features, invocation, context);
   },
 });
 
-const storeRestoreFor = (features: LoadFeatures): VerbSpec => ({
+const storeRestore: VerbSpec = {
   name: 'restore',
   summary: 'undelete a stored file or folder, or return it to an earlier version',
-  description:
-    'For backups, see `robonet backup restore`. Its options, such as --from, --generation, --key-file, --missing, --on and --volume, still work here.',
+  description: 'For backups, see `robonet backup restore`.',
   arguments: [{ form: '[name]', text: 'a stored file or a folder' }],
   options: [
-    { ...versionId, conflicts: [...(versionId.conflicts ?? []), 'from'] },
+    versionId,
     recursive('restore all deleted files in a folder'),
     asOf,
-    { flags: '--mirror', text: 'with --as-of: also delete the files that were added since', conflicts: ['from'] },
-    ...restoreOptions.map((option) => ({ ...option, hidden: true })),
+    { flags: '--mirror', text: 'with --as-of: also delete the files that were added since' },
     acceptRisk,
     dryRunOption,
   ],
@@ -287,25 +274,13 @@ const storeRestoreFor = (features: LoadFeatures): VerbSpec => ({
   ],
   exits: [notFound, someFailed, agentSilent, tooFew],
   run: async (invocation, context) => {
-    if (invocation.flag('dismiss')) return (await import('./cli/dismiss-command.ts')).dismiss(invocation, context);
-    if (invocation.text('from') !== undefined)
-      return (await import('./cli/restore-command.ts')).restoreBackup(features, 'store restore', invocation, context);
-    if (
-      invocation.number('generation') !== undefined ||
-      invocation.flag('missing') ||
-      (['app', 'as', 'volume', 'on', 'keyFile'] as const).some((name) => invocation.text(name) !== undefined)
-    )
-      throw new Fault(
-        ERROR_CODE.invalidCommandLine,
-        '--app, --as, --volume, --generation, --missing, --key-file and --on need --from FOLDER',
-      );
     const time = invocation.number('asOf');
     if (time !== undefined)
       return (await import('#agent/features/storage/objects/public/as-of.ts')).restoreAsOf(invocation, context, time);
     if (invocation.flag('mirror')) throw new Fault(ERROR_CODE.invalidCommandLine, '--mirror needs --as-of TIME');
     return (await import('#agent/features/storage/objects/public/restore.ts')).restore(invocation, context);
   },
-});
+};
 
 const browseOptions: readonly OptionSpec[] = [
   { ...asOf, conflicts: [] },
@@ -342,16 +317,6 @@ const get: VerbSpec = {
   run: async (invocation, context) => (await import('./cli/files-command.ts')).getBackedUp(invocation, context),
 };
 
-const run: VerbSpec = {
-  ...backup,
-  name: 'run',
-  arguments: (backup.arguments ?? []).map(({ text }) => ({
-    form: '[target]',
-    text: `${text} (default: the scheduled one)`,
-  })),
-  run: async (invocation, context) => (await import('./cli/schedule-command.ts')).runBackup(invocation, context),
-};
-
 const nodeRestoreFor = (features: LoadFeatures): VerbSpec => ({
   name: 'restore',
   summary: 'give a machine with a new SD card or system its name, labels, vote, apps and data back',
@@ -364,7 +329,6 @@ const nodeRestoreFor = (features: LoadFeatures): VerbSpec => ({
     agentSilent,
     notApproved,
     [EXIT.badInput, 'the board is unknown'],
-    [EXIT.failed, 'the rollout was reverted'],
     [EXIT.partlyFailed, 'something is not back'],
   ],
   run: async (invocation, context) =>
@@ -382,17 +346,13 @@ export const commands = (features: LoadFeatures): readonly CommandGroup[] => [
           ['robonet backup run /mnt/usb/backup --on pi-attic --every 1d', 'back up daily to the disk of a node'],
           ['robonet backup restore notes', 'return an app to its newest backup'],
         ],
-        verbs: [run, { ...list, name: 'list' }, ls, get, restoreFor(features), drill, { ...recoveryKey, name: 'key' }],
+        verbs: [run, list, ls, get, restoreFor(features), drill, recoveryKey],
       },
     ],
   },
   { parent: 'node', commands: [nodeRestoreFor(features)] },
   {
     parent: 'store',
-    commands: [
-      storeKey,
-      storeRestoreFor(features),
-      ...[backup, list, drill, recoveryKey].map((verb) => ({ ...verb, hidden: true })),
-    ],
+    commands: [storeKey, storeRestore],
   },
 ];

@@ -23,17 +23,18 @@ import { withLock } from './target/target-lock.ts';
 
 // A process would load the whole source again.
 vi.mock('./worker/start-worker.ts', () => ({
-  runWorker: ({ authority, features }, { task, by, signal }, onEvent) =>
+  runWorker: ({ authority, features, stateDirectory }, { task, by, signal }, onEvent) =>
     authority.withToken(by, async (token) => {
       const { work } = await import('./worker/main.ts');
-      await work({ socket: a.client.path, token, task }, async () => features, onEvent, signal);
+      await work({ socket: join(stateDirectory, '../agent.sock'), token, task }, async () => features, onEvent, signal);
     }),
 }));
 
 let mesh, a;
 const path = (name) => join(mesh.folder, name);
 const store = (...words) => a.robonet(['store', ...words]);
-const backup = (name, ...words) => store('backup', `my-disk:${name}`, '--credentials', path('rclone.conf'), ...words);
+const backups = (...words) => a.robonet(['backup', ...words]);
+const backup = (name, ...words) => backups('run', `my-disk:${name}`, '--credentials', path('rclone.conf'), ...words);
 const put = (content) => a.client.call('objects.put', { name: 'doc' }, { body: [Buffer.from(content)] });
 const intercept = (handle) => {
   const { request } = Rclone.prototype;
@@ -66,18 +67,26 @@ test("the address and the recovery key are enough to restore from another mesh's
   );
   const content = randomBytes(2_500_000);
   await put(content);
-  expect((await store('backup', 's3://bucket/home', '--credentials', path('s3.env'))).err).toContain('--print-cert');
+  expect((await backups('run', 's3://bucket/home', '--credentials', path('s3.env'))).err).toContain('--print-cert');
   const certificate = (await friend.robonet(['store', 's3', '--print-cert'])).out;
   appendFileSync(path('s3.env'), certificate);
   writeFileSync(path('wrong.env'), `${certificate}AWS_ACCESS_KEY_ID=wrong\nAWS_SECRET_ACCESS_KEY=wrong`);
-  const refused = await store('backup', 's3:https://127.0.0.1:19452/bucket/home', '--credentials', path('wrong.env'));
+  const refused = await backups('run', 's3:https://127.0.0.1:19452/bucket/home', '--credentials', path('wrong.env'));
   expect(refused.err).toContain('refuses these credentials');
-  const first = await store('backup', 's3://bucket/home', '--credentials', path('s3.env'));
+  const first = await backups('run', 's3://bucket/home', '--credentials', path('s3.env'));
   expect(first).toMatchObject({ code: 0, err: expect.stringContaining('Your recovery key is in') });
   expect(first.out).toContain('backed up doc');
   expect(await a.client.call('operations.list', {})).toMatchObject([{ kind: 'backups.single-run', state: 'done' }]);
   writeFileSync(path('key'), (await store('key')).out);
-  const restored = await friend.robonet(['store', 'restore', '--from', 's3://bucket/home', '--key-file', path('key')]);
+  const restored = await friend.robonet([
+    'backup',
+    'restore',
+    '--yes',
+    '--from',
+    's3://bucket/home',
+    '--key-file',
+    path('key'),
+  ]);
   expect(restored.code, restored.err).toBe(0);
   expect((await buffer(friend.client.stream('objects.get', { name: 'doc' }))).equals(content)).toBe(true);
 });
@@ -92,11 +101,11 @@ test('a bucket with Object Lock takes a backup and returns it, although requests
   const options = ['s3://locked/home', '--credentials', path('faulty.env')];
   const content = randomBytes(2_500_000);
   await put(content);
-  const made = await store('backup', ...options);
+  const made = await backups('run', ...options);
   expect(made.code, made.err).toBe(0);
   await put('other');
   proxy.faults.cutsLargeDownloads = 2;
-  const restored = await store('restore', 'doc', '--from', ...options);
+  const restored = await backups('restore', '--files', 'doc', '--yes', '--from', ...options);
   expect(restored.code, restored.err).toBe(0);
   expect((await buffer(a.client.stream('objects.get', { name: 'doc' }))).equals(content)).toBe(true);
   expect(proxy.faults.cutsLargeDownloads).toBe(0);
@@ -109,7 +118,7 @@ test('a target that refuses deletes and overwrites keeps every generation, in th
   await put('second');
   expect(await backup('locked')).toMatchObject({ code: 0, err: expect.stringContaining('refuses deletes') });
   expect((await backup('locked', '--keep', '2')).code).toBe(0);
-  expect((await store('restore', '--from', path('disk/locked'), '--generation', '1')).code).toBe(0);
+  expect((await backups('restore', '--yes', '--from', path('disk/locked'), '--generation', '1')).code).toBe(0);
   expect((await store('get', 'doc', '-')).out).toBe('first');
   vi.restoreAllMocks();
   await backup('locked', '--keep', '1');
@@ -128,7 +137,7 @@ test('a cut upload of a generation is no damage, and a repair never overwrites t
 });
 
 test('a download that fails is not taken for a damaged generation', async () => {
-  await store('backup', path('disk/flaky'));
+  await backups('run', path('disk/flaky'));
   shortenWaits();
   intercept(
     (method, file) =>
@@ -146,9 +155,9 @@ test('a second run to the same target is refused', async () => {
 test('a backup of version 0.2 restores with its store.key, also after it was copied to a remote target', async () => {
   cpSync('test/fixtures/backup-eaa91080', path('disk/old'), { recursive: true });
   const options = ['--key-file', path('disk/old/store.key'), '--credentials', path('rclone.conf')];
-  const checked = await store('restore', '--from', path('disk/old/backup'), ...options, '--dry-run');
+  const checked = await backups('restore', '--yes', '--from', path('disk/old/backup'), ...options, '--dry-run');
   expect(checked).toMatchObject({ code: 0, err: expect.stringContaining('an earlier version wrote it') });
-  expect((await store('restore', '--from', 'my-disk:old/backup', ...options)).code).toBe(0);
+  expect((await backups('restore', '--yes', '--from', 'my-disk:old/backup', ...options)).code).toBe(0);
   expect((await store('get', 'note.txt', '-')).out).toBe('written by 0.2');
 });
 
@@ -166,7 +175,7 @@ test('the upload of a large object resumes, and only a damaged part is sent agai
   expect((await backup('large', '--verify')).err).toContain('repaired: doc');
   expect(sent).toEqual(['0', '1', '1', '1']);
   await put('small');
-  await store('restore', 'doc', '--from', path('disk/large'));
+  await backups('restore', '--files', 'doc', '--yes', '--from', path('disk/large'));
   expect((await buffer(a.client.stream('objects.get', { name: 'doc' }))).equals(content)).toBe(true);
   await put('small');
   await backup('large', '--keep', '1', '--allow-shrink');

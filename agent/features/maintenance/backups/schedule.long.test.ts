@@ -14,25 +14,25 @@ vi.mock('#agent/platform/host/self-command.ts', () => ({
 test('a schedule runs on its node, and another node reports its age and its failure until it is cured', async () => {
   const mesh = await startAgents(['a', 'b']);
   const [a, b] = mesh.agents;
-  const store = (...words) => a.robonet(['store', ...words]);
+  const backups = (...words) => a.robonet(['backup', ...words]);
   const disk = mkdtempSync('/dev/shm/backups-');
   const folder = join(disk, 'backup');
   try {
     await a.client.call('objects.put', { name: 'doc' }, { body: [Buffer.from('x')] });
-    expect((await store('backup', 'usb', '--on', 'b', '--every', '1d')).err).toContain('absolute path');
-    expect((await store('backup', folder, '--on', 'b')).err).toContain('Add --every');
-    expect(await store('backup', folder, '--on', 'b', '--every', '1d')).toMatchObject({
+    expect((await backups('run', 'usb', '--on', 'b', '--every', '1d')).err).toContain('absolute path');
+    expect((await backups('run', folder, '--on', 'b')).err).toContain('Add --every');
+    expect(await backups('run', folder, '--on', 'b', '--every', '1d')).toMatchObject({
       code: 0,
       out: expect.stringContaining('generation 1 is complete'),
     });
     expect((await a.robonet(['status'])).out).toMatch(/last good backup: .* ago/);
     writeFileSync(join(folder, 'backup.json'), '{"format":99,"key":""}');
-    expect((await store('backup', folder, '--on', 'b')).code).toBe(1);
+    expect((await backups('run', folder, '--on', 'b')).code).toBe(1);
     await eventually(async () =>
       expect((await a.robonet(['status'])).out).toMatch(/backup to .* on b failed: .*newer\s+version/s),
     );
     rmSync(join(folder, 'backup.json'));
-    expect((await store('backup', folder, '--on', 'b')).code).toBe(0);
+    expect((await backups('run', folder, '--on', 'b')).code).toBe(0);
     await eventually(() =>
       expect(
         b
@@ -42,14 +42,14 @@ test('a schedule runs on its node, and another node reports its age and its fail
       ).toEqual([]),
     );
     rmSync(folder, { recursive: true });
-    expect(await store('backup', folder, '--on', 'b')).toMatchObject({
+    expect(await backups('run', folder, '--on', 'b')).toMatchObject({
       code: 0,
       err: expect.stringContaining('found its folder empty'),
     });
-    expect((await store('backup', folder, '--on', 'b', '--every', '2d')).err).toContain('found its folder empty');
-    expect((await store('backup', folder, '--on', 'b')).err).toContain('an earlier run found its folder empty');
-    expect(await store('backup', folder, '--on', 'b')).toMatchObject({ code: 0, err: '' });
-    await store('backup', folder, '--on', 'b', '--off');
+    expect((await backups('run', folder, '--on', 'b', '--every', '2d')).err).toContain('found its folder empty');
+    expect((await backups('run', folder, '--on', 'b')).err).toContain('an earlier run found its folder empty');
+    expect(await backups('run', folder, '--on', 'b')).toMatchObject({ code: 0, err: '' });
+    await backups('run', folder, '--on', 'b', '--off');
     expect(await a.client.call('backups.list', {})).toEqual([]);
   } finally {
     await mesh.stop();
@@ -61,7 +61,7 @@ test('--on waits for a long run, reports one that began after the command, and t
   const mesh = await startAgents(['a']);
   const [a] = mesh.agents;
   const disk = mkdtempSync('/dev/shm/backups-');
-  const backup = (...words) => a.robonet(['store', 'backup', disk, ...words]);
+  const backup = (...words) => a.robonet(['backup', 'run', disk, ...words]);
   const put = (name) => a.client.call('objects.put', { name }, { body: [Buffer.from(name)] });
   const { read } = ObjectStore.prototype;
   try {
@@ -108,10 +108,10 @@ test('a schedule ends with the rights of its author', async () => {
   const disk = mkdtempSync('/dev/shm/backups-');
   try {
     await a.robonet(['operator', 'add', 'guest', (await asGuest('operator', 'key')).out.trim(), '--role', 'admin']);
-    expect(await asGuest('store', 'backup', disk, '--on', 'a', '--every', '1d')).toMatchObject({ code: 0 });
-    expect((await a.robonet(['store', 'backups'])).out).toContain('every 24h, by guest');
+    expect(await asGuest('backup', 'run', disk, '--on', 'a', '--every', '1d')).toMatchObject({ code: 0 });
+    expect((await a.robonet(['backup', 'list'])).out).toContain('every 24h, by guest');
     expect(await a.robonet(['operator', 'revoke', 'guest'])).toMatchObject({ code: 0 });
-    expect((await a.robonet(['store', 'backup', disk, '--on', 'a'])).err).toContain('guest is no longer an operator');
+    expect((await a.robonet(['backup', 'run', disk, '--on', 'a'])).err).toContain('guest is no longer an operator');
     expect(a.platform('backups').problems()).toContainEqual(
       expect.objectContaining({ code: 'BACKUP_FAILED', text: expect.stringContaining('no longer runs') }),
     );
@@ -127,7 +127,7 @@ test('another node runs a remote backup while the first is down', async () => {
     x.node.status().self.aid < y.node.status().self.aid ? -1 : 1,
   );
   const disk = mkdtempSync('/dev/shm/backups-');
-  const backup = (...words) => second.robonet(['store', 'backup', 'disk:home', ...words]);
+  const backup = (...words) => second.robonet(['backup', 'run', 'disk:home', ...words]);
   try {
     writeFileSync(join(disk, 'rclone.conf'), `[disk]\ntype = alias\nremote = ${disk}\n`);
     for (const name of ['b', 'c']) await mesh.agents[0].robonet(['voters', 'add', name]);

@@ -50,7 +50,7 @@ const blankNode = async () => {
   return blank.agents[0];
 };
 const restore = (agent, key, ...words) =>
-  agent.robonet(['store', 'restore', '--from', path('backup'), '--key-file', key, ...words]);
+  agent.robonet(['backup', 'restore', '--from', path('backup'), '--key-file', key, ...words]);
 const problemsOf = async (agent) =>
   JSON.stringify(JSON.parse((await agent.robonet(['status', '--json'])).out).problems);
 const itemsOf = async ({ client }) =>
@@ -102,7 +102,7 @@ beforeAll(async () => {
     await a.client.call('autoupdate.schedule-nodes', { on: ['b'], cron: '0 2 29 2 *' }),
   ])
     await eventually(async () => expect((await a.client.call('request', { request })).phase).toBe('done'));
-  await must(a, `store backup ${path('backup')}`);
+  await must(a, `backup run ${path('backup')}`);
   file('key', (await must(a, 'store key')).out);
 });
 afterAll(() => mesh.stop());
@@ -147,8 +147,8 @@ test('a smaller mesh with other names gets the same state, and a second restore 
 
   // The same key opens the later generations, and so does the output of `store key`.
   cpSync(path('backup'), path('shared'), { recursive: true });
-  await must(node, `store backup ${path('shared')} --keep 1`);
-  const check = `store restore --from ${path('shared')} --dry-run`;
+  await must(node, `backup run ${path('shared')} --keep 1`);
+  const check = `backup restore --from ${path('shared')} --dry-run`;
   expect((await must(node, check)).err).not.toContain('colour exists');
   for (const key of [path('key'), file('later-key', (await must(node, 'store key')).out)])
     expect((await must(node, `${check} --key-file ${key}`)).err).not.toContain('colour exists');
@@ -160,10 +160,8 @@ test('a smaller mesh with other names gets the same state, and a second restore 
 
 test("the store's key opens no secret, and a script without --yes grants nothing", async () => {
   const node = await blankNode();
-  expect(await restore(node, path('key'))).toMatchObject({ code: 2, err: expect.stringContaining('NOT restored') });
-  const handedOver = JSON.parse((await must(a, 'store recovery-key --json')).out).path;
-  expect((await restore(node, handedOver)).code).toBe(2);
-  expect(await problemsOf(node)).toContain('left out service idle');
+  const handedOver = JSON.parse((await must(a, 'backup key --json')).out).path;
+  expect(await restore(node, handedOver)).toMatchObject({ code: 64, err: expect.stringContaining('--yes') });
   expect((await itemsOf(node)).map(({ kind }) => kind)).toEqual(['operator']);
   const { code, err } = await restore(
     node,
@@ -174,23 +172,23 @@ test("the store's key opens no secret, and a script without --yes grants nothing
   expect(err).toContain('secret token: this key lacks');
   expect(err).toContain('service idle: it needs the secret token');
   expect(await problemsOf(node)).toContain('RESTORE_INCOMPLETE');
-  await must(node, 'store restore --dismiss');
+  await must(node, 'backup restore --dismiss');
   expect(await problemsOf(node)).not.toContain('RESTORE_INCOMPLETE');
 });
 
 test('an unchanged mesh adds no generation, and a new recovery key seals the secrets again', async () => {
   const generations = () => readdirSync(path('backup/mesh/generations')).length / 2;
-  await must(a, `store backup ${path('backup')}`);
+  await must(a, `backup run ${path('backup')}`);
   expect(generations()).toBe(1);
   expect(await problemsOf(a)).not.toContain('BACKUP_INCOMPLETE');
-  const replaced = JSON.parse((await must(a, 'store recovery-key --new --json')).out).path;
+  const replaced = JSON.parse((await must(a, 'backup key --new --json')).out).path;
   expect(readRecoveryFile(replaced).secretsKeys).toEqual([
     ...readRecoveryFile(path('key')).secretsKeys,
     expect.any(String),
   ]);
   expect(await problemsOf(a)).toContain('needs another run');
-  expect((await a.robonet(['store', 'recovery-key', '--key-file', path('key')])).code).toBe(1);
-  await must(a, `store backup ${path('backup')}`);
+  expect((await a.robonet(['backup', 'key', '--key-file', path('key')])).code).toBe(1);
+  await must(a, `backup run ${path('backup')}`);
   expect(generations()).toBe(2);
   expect(await problemsOf(a)).not.toContain('BACKUP_INCOMPLETE');
   expect((await must(a, 'status')).out).toMatch(/idle: backed up .* ago, never restored in a drill/);
@@ -198,7 +196,7 @@ test('an unchanged mesh adds no generation, and a new recovery key seals the sec
 
 test('a restore fails if the state is damaged or was never written', async () => {
   cpSync(path('backup'), path('cut'), { recursive: true });
-  const check = () => a.robonet(['store', 'restore', '--from', path('cut'), '--dry-run']);
+  const check = () => a.robonet(['backup', 'restore', '--yes', '--from', path('cut'), '--dry-run']);
   for (const copy of ['a', 'b']) file(`cut/mesh/generations/2.${copy}`, 'rot');
   expect(await check()).toMatchObject({ code: 2, out: expect.stringContaining('2 of apps and settings: damaged') });
   rmSync(path('cut/mesh'), { recursive: true });
@@ -206,8 +204,8 @@ test('a restore fails if the state is damaged or was never written', async () =>
 });
 
 test('a dry run finds damage in each part of the state that the mesh still has', async () => {
-  await must(a, `store backup ${path('rotten')}`);
-  const check = () => a.robonet(['store', 'restore', '--from', path('rotten'), '--dry-run']);
+  await must(a, `backup run ${path('rotten')}`);
+  const check = () => a.robonet(['backup', 'restore', '--yes', '--from', path('rotten'), '--dry-run']);
   expect(await check()).toMatchObject({ code: 0, err: expect.stringContaining('is intact') });
   const chunks = readdirSync(path('rotten/mesh/data')).map((name) => `rotten/mesh/data/${name}`);
   const outputs = await Array.fromAsync(chunks, async (chunk) => {
@@ -227,11 +225,11 @@ test('a backup and its restore both name an app whose volumes are from different
   const run = vi.spyOn(VolumeBackup.prototype, 'run');
   onTestFinished(() => run.mockRestore());
   run.mockResolvedValueOnce({ ...counts, names: [], failed: [], inconsistent: ['idle'] });
-  for (const line of [`store backup ${path('busy')}`, `store restore --from ${path('busy')} --dry-run`]) {
+  for (const line of [`backup run ${path('busy')}`, `backup restore --from ${path('busy')} --dry-run`]) {
     const { out, err } = await must(a, line);
     expect(out + err).toContain('not in the backup: one point in time for the volumes of idle');
   }
-  await must(a, `store backup ${path('busy')} --off`);
+  await must(a, `backup run ${path('busy')} --off`);
 });
 
 test("a dry run and the next backup both notice that the volumes' folder is gone", async () => {
@@ -240,17 +238,17 @@ test("a dry run and the next backup both notice that the volumes' folder is gone
   const run = vi.spyOn(VolumeBackup.prototype, 'run');
   onTestFinished(() => run.mockRestore());
   run.mockResolvedValueOnce({ ...copied, inconsistent: [], lostChunks: 0, lostGenerations: 0 });
-  await must(a, `store backup ${path('bare')}`);
-  expect(await a.robonet(['store', 'restore', '--from', path('bare'), '--dry-run'])).toMatchObject({
+  await must(a, `backup run ${path('bare')}`);
+  expect(await a.robonet(['backup', 'restore', '--yes', '--from', path('bare'), '--dry-run'])).toMatchObject({
     code: 2,
     out: expect.stringContaining('generation 3 of volumes: missing'),
   });
-  expect(await a.robonet(['store', 'backup', path('bare')])).toMatchObject({
+  expect(await a.robonet(['backup', 'run', path('bare')])).toMatchObject({
     code: 2,
     err: expect.stringContaining('generation 3 of the volumes has vanished'),
   });
-  await must(a, `store backup ${path('bare')}`);
-  await must(a, `store restore --from ${path('bare')} --dry-run`);
+  await must(a, `backup run ${path('bare')}`);
+  await must(a, `backup restore --from ${path('bare')} --dry-run`);
 });
 
 test('a member without a key can neither redirect a backup, change its key, nor read what is private', async () => {
@@ -275,7 +273,7 @@ test("a member without a key cannot end the warning about an admin's restore", a
   const result = { from: '/mnt/usb', isSuccessor: false, isFinished: true, missing: ['service wiki'], more: 0 };
   await a.client.call('backups.record-restore', result);
   await expect(b.client.call('backups.record-restore', { ...result, missing: [] })).rejects.toThrow('only an admin');
-  await must(a, 'store restore --dismiss');
+  await must(a, 'backup restore --dismiss');
   await b.client.call('backups.record-restore', { ...result, missing: [] });
 });
 
@@ -344,7 +342,7 @@ test('on another architecture, an app returns with its source once its image is 
   await prepare(a, process.arch);
   file('compose.yaml', 'services: {web: {image: localhost/tiny:1}}\nx-robonet: {replicas: 0, on: [a]}');
   await must(a, `app up ${mesh.folder} --name notes --yes`);
-  await must(a, `store backup ${path('backup')}`);
+  await must(a, `backup run ${path('backup')}`);
   const key = file('key', (await must(a, 'store key')).out);
   const saved = await savedState();
   const checkImage = () => checkNeeds(findApp('notes', saved.manifest.items), { saved, ...readRecoveryFile(key) });
@@ -356,7 +354,7 @@ test('on another architecture, an app returns with its source once its image is 
   stagedFiles.set('/proc/sys/kernel/arch', file('arch', other === 'x64' ? 'x86_64' : 'aarch64'));
   onTestFinished(() => stagedFiles.clear());
   const node = await blankNode();
-  const restoreApp = () => restore(node, key, '--app', 'notes', '--yes');
+  const restoreApp = () => restore(node, key, 'notes', '--yes');
   expect(await restoreApp()).toMatchObject({ code: 2, err: expect.stringContaining(`push it for ${other}`) });
   await prepare(node, other);
   const { code, err } = await restoreApp();
@@ -392,15 +390,15 @@ test('a secret whose only reader is offline keeps its earlier copy, and fails th
   await must(a, `secret set token --file ${file('token', 'hunter3')}`);
   await b.stop();
   onTestFinished(() => b.start());
-  const run = await a.robonet(['store', 'backup', path('backup'), '--keep', '1']);
+  const run = await a.robonet(['backup', 'run', path('backup'), '--keep', '1']);
   expect(run).toMatchObject({ code: 2, err: expect.stringContaining('secret token could not be copied') });
   const key = file('key', (await must(a, 'store key')).out);
   const { out, err } = await restore(await blankNode(), key, '--dry-run');
   expect(out).toContain('would restore secret token');
   expect(err).toContain('not in the backup: the latest changes of secret token');
 
-  await a.robonet(['store', 'backup', path('without-secret')]);
-  const check = await a.robonet(['store', 'restore', '--from', path('without-secret'), '--dry-run']);
+  await a.robonet(['backup', 'run', path('without-secret')]);
+  const check = await a.robonet(['backup', 'restore', '--yes', '--from', path('without-secret'), '--dry-run']);
   expect(check.err).toContain('not in the backup: content of the secret token');
 });
 

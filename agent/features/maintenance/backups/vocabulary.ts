@@ -410,7 +410,7 @@ export const vocabulary: Vocabulary = {
       verbs: 'restore, recover',
       also: 'from, backup, at',
       slots: { app, folder },
-      command: ({ app, folder }) => ['backup', 'restore', '--from', folder, '--app', app],
+      command: ({ app, folder }) => ['backup', 'restore', app, '--from', folder],
     }),
     frame({
       method: 'backups.files',

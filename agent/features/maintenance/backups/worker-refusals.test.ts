@@ -226,10 +226,7 @@ describe('a restore', () => {
       isInUse: true,
     }));
     const client = {
-      call: async (method) => {
-        if (method === 'volumes.inventory') return { volumes };
-        throw new Fault('RN-AGENT-008', 'no method volumes.import-all');
-      },
+      call: async (method) => (method === 'volumes.inventory' ? { volumes } : { isLost: false }),
     };
     const restore = new VolumeRestore(client, context, newFolder(), []);
     const entries = ['db/data', 'db/logs'].map((name) => ({ name, size: 0, metadata: {} }));
@@ -252,11 +249,6 @@ describe('a restore', () => {
     expect(plan().notes).toEqual([expect.stringContaining('it uses the data that is in wiki/data now')]);
     await restore.findLoss('wiki', 'attic', true);
     expect(plan).toThrow('this generation has no data of wiki');
-  });
-
-  test("does not import a running app's volumes one at a time", async () => {
-    const { restore } = await volumesOver('db/data', 'db/logs');
-    await expect(restore.replace('db')).rejects.toThrow('would start between the restores');
   });
 
   test.each([

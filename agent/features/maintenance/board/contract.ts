@@ -22,7 +22,7 @@ export const contract = {
       access: 'read',
       touches: 'unprotected',
       input: z.object({
-        withPageSize: z.boolean().optional().describe('agents of release 0.5 cannot read that entry'),
+        withPageSize: z.boolean().optional().describe('ignored; the previous release omits that entry without it'),
       }),
       output: nodeInterfaces,
     },

@@ -52,10 +52,7 @@ export async function start(platform: Platform): Promise<Service<'board'>> {
       'board.interfaces': ({ node }, { signal }) => rpc.call(node, 'board.report', { withPageSize: true }, { signal }),
     },
     rpc: {
-      'board.report': async ({ withPageSize = false }) => {
-        const { node, interfaces: all } = await report(LIST_VALID_MS);
-        return { node, interfaces: all.filter(({ name }) => withPageSize || name !== '4k-pages') };
-      },
+      'board.report': () => report(LIST_VALID_MS),
     },
     operations: {
       'board.change': async (change) => {

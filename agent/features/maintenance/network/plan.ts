@@ -1,6 +1,5 @@
 /** What a change would do, and the operation's input. The change and the API method share it. */
 import { seal } from '#agent/lib/secrets/envelope.ts';
-import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { SECOND } from '#core/time/time.ts';
 import { refusal } from './model/errors.ts';
@@ -64,9 +63,9 @@ export async function planChange(api: ApiCaller, request: ChangeRequest): Promis
   return { input, steps, skipped, unreached, warnings: isFixed ? [TRIAL, FIXED] : [TRIAL] };
 }
 
-/** Throws what a node would refuse before its trial. An agent of release 0.5 checks only when its turn comes. */
+/** Throws what a node would refuse before its trial. */
 export async function checkOnNodes(api: ApiCaller, { nodes, change }: ChangeInput): Promise<void> {
-  const checks = nodes.map(({ aid }) => api.call('network.check', { node: aid, change }).catch(ifUnsupported(null)));
+  const checks = nodes.map(({ aid }) => api.call('network.check', { node: aid, change }));
   await Promise.all(checks);
 }
 
@@ -79,7 +78,7 @@ async function withHeldNodesLast<Row extends { readonly node: string }>(
   rows: readonly Row[],
 ): Promise<readonly Row[]> {
   if (rows.length < 2) return rows;
-  const nodes = await api.call('holds.list', {}).catch(ifUnsupported([]));
+  const nodes = await api.call('holds.list', {});
   const held = nodes.filter(({ holds }) => holds.some(({ state }) => state === 'active')).map(({ node }) => node);
   return rows.toSorted((a, b) => Number(held.includes(a.node)) - Number(held.includes(b.node)));
 }

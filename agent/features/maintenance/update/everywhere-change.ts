@@ -28,11 +28,7 @@ export const pushEverywhere = defineChange({
     const hasWork = targets.length > 0;
     const order = { kind: 'act', operation: 'agent-push', targets: aids } as const;
     return {
-      steps: [
-        hasWork
-          ? `update ${names.join(', ')} to ${named(release)}, one at a time`
-          : `do nothing: all nodes already run version ${release.version}`,
-      ],
+      steps: hasWork ? [`update ${names.join(', ')} to ${named(release)}, one at a time`] : [],
       warnings: skipped.filter(({ isCurrent }) => isCurrent).map(skipping),
       skipped: outdated.map(skipping),
       approval: hasWork ? await api.call('approvals.preview', order) : undefined,

@@ -42,7 +42,7 @@ export async function upgradeAgent(invocation: Invocation, context: VerbContext)
     output.line(changed ? `Upgraded ${change}.` : 'nothing to do: this build is installed.');
     return undefined;
   };
-  const plan = { steps: [changed ? `upgrade ${change}` : 'do nothing: this build is installed'] };
+  const plan = { steps: changed ? [`upgrade ${change}`] : [] };
   return runLocalChange({ plan, run }, invocation, context);
 }
 

@@ -88,7 +88,7 @@ export class UndoableRecords {
   #attribute({ key, writer }: AppliedChange, requester: Requester | undefined): Requester | undefined {
     const { activity, clock } = this.#platform;
     if (requester === undefined) return this.#kindOf(key)?.hasRoutineWrites === true ? undefined : OWN_AGENT;
-    // Count this as `services`, because agents of release 0.2 reject a summary with a new kind of activity.
+    // These writes have no kind of activity of their own, and count as `services`.
     if (requester.isVerified || clock.wall() - (requester.at ?? 0) < RECENT_MS)
       activity.record(writer, 'services', { operator: requester.name ?? undefined });
     return requester;

@@ -42,7 +42,6 @@ const transfer = {
     })
     .optional()
     .describe('the time of what was restored, and a later backup'),
-  unconfirmed: z.array(z.string()).optional().describe('those that were not restored, for lack of `--yes`'),
   kept: z
     .array(z.strictObject({ path: z.string(), keptAs: z.string() }))
     .optional()

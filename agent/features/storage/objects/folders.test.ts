@@ -63,6 +63,7 @@ afterAll(() => {
 const path = (name) => join(mesh.folder, 'files', name);
 const sh = (script) => execFileSync('bash', ['-ec', script], { cwd: path(''), encoding: 'latin1' });
 const store = (...words) => agent.robonet(['store', ...words]);
+const backups = (...words) => agent.robonet(['backup', ...words]);
 const json = async (...words) => JSON.parse((await store(...words, '--json')).out);
 const names = async (prefix) => (await json('ls', '-r', prefix)).objects.map(({ name }) => name);
 const describeTree = (name) =>
@@ -93,7 +94,7 @@ test('links, empty folders, modes, dates and odd names come back, also through a
     touch -d 1999-01-01 private empty locked; chmod 700 private; chmod 555 locked; chmod 750 .`);
   expect((await store('put', path('tree'))).code).toBe(0);
   expect((await names('tree')).filter((name) => name.endsWith('/'))).toEqual(['tree/empty/']);
-  expect((await store('put', path('tree'), '--dry-run')).out).toBe('would store nothing\n');
+  expect((await store('put', path('tree'), '--dry-run')).out).toBe('nothing to do\n');
   sh('chmod 600 tree/zero; chmod 710 tree/private/deep');
   expect((await json('put', path('tree'))).done).toMatchObject([{ name: 'tree/zero' }]);
   expect(await store('get', 'tree', path('back'))).toMatchObject({ code: 0, err: '' });
@@ -108,9 +109,9 @@ test('links, empty folders, modes, dates and odd names come back, also through a
   );
   expect(describeTree('back')).toEqual(changed);
 
-  await store('backup', path('backup'));
+  await backups('run', path('backup'));
   await store('rm', '-r', '--purge', 'tree');
-  expect((await store('restore', '--from', path('backup'))).code).toBe(0);
+  expect((await backups('restore', '--yes', '--from', path('backup'))).code).toBe(0);
   await store('get', 'tree', path('restored'));
   expect(describeTree('restored')).toEqual(describeTree('tree'));
 });

@@ -225,7 +225,7 @@ async function planFolder(folder: Folder, context: VerbContext, session: Session
     ...[...files, ...undescribed(tree, [...described.values()])].map(({ path, name }) => `store ${path} as ${name}`),
     ...gone.map(({ name }) => `delete ${name}`),
   ];
-  return transferPlan(steps.length === 0 && isWhole ? ['store nothing'] : steps, 'store', report.failed);
+  return transferPlan(steps, 'store', report.failed);
 }
 
 async function putFolder(folder: Folder, context: VerbContext, session: Session): Promise<number> {

@@ -20,7 +20,7 @@ export function rebuild(invocation: Invocation, context: VerbContext): Promise<n
         // Without `acceptLoss`, the call only does what the node keeps trying by itself.
         const { complete, objects } = await client.call('objects.rebuild', {}, patient(context));
         return {
-          steps: [complete || !acceptLoss ? 'change nothing' : `declare the index complete with ${objects} objects`],
+          steps: complete || !acceptLoss ? [] : [`declare the index complete with ${objects} objects`],
         };
       },
       run: async () => printProgress(await client.call('objects.rebuild', { acceptLoss }, patient(context)), context),

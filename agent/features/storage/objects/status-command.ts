@@ -42,20 +42,17 @@ export async function status(invocation: Invocation, context: VerbContext): Prom
     output.note('the store of a node is also offline without its data disk; `robonet status` has the cause');
 }
 
-/** What uses space besides the current objects, each with the command that frees it. An older agent reports none of it. */
-function spaceRows({ oldVersions, purged, uploads, nodes }: Partial<StoreStatus>): (readonly [string, string])[] {
-  const unreferenced = nodes?.reduce((sum, node) => sum + (node.unreferencedBytes || 0), 0) ?? 0;
-  const row = (label: string, flag: string, usage?: { versions: number; bytes: number }): readonly [string, string] => [
+/** What uses space besides the current objects, each with the command that frees it. */
+function spaceRows({ oldVersions, purged, uploads, nodes }: StoreStatus): (readonly [string, string])[] {
+  const unreferenced = nodes.reduce((sum, node) => sum + node.unreferencedBytes, 0);
+  const row = (label: string, flag: string, usage: { versions: number; bytes: number }): readonly [string, string] => [
     label,
-    usage === undefined || usage.versions === 0
-      ? 'none'
-      : `${formatBytes(usage.bytes)}; free it with \`robonet store prune ${flag}\``,
+    usage.versions === 0 ? 'none' : `${formatBytes(usage.bytes)}; free it with \`robonet store prune ${flag}\``,
   ];
-  if (oldVersions === undefined) return [];
   return [
     row('old versions', '--old-versions', oldVersions),
     row('unfinished uploads', '--uploads', uploads),
-    ...(purged?.versions === 0 ? [] : [row('purged, restorable', '--purged', purged)]),
+    ...(purged.versions === 0 ? [] : [row('purged, restorable', '--purged', purged)]),
     ...(unreferenced === 0 ? [] : [row('unreferenced', '--unreferenced', { versions: 1, bytes: unreferenced })]),
   ];
 }

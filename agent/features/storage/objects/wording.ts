@@ -36,16 +36,14 @@ export function summary({
   complete,
 }: Omit<StoreStatus, 'oldVersions' | 'purged' | 'uploads'>): string {
   const size = `${counted(objects, 'object')}, ${formatBytes(bytes)}`;
-  // An older agent sends no such field.
-  if ((complete as boolean | undefined) === false) return `at least ${size}; the index is being rebuilt`;
+  if (!complete) return `at least ${size}; the index is being rebuilt`;
   if (unavailable > 0) return `${size}; ${counted(unavailable, 'version')} cannot be read`;
   if (degraded > 0) return `${size}; some files have fewer than ${copiesWanted} copies`;
   return `${size}, ${redundancy({ copies: copiesWanted, copiesWanted })}`;
 }
 
 export function refusalOfWrites({ copiesNow, copiesWanted, complete }: StoreStatus): string | undefined {
-  // An older agent does not report it.
-  if ((complete as boolean | undefined) === false) return 'refused: this node is rebuilding its index';
+  if (!complete) return 'refused: this node is rebuilding its index';
   return copiesNow < Math.min(2, copiesWanted) ? `refused: ${counted(copiesNow, 'node')} can take them` : undefined;
 }
 

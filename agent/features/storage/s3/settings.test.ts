@@ -212,6 +212,7 @@ test('restores keep tags, checksums and parts, and a backup brings back a delete
   const small = { Bucket, Key: 'small' };
   const big = { Bucket, Key: 'big' };
   const store = (...words) => agent.robonet(['store', ...words]);
+  const backups = (...words) => agent.robonet(['backup', ...words]);
   await s3.putObject({
     ...small,
     Body: 'x',
@@ -232,10 +233,10 @@ test('restores keep tags, checksums and parts, and a backup brings back a delete
     Bucket,
     CORSConfiguration: { CORSRules: [{ AllowedOrigins: ['*'], AllowedMethods: ['GET'] }] },
   });
-  await store('backup', folder);
+  await backups('run', folder);
   await s3.putObjectTagging({ ...small, Tagging: { TagSet: [{ Key: 'a', Value: '2' }] } });
-  expect((await store('backup', folder)).out).toContain('generation 2');
-  expect((await store('backup', folder)).out).toContain('generation 2');
+  expect((await backups('run', folder)).out).toContain('generation 2');
+  expect((await backups('run', folder)).out).toContain('generation 2');
   const describe = async () => {
     const { ContentType, Metadata, ChecksumSHA256 } = await s3.headObject({ ...small, ChecksumMode: 'ENABLED' });
     const { Checksum, ObjectParts } = await s3.getObjectAttributes({
@@ -258,7 +259,9 @@ test('restores keep tags, checksums and parts, and a backup brings back a delete
   expect(await describe()).toEqual(before);
   await store('rm', '-r', '--purge', Bucket);
   await s3.deleteBucket({ Bucket });
-  expect((await store('restore', Bucket, '--from', folder)).code).toBe(0);
+  expect((await backups('restore', '--files', Bucket, '--yes', '--from', folder)).code).toBe(0);
   expect([await describe(), (await fetch(url('saved/small'))).status]).toEqual([before, 403]);
-  expect((await store('restore', Bucket, '--from', folder, '--dry-run')).err).toContain('Nothing to restore');
+  expect((await backups('restore', '--files', Bucket, '--yes', '--from', folder, '--dry-run')).err).toContain(
+    'Nothing to restore',
+  );
 });

@@ -15,7 +15,7 @@ import { StagingArea } from '#agent/features/work/files/staging-area.ts';
 import { Transfers } from '#agent/features/work/files/transfers.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
-import { NO_STREAMS } from '#test/kit/streams.ts';
+import { fileStreamsOver, NO_STREAMS } from '#test/kit/streams.ts';
 import { copyFolder } from './copying.ts';
 import { thisMachine } from './machine.ts';
 import type { Performer } from './performer.ts';
@@ -67,10 +67,12 @@ beforeEach(() => {
     record: ({ code, text }: { readonly code: string; readonly text: string }) => events.push(`${code} ${text}`),
   };
   const placer = placeFile({ ...thisMachine(), hasSystemd: false }, staging);
+  const streams = fileStreamsOver(() => transfers);
+  const transfers = new Transfers({ status: () => status, request }, streams, staging, { clips: to });
   copying = copyFolder({
     mesh,
     folders: { clips: to },
-    transfers: new Transfers({ status: () => status, request }, NO_STREAMS, staging, { clips: to }),
+    transfers,
     staging,
     placer,
   });

@@ -21,7 +21,7 @@ import type { StatusAnswer } from '#agent/features/cluster/status/public/status-
 import { Fault } from '#core/errors/fault.ts';
 import { commandOf } from '#test/kit/commands.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
-import { NO_STREAMS } from '#test/kit/streams.ts';
+import { fileStreamsOver, NO_STREAMS } from '#test/kit/streams.ts';
 import { StagingArea } from './staging-area.ts';
 import { FILE_LIMITS } from './public/limits.ts';
 import { withPublicFile } from './public-file.ts';
@@ -231,7 +231,7 @@ describe('robonet file', () => {
   const status = { nodes: [here], self: here } as unknown as StatusAnswer; // as much as is looked at
   const transfers = new Transfers(
     { status: () => status, request: () => Promise.reject(new Error('nobody else is there')) },
-    NO_STREAMS,
+    fileStreamsOver(() => transfers),
     staging,
   );
   let agent: FakeAgent;

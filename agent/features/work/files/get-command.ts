@@ -81,7 +81,7 @@ async function list(
     for await (const entry of client.stream('files.list', input, { signal })) entries.push(entry);
   } catch (error) {
     if (recursive || WILDCARD.test(path) || isFault(error, ERROR_CODE.fileNotServed) || signal.aborted) throw error;
-    // Older agents cannot list files, but they can serve a single file.
+    // A single file needs no list, and this call waits for a link that is down.
     await new Retry().run(
       () => client.call('files.stat', { node, path }, { signal, timeoutMs: LIMITS.patienceMs }),
       signal,

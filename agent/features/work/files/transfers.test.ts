@@ -39,14 +39,10 @@ async function download(disturb) {
   return Buffer.concat(chunks);
 }
 
-describe.each([
-  ['streams', true],
-  ['version 1 calls', false],
-])('files over %s', (_name, hasStreams) => {
+describe('files over streams', () => {
   beforeEach(() => {
     data = randomBytes(6_000_000);
     writeFileSync(path, data, { mode: 0o644 });
-    if (!hasStreams) vi.spyOn(attic.node.streams, 'isSupportedBy').mockReturnValue(false);
   });
 
   it.each([0, 1_100_000])('get copies %i bytes, and a refusal leaves the target alone', async (size) => {

@@ -13,7 +13,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import type { StagingArea, Piece } from './staging-area.ts';
 import { FILE_LIMITS as LIMITS } from './public/limits.ts';
 import { LISTED_NAME, type ListedFile, listFolder } from './named-folder.ts';
-import { fileChanged, type FileRange, readPiece, versionOf, withPublicFile } from './public-file.ts';
+import { type FileRange, readPiece, versionOf, withPublicFile } from './public-file.ts';
 import { Retry } from './public/retry.ts';
 
 const count = z.int().min(0);
@@ -115,9 +115,7 @@ export class Transfers {
     for (let { offset } = range; ;) {
       const rest = { ...range, offset };
       try {
-        const chunks = this.#streams.isSupportedBy(node)
-          ? this.#streams.open(node, 'files.download', rest, signal && { signal })
-          : this.#downloadByCalls(node, rest);
+        const chunks = this.#streams.open(node, 'files.download', rest, signal && { signal });
         for await (const chunk of chunks) {
           offset += chunk.length;
           yield handOver(chunk);
@@ -137,29 +135,10 @@ export class Transfers {
     if (state === 'refused') throw new Fault(ERROR_CODE.nodeNotPermitted, `the mesh refuses this node: ${stateReason}`);
   }
 
-  async *#downloadByCalls(node: string, range: FileRange): AsyncGenerator<Uint8Array> {
-    for (let { offset } = range; ;) {
-      const { data, version } = await this.read(node, { path: range.path, offset });
-      if (version !== range.version) throw fileChanged(range.path);
-      if (data.length === 0) return;
-      offset += data.length;
-      yield data;
-    }
-  }
-
   /** Uploads chunks to a file that awaits approval on `node`, and returns how many bytes that node now has. */
   async upload(node: string, file: Omit<Piece, 'data'>, chunks: AsyncIterable<Uint8Array>): Promise<number> {
     let { offset } = file;
-    if (this.#streams.isSupportedBy(node)) {
-      for await (const length of this.#streams.open(node, 'files.upload', file, { upload: chunks })) offset = length;
-      return offset;
-    }
-    for await (const chunk of chunks)
-      for (const start = offset; offset < start + chunk.length;) {
-        const length = await this.bring(node, { ...file, offset, data: chunk.subarray(offset - start) });
-        if (length <= offset || length > start + chunk.length) return length;
-        offset = length;
-      }
+    for await (const length of this.#streams.open(node, 'files.upload', file, { upload: chunks })) offset = length;
     return offset;
   }
 

@@ -1,7 +1,6 @@
 /** `robonet forge api`: starts, shows or stops the OpenAI-compatible endpoint. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { type LocalPlan, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
-import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 import { securityNotes } from '#agent/platform/http/settings.ts';
 import { listenSettings } from '#agent/cli/listen-settings.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -23,14 +22,12 @@ export async function api(invocation: Invocation, context: VerbContext): Promise
     return isMoved || !isOn ? listenSettings(invocation, ENDPOINT_PORT) : undefined;
   };
   const plan = async (): Promise<LocalPlan> => {
-    // An older agent cannot show the endpoint without issuing a key.
-    const current = await client.call('forge.endpoint', { user, dryRun: true }, { signal }).catch(ifUnsupported(null));
-    const listen = listenFor(current !== null && current.urls.length > 0);
+    const current = await client.call('forge.endpoint', { user, dryRun: true }, { signal });
+    const listen = listenFor(current.urls.length > 0);
     if (listen === null) return { steps: ['stop the endpoint and revoke its keys'] };
     const warnings = ['A user who has no key yet gets one.'];
-    if (listen === undefined) return { steps: ['change nothing'], warnings };
-    const condition = current === null && !isMoved ? ', unless the endpoint is already on' : '';
-    return { steps: [`listen on ${listen.host}:${String(listen.port)}${condition}`], warnings };
+    if (listen === undefined) return { steps: [], warnings };
+    return { steps: [`listen on ${listen.host}:${String(listen.port)}`], warnings };
   };
   const run = async (): Promise<undefined> => {
     const current = await client.call('forge.endpoint', { user }, { signal });

@@ -186,7 +186,7 @@ test('a dry run of `forge api` issues no key', async () => {
   const issue = vi.spyOn(HttpEndpoint.prototype, 'issue');
   onTestFinished(() => issue.mockRestore());
   const { out } = await a.robonet(['forge', 'api', '--user', 'newcomer', '--dry-run', '--json']);
-  expect(JSON.parse(out).would).toEqual(['change nothing']);
+  expect(JSON.parse(out).would).toEqual([]);
   expect(issue).not.toHaveBeenCalled();
   await a.robonet(['forge', 'api', '--user', 'newcomer']);
   expect(issue).toHaveBeenCalled();

@@ -11,7 +11,7 @@ import { type ResultFile, ResultFiles, type ResultSink } from '#agent/features/w
 import { filesAt, given, type LocalFile, sendInput } from '#agent/features/work/tasks/public/task-input.ts';
 import { TranscriptReader } from '#agent/features/work/tasks/public/transcript.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { bytesOf, encodePath } from '#core/node/local-path.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import { commandFor, expand } from './arguments.ts';
@@ -129,13 +129,7 @@ export async function runFileJob(
   } as const;
   // The task stores as little output as possible. Otherwise both nodes would write every result to their disks, and
   // evict the results of other tasks.
-  const { task } = await client
-    .call('run', { ...order, storedBytesMax: TASK_LIMITS.storedBytesMin })
-    .catch((error: unknown) => {
-      // An earlier release refuses the field.
-      if (isFault(error) && error.message.includes('storedBytesMax')) return client.call('run', order);
-      throw error;
-    });
+  const { task } = await client.call('run', { ...order, storedBytesMax: TASK_LIMITS.storedBytesMin });
   const id = task?.id ?? '';
   const returned = new Returned(targets);
   const results = new ResultFiles(id, outputs, returned);

@@ -101,8 +101,7 @@ async function countDuplicates(
     const digests = jobs
       .slice(at, at + COMPARED_PER_CALL)
       .map(({ id, input }): [string, string] => [id, inputDigestOf(JSON.stringify(input))]);
-    // Any fault is taken as "unknown". A cause other than an old agent also fails the submission, during which the
-    // coordinator compares the ids again.
+    // Any fault is taken as "unknown". The coordinator compares the ids again during the submission.
     const found = await client
       .call('pools.compare', { pool, jobs: digests }, { signal, timeoutMs: CALL_MS_MAX })
       .catch((error: unknown) => {

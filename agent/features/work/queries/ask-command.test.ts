@@ -1,9 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { TaskView } from '#agent/features/work/tasks/public/task.ts';
-import { Fault } from '#core/errors/fault.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
-import { outputFrom, outputsFrom } from '#test/kit/streams.ts';
+import { outputsFrom } from '#test/kit/streams.ts';
 import type { Outcome } from './public/outcome.ts';
 
 let agent: FakeAgent;
@@ -158,14 +157,11 @@ describe('robonet run --all', () => {
     position: null,
   });
 
-  it('shows equal results together, and tells failed from silent, also with an older agent', async () => {
+  it('shows equal results together, and tells failed from silent', async () => {
     const tasks = [task('a', 0), task('b', 3), task('c', 0)];
     agent = await startFakeAgent({
       'run-all': () => ({ tasks, refused: [{ aid: 'rn1d', name: 'd', why: 'offline', isSilent: true }] }),
-      'tasks.outputs': () => {
-        throw new Fault('RN-AGENT-008', 'the running agent does not support this request');
-      },
-      'tasks.output': outputFrom(({ task: id, offset }) => ({
+      'tasks.outputs': outputsFrom(({ task: id, offset }) => ({
         task: tasks.find((one) => one.id === id)!,
         output: text.subarray(offset).toString('base64'),
       })),

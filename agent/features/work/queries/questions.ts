@@ -203,20 +203,8 @@ export class Questions {
     subject: string | undefined,
   ): Promise<Uint8Array> {
     const bytesMax = node.trust?.may.includes('call-read-only') === true ? BYTES : BYTES_NEWCOMER;
-    const send = (fields: object): Promise<Uint8Array> =>
-      this.#mesh.request(
-        node.aid,
-        isPrivate ? PRIVATE_VERB : PUBLIC_VERB,
-        encodeMessage({ name, bytesMax, ...fields }),
-        deadlineMs,
-      );
-    if (subject === undefined) return send({});
-    try {
-      return await send({ subject });
-    } catch (error) {
-      if (!isFault(error) || error.code === ERROR_CODE.peerTimeout) throw error;
-      return send({}); // version 0.1 rejects the field
-    }
+    const question = encodeMessage({ name, bytesMax, ...(subject !== undefined && { subject }) });
+    return this.#mesh.request(node.aid, isPrivate ? PRIVATE_VERB : PUBLIC_VERB, question, deadlineMs);
   }
 }
 

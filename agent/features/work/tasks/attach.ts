@@ -163,24 +163,12 @@ export async function attachInput(
   while (task.view.state === 'waiting' && !signal.aborted) await task.beyond(Infinity, LIMITS.waitMsMax);
   const { id, node, state } = task.view;
   if (state !== 'running') return;
-  if (peers.streams.isSupportedBy(node.aid)) {
-    for await (const _closed of peers.streams.open(
-      node.aid,
-      'tasks.input',
-      { id },
-      { upload: coalesce(chunks), signal },
-    ));
-    return;
-  }
-  let offset = 0;
-  const send = async (data: Uint8Array | null): Promise<void> => {
-    while (!(await peers.ask(node.aid, 'task.write', { id, offset, data })).taken) signal.throwIfAborted();
-    offset += data?.length ?? 0;
-  };
-  for await (const chunk of chunks)
-    for (let at = 0; at < chunk.length; at += LIMITS.inputPieceBytes)
-      await send(chunk.subarray(at, at + LIMITS.inputPieceBytes));
-  await send(null);
+  for await (const _closed of peers.streams.open(
+    node.aid,
+    'tasks.input',
+    { id },
+    { upload: coalesce(chunks), signal },
+  ));
 }
 
 function base64({ buffer, byteOffset, length }: Uint8Array): string {

@@ -96,7 +96,7 @@ export class Grants {
 
   #forRun(order: TaskOrder, from: string): Privileges {
     const { command, digest } = identifyRun(order);
-    // A client of release 0.5, and a mesh that is not finalized, request the command without quotes.
+    // In a mesh that is not finalized, clients request the command without quotes.
     const unquoted = identifyRun(order, QUOTING_VERSION - 1).command;
     const run = this.#runs.get(digest);
     const attempt = `${order.id}/${String(order.attempt)}`;

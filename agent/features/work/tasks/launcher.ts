@@ -2,7 +2,7 @@
 import type { Spans } from '#agent/platform/health/telemetry.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { isFault } from '#core/errors/fault.ts';
 import type { Choice } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -60,10 +60,6 @@ export class Launcher {
    */
   async start({ aid, name, self }: NodeFacts, order: TaskOrder, task: Task): Promise<boolean> {
     const node: Party = { aid, name };
-    if (order.outputs !== undefined && !self && !this.#peers.streams.isSupportedBy(aid))
-      throw new Fault(ERROR_CODE.noNodeAcceptsTask, `the agent on ${name} is too old for --output`, {
-        next: 'Run `robonet update --everywhere`.',
-      });
     if (self) {
       try {
         await this.#server.start(order, node, task);
@@ -72,7 +68,7 @@ export class Launcher {
         throw error;
       }
       void task.over.then(() => this.#copyElsewhere(order.id));
-    } else if (!(await this.#startAt(aid, order, task))) return false;
+    } else if (!(await this.#startAt(aid, order))) return false;
     task.move({ state: 'running', node, startedAt: systemClock.wall(), position: null });
     return true;
   }
@@ -83,10 +79,10 @@ export class Launcher {
     else await this.#peers.ask(aid, 'task.cancel', { id }).catch(notAnswered);
   }
 
-  async #startAt(aid: string, order: TaskOrder, local: Task): Promise<boolean> {
+  async #startAt(aid: string, order: TaskOrder): Promise<boolean> {
     const end = this.#spans?.begin(order.id, 'send', aid);
     try {
-      const { task } = await this.#send(aid, order, local);
+      const { task } = await this.#send(aid, order);
       end?.(task === null ? 'busy' : 'accepted');
       return task !== null;
     } catch (error) {
@@ -98,21 +94,8 @@ export class Launcher {
     }
   }
 
-  async #send(aid: string, order: TaskOrder, local: Task): Promise<ResponseOf<'task.start'>> {
-    try {
-      return await this.#peers.ask(aid, 'task.start', order.proof === undefined ? withoutProof(order) : order);
-    } catch (error) {
-      // An earlier release refuses the unknown fields.
-      const { storedBytesMax, ...known } = withoutProof(order);
-      if (
-        (order.proof ?? storedBytesMax) === undefined ||
-        !isFault(error) ||
-        !error.message.includes('a message that this one cannot read')
-      )
-        throw error;
-      local.storedBytesMax = LIMITS.outputBytesMax;
-      return this.#peers.ask(aid, 'task.start', known);
-    }
+  #send(aid: string, order: TaskOrder): Promise<ResponseOf<'task.start'>> {
+    return this.#peers.ask(aid, 'task.start', order.proof === undefined ? withoutProof(order) : order);
   }
 
   /**

@@ -28,7 +28,6 @@ import { SECOND } from '#core/time/time.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
 import type { ResultFiles } from './public/result-files.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 const START_MS_MAX = 30 * SECOND;
 
@@ -215,10 +214,7 @@ async function runOnOne(
   return watched(client, answer, task, context, invocation);
 }
 
-/**
- * Submits a task in this mesh and, if no node here meets its needs, again with `federated`. That field is sent only on
- * the second try, because an older agent refuses it.
- */
+/** Submits a task in this mesh and, if no node here meets its needs, again with `federated`. */
 async function submit(
   client: AgentClient,
   request: RunRequest,
@@ -230,9 +226,7 @@ async function submit(
     return await client.call('run', request, options);
   } catch (error) {
     if (!isFault(error, ERROR_CODE.noNodeMeetsRequirements) || request.on !== null) throw error;
-    return client.call('run', { ...request, federated }, options).catch((second: unknown) => {
-      throw isUnsupportedByPeer(second) ? error : second;
-    });
+    return client.call('run', { ...request, federated }, options);
   }
 }
 

@@ -95,14 +95,6 @@ it('a node that ignores its input does not hold up the others', async () => {
   ).toEqual(['', '5000000\n']);
 });
 
-it('uses calls for a version 1 agent', async () => {
-  vi.spyOn(attic.node.streams, 'isSupportedBy').mockReturnValue(false);
-  const open = vi.spyOn(attic.node.streams, 'open');
-  pipeIn(Buffer.alloc(300_000));
-  expect(await attic.robonet(['run', '--on', 'shed', '--', 'wc', '-c'])).toMatchObject({ code: 0, out: '300000\n' });
-  expect(open).not.toHaveBeenCalled();
-});
-
 it('follows a detached task again after the node that submitted it has restarted', async () => {
   const id = await detach('sh', '-c', `until [ -e ${mesh.folder}/go ]; do sleep 0.1; done; echo finished`);
   await eventually(() => JSON.parse(readFileSync(recordOf(attic, id), 'utf8')));

@@ -7,7 +7,6 @@ import {
 } from '#agent/features/cluster/changes/public/operation.ts';
 import { planChange } from '#agent/features/cluster/changes/public/plan.ts';
 import { runChange, runLocalChange, type TerminalOptions } from '#agent/features/cluster/changes/public/terminal.ts';
-import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 import type { Change } from '#agent/platform/changes/change.ts';
 import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -30,10 +29,7 @@ export async function grantFor(
   invocation: Invocation,
   { signal }: VerbContext,
 ): Promise<NeededOperation<'workflows.grant'> | undefined> {
-  // An older agent has no such method, and no steps with grants.
-  const request = await clientFor(invocation)
-    .call('workflows.grant-request', wanted, { signal })
-    .catch(ifUnsupported(null));
+  const request = await clientFor(invocation).call('workflows.grant-request', wanted, { signal });
   if (request === null) return undefined;
   const { input, nodes } = request;
   const step = `let ${input.isSaved ? 'every' : 'one'} run of ${input.workflow} on ${nodes.join(', ')} use: ${input.steps}`;

@@ -16,17 +16,12 @@ import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import { findSchedule, runScheduleNow } from './changes.ts';
 import { nextRuns } from './next-runs.ts';
 import { installedVerbs } from './run-query.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 const POLL_MS = 250;
 
 export async function listSchedules(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const schedules = await client.call('schedules', {}, { signal });
-  const { workflows } = await client.call('workflows.list', {}, { signal }).catch((error: unknown) => {
-    // An older agent has no workflows.
-    if (isUnsupportedByPeer(error)) return { workflows: [] };
-    throw error;
-  });
+  const { workflows } = await client.call('workflows.list', {}, { signal });
   const runs = nextRuns(workflows);
   output.document('schedules', { schedules });
   if (schedules.length + runs.length === 0)

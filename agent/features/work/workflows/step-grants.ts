@@ -24,7 +24,6 @@ import { renderActivity, withoutScript } from './public/render.ts';
 import { SHOWN_CHARACTERS } from '#mesh/approvals/order-text.ts';
 import { type Repository, versionOf } from './repository.ts';
 import { commandOf } from './run-task.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /**
  * How long an unused approval is kept. It is long because a run may wait for a person before its first step with a
@@ -133,13 +132,7 @@ export class StepGrants {
     const workflow = this.#repository.definitions.get(request.version);
     const inputs = this.#repository.runs.get(request.run)?.inputs;
     if (workflow === undefined || inputs === undefined) return null;
-    return this.#platform.rpc
-      .call(node, 'workflows.claim-grant', { workflow, inputs, request, files })
-      .catch((error: unknown) => {
-        // An older agent lacks this method, and so holds no approval.
-        if (!isUnsupportedByPeer(error)) throw error;
-        return null;
-      });
+    return this.#platform.rpc.call(node, 'workflows.claim-grant', { workflow, inputs, request, files });
   }
 
   /**

@@ -38,8 +38,7 @@ async function apply(world: World, nodes: number, options?: object): Promise<voi
   ]);
   assert(await world.until(() => world.serves(app)));
   // As in any deployment, a node that was off and has no secret yet has not got the password.
-  const remaining =
-    options === undefined ? /would change nothing/ : /^(?:would change nothing.*\n|.*private values.*\n)+$/;
+  const remaining = options === undefined ? /nothing to do/ : /^(?:nothing to do.*\n|.*private values.*\n)+$/;
   assert.match(await world.must(`${line} --dry-run`), remaining);
 }
 

@@ -183,7 +183,7 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(30_000);
     await follow(world, 'RESTORE_NEEDED');
     assert.equal((await machine.api('objects.list')).objects[0].name, 'file');
-    assert(await owner.rewind(app, `store restore --from ${BACKUP} --app ${app.name} --yes`));
+    assert(await owner.rewind(app, `backup restore --from ${BACKUP} ${app.name} --yes`));
     assert(await world.until(() => world.serves(app)));
     machine.drives.plugIn('/dev/sda');
     assert.match(await world.must('store disk /dev/sda --erase --dry-run'), /volumes of app1/);

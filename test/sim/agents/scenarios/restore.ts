@@ -24,7 +24,7 @@ export async function backedUp(world: World, nodes: number, extras = '') {
   app.intervalMs = 500;
   await sleep(5_000);
   const restore = async (from = BACKUP, machine = world.terminal()) => {
-    const line = `store restore --from ${from} --app ${app.name} --yes`;
+    const line = `backup restore --from ${from} ${app.name} --yes`;
     assert(await owner.rewind(app, line, owner.backups.get(app), machine));
     assert(await world.until(() => world.serves(app) && app.rewinds.size === 0, 10_000));
   };
@@ -65,7 +65,7 @@ async function breakEachStep(world: World, isPowerCut: boolean): Promise<void> {
 export const scenarios: Record<string, Scenario> = {
   async 'a backup without objects counts its volumes'(world) {
     await backedUp(world, 1);
-    assert.match(await world.must(`store backup ${BACKUP} --system-disk`), /^backed up 2 volumes to /m);
+    assert.match(await world.must(`backup run ${BACKUP} --system-disk`), /^backed up 2 volumes to /m);
   },
 
   async 'a backup gives one file, overwrites none, and names the date that has a deleted one'(world) {
@@ -170,21 +170,20 @@ export const scenarios: Record<string, Scenario> = {
       );
     };
     await add('db/early');
-    await world.must(`store backup ${BACKUP} --system-disk`);
+    await world.must(`backup run ${BACKUP} --system-disk`);
     await add('db/late');
     await world.must('service run db --replicas 0 --volume early --volume late --yes -- true');
     await sleep(3_000);
-    const { code, err } = await world.robonet(`store restore --from ${BACKUP} --volume db --yes`);
+    const { code, err } = await world.robonet(`backup restore --from ${BACKUP} --volume db --yes`);
     assert.equal(code, 0, err);
     assert.match(err, /lacks db\/late/);
     const live = world.machines[0].disk.stored('db').find(({ kind }) => kind === 'live');
     assert.equal(live.volumes.get('late').get('file'), 'db/late');
   },
 
-  async 'a restore fills the blank disk of the only node, and replaces no app that has its data'(world) {
+  async 'a restore fills the blank disk of the only node'(world) {
     const { app, restore } = await backedUp(world, 1, LOCAL_FILES);
     const [machine] = world.machines;
-    assert.match((await world.robonet(`store restore --from ${BACKUP} --app app1 --yes`)).err, /does not replace it/);
     machine.powerCut();
     machine.disk.replaceWithBlank();
     machine.powerOn();
@@ -211,11 +210,11 @@ export const scenarios: Record<string, Scenario> = {
   async 'a restore from the disk of a node moves an app that is tied to a dead node'(world) {
     const { owner, app, restore } = await backedUp(world, 3, 'x-robonet: {on: [c]}\n');
     const [a, b, c] = world.machines;
-    await world.must('store backup /var/backup --system-disk', b);
+    await world.must('backup run /var/backup --system-disk', b);
     owner.backups.delete(app);
     c.killAgent();
     await sleep(20_000);
-    const refused = await world.robonet('store restore --from /var/backup --app app1 --yes', a);
+    const refused = await world.robonet('backup restore --from /var/backup app1 --yes', a);
     assert.match(refused.err, /a machine still answers/);
     owner.discard(c);
     await restore('/var/backup', a);

@@ -10,7 +10,7 @@ export const changeSettings: Change<ChangeInput, ChangeInput, null, Result> = {
   method: 'config.change',
   async plan(input, { api }) {
     const { change, nodes = [] } = await api.call('config.change', { ...input, dryRun: true });
-    const steps = change === null ? ['change nothing'] : plannedLines(change).map((line) => `apply ${line}`);
+    const steps = change === null ? [] : plannedLines(change).map((line) => `apply ${line}`);
     return { steps, ...(nodes.length > 0 && (await effectsOf(api, nodes))), resolved: null };
   },
   async run(_, context) {

@@ -1,13 +1,12 @@
 /** Submits a change from a command, and has it approved. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { nameOfCaller } from '#agent/features/cluster/approvals/public/signing.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { ChangeInput } from './schemas.ts';
-import { awaitChange, type Result, TIMEOUT_MS, UNCHANGED } from './await-change.ts';
+import { TIMEOUT_MS } from './await-change.ts';
 import { plannedLines } from './diff-lines.ts';
 
 export type Wanted = Omit<ChangeInput, 'by'>;
@@ -50,16 +49,4 @@ export async function previewChange(
   const { change, digest } = await propose(invocation, context, { ...wanted, dryRun: true });
   if (change === null) return { version: undefined, lines: [] };
   return { version: change.version, digest, lines: plannedLines(change).map(printable) };
-}
-
-/**
- * Submits a change, has it approved, and waits until the nodes have processed it. Throws if the change is refused or
- * reverted.
- */
-export async function submitChange(invocation: Invocation, context: VerbContext, wanted: Wanted): Promise<Result> {
-  const client = clientFor(invocation);
-  const { change: planned, request } = await propose(invocation, context, wanted);
-  if (planned === null) return UNCHANGED;
-  await approved(client, { request, value: null }, context);
-  return awaitChange(client, planned, context);
 }

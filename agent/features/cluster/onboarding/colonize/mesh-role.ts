@@ -100,7 +100,7 @@ export class MeshRole {
       ({ aid, self, liveness, capabilities }) =>
         aid !== holder?.aid && (self || liveness === 'up') && capabilities?.skills.includes(READY_SKILL) === true,
     );
-    const { netbootObstacle = 'no node with release 0.5 or later has taken the role', pcs = [] } = activity ?? {};
+    const { netbootObstacle = 'no node has taken the role', pcs = [] } = activity ?? {};
     return {
       node: role.node,
       ...(role.netboot && { netboot: role.netboot, netbootObstacle, pcs }),

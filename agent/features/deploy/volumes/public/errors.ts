@@ -42,5 +42,5 @@ export const notFound = (text: string, next?: string): Fault =>
 
 /** The next step for volumes whose holder has left the mesh. */
 export function nextForOrphaned(service: string): string {
-  return `\`robonet status\` names any copy that can take over. To use a backup instead, run \`robonet backup restore --from TARGET --app ${service}\`.`;
+  return `\`robonet status\` names any copy that can take over. To use a backup instead, run \`robonet backup restore ${service} --from TARGET\`.`;
 }

@@ -3,7 +3,6 @@ import type { ServiceView } from '#agent/features/deploy/services/public/schemas
 import type { NodeSchedule } from '#agent/features/maintenance/autoupdate/contract.ts';
 import { systemStateOf } from '#agent/features/maintenance/autoupdate/public/system-state.ts';
 import type { UpdateStatus } from '#agent/features/maintenance/update/public/schemas.ts';
-import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import type { Cell, PanelRequest, Tone } from '#agent/platform/contract/panel.ts';
 import type { OperationView } from '#agent/platform/operations/view.ts';
@@ -41,7 +40,7 @@ export async function readFleet(request: PanelRequest & Snapshot): Promise<Fleet
     api.call('update.status', {}).catch(ignoreFault),
     api.call('autoupdate.node-schedule', {}).catch(ignoreFault),
     api.call('operations.list', { knownHere: true }).catch(ignoreFault),
-    api.call('status.absences', {}).catch(ifUnsupported([])),
+    api.call('status.absences', {}),
   ]);
   const nodes = (status.nodes.length === 0 ? [status.self] : status.nodes).toSorted((a, b) => compare(a.name, b.name));
   return {

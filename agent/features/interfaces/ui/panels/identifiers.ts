@@ -9,7 +9,7 @@ import { describeCron } from './dates.ts';
 const QUOTED = /(`[^`]*`|"(?:[^"\\]|\\.)*")/;
 /** Matches an app's version, the build of a release, the digest of an image or of files, and a snapshot's ID. */
 const IN_PARENTHESES = / \((?:[\da-f]{7}|[\da-f]{12,64}|\d+-\d+-\d{9,}(?:-[a-z]+)?)\)/g;
-/** Matches a word that may be a secret's name. Errors and older agents give the name, and not its title. */
+/** Matches a word that may be a secret's name. Errors give the name, and not its title. */
 const SECRET = /(?:\b(?:the )?secret )?(?<![\w./-])((?:app|backup)\.[a-z\d.-]*[\da-f]{12})\b/g;
 const SCHEDULE = /\bat "(\d\d? \d\d? \* \* [0-6*])"/g;
 /** Matches the step of a plan that changes one setting, such as "apply node a: class: (unset) -> edge". */

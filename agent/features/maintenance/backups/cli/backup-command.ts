@@ -55,9 +55,9 @@ function inputOf(invocation: Invocation): BackupInput {
     parts: partsOf(invocation),
     excludes: excludesOf(invocation),
     systemDisk: invocation.flag('systemDisk'),
-    isScheduled: invocation.flag('scheduled'),
-    isDue: invocation.flag('scheduled'),
-    drill: invocation.flag('drill'),
+    isScheduled: false,
+    isDue: false,
+    drill: false,
   };
 }
 

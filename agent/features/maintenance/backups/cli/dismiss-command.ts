@@ -4,16 +4,13 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { describeRestore, subjectOf } from '../public/restore.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** Runs `--dismiss`, which ends the reports on stopped restores, and `--cancel`, which also ends running restores. */
 export async function dismiss(invocation: Invocation, context: VerbContext): Promise<number> {
   const client = clientFor(invocation);
   const app = invocation.text('app');
   const last = app === undefined && invocation.flag('dismiss') ? await client.call('backups.last-restore', {}) : null;
-  const all = await client
-    .call('backups.restores', {})
-    .catch((error: unknown) => (isUnsupportedByPeer(error) ? [] : Promise.reject(error)));
+  const all = await client.call('backups.restores', {});
   const ended = all
     .filter(({ request }) => app === undefined || subjectOf(request) === app)
     .filter(({ failure }) => failure !== null || invocation.flag('cancel'));

@@ -22,7 +22,6 @@ import { printable } from '#core/terminal/table.ts';
 import { keyOfBackups, privateKeyOf, ROTATION_EFFECT } from '../format/recovery-key.ts';
 import { PLAIN_RESTIC } from '../restic/instructions.ts';
 import { errors } from '../storage/errors.ts';
-import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 
 const ADVICE = 'Print it or copy it to a safe place, and keep it on no node. Nothing else opens the backup.';
 
@@ -50,16 +49,16 @@ export async function handOverKey(
 ): Promise<void> {
   const own = await recoveryFileOfMesh(client, context);
   const file = { ...own, targets: { ...own.targets, ...targets } };
-  const state = await client.call('backups.recovery-key', {}).catch(ifUnsupported(undefined));
+  const state = await client.call('backups.recovery-key', {});
   // A restored mesh waits for the owner's key, which a repeated restore brings.
-  const isRestored = (state?.lineage?.length ?? 1) > 1;
-  if (state?.key === null && state.canSetAtOnce && !isRestored) {
+  const isRestored = (state.lineage?.length ?? 1) > 1;
+  if (state.key === null && state.canSetAtOnce && !isRestored) {
     const path = await replaceKey(client, context, file);
     context.output.note(printable(`Your recovery key is in ${path}. ${ADVICE}`));
   } else if (Object.entries(targets).some(([address, credentials]) => own.targets[address] !== credentials)) {
     // Without the approved secrets key, no file is written, because it would be mistaken for a complete recovery key.
     const text =
-      approvedKeyIn(own, state?.key) === undefined
+      approvedKeyIn(own, state.key) === undefined
         ? "This computer does not have the recovery key. Keep the target's credentials with it; a restore needs both."
         : `The credentials were added to your recovery key in ${saveRecoveryFile(file, context.env, PLAIN_RESTIC)}. Replace your copy of it.`;
     context.output.note(printable(text));

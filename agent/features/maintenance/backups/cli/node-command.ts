@@ -3,9 +3,7 @@ import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { Outcome } from '#agent/platform/changes/change.ts';
 import { outcomeOf, replace, replaceNode, type Replacing } from '../public/replacement-change.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { confirm } from '#agent/features/cluster/approvals/public/prompt.ts';
 import { nameOfCaller } from '#agent/features/cluster/approvals/public/signing.ts';
-import { submitChange } from '#agent/features/cluster/config/public/submit-change.ts';
 import { recoveryLines } from '#agent/features/storage/objects/public/recovery-file.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -25,18 +23,7 @@ export async function restoreNode(
 ): Promise<number> {
   const by = await nameOfCaller(clientFor(invocation), context);
   const input = { node: invocation.argument(0) ?? '', by, reason: invocation.text('reason') };
-  // Up to release 0.3, a script needed no --yes after `node forget`.
-  const isUnconfirmedScript = ({ former }: ReplacementPlan): boolean =>
-    former === undefined && !invocation.flag('yes') && !process.stdin.isTTY;
   const run = async (plan: ReplacementPlan, replacing: Replacing): Promise<Outcome<object>> => {
-    if (isUnconfirmedScript(plan)) {
-      const result = await submitChange(invocation, context, { restore: plan.input.board.aid });
-      return {
-        message: '',
-        skipped: ['Restored only the name, labels and settings. For the rest, add --yes.'],
-        result,
-      };
-    }
     const withKey = { ...replacing, input: { ...input, key: await keyFor(plan, invocation, context) } };
     const first = await replace(plan, withKey);
     const hasMore = await restoreFromHere(features, plan, first.unread ?? [], invocation, context);
@@ -44,9 +31,7 @@ export async function restoreNode(
     return outcomeOf(plan, { ...first, failures });
   };
   return runChange({ ...replaceNode, run }, input, invocation, context, {
-    asks: async ({ resolved }) => {
-      if (!isUnconfirmedScript(resolved) && !invocation.flag('yes')) await confirm(context.signal);
-    },
+    asks: 'always',
     document: 'config-change',
   });
 }
@@ -76,7 +61,7 @@ async function restoreFromHere(
   let hasRestored = false;
   for (const part of unread.filter((each) => restoresPart(input, each))) {
     try {
-      const code = await restoreBackup(features, 'backup restore', invocation.with([], { ...part, yes: true }), quiet);
+      const code = await restoreBackup(features, invocation.with([], { ...part, yes: true }), quiet);
       hasRestored ||= (code ?? EXIT.ok) === EXIT.ok;
     } catch (error) {
       if (!isFault(error) || context.signal.aborted) throw error;

@@ -1,7 +1,6 @@
 /** `backup restore`: has a node plan the restore, asks once, and follows it. Only what no node can read is restored from here. */
 import { existsSync } from 'node:fs';
 import { join, posix, resolve } from 'node:path';
-import { isatty } from 'node:tty';
 import { clientFor } from '#agent/cli/connection.ts';
 import { sessionSource } from '#agent/cli/session.ts';
 import { approved, signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
@@ -11,10 +10,8 @@ import { signerOf } from '#agent/features/cluster/operations/public/command.ts';
 import { type RecoveryFile, recoveryLines } from '#agent/features/storage/objects/public/recovery-file.ts';
 import { patient, rethrowLocal } from '#agent/features/storage/objects/public/transfer.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
-import { listOf } from '#agent/platform/contract/answers.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault, isFaultAmong } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -22,7 +19,7 @@ import { printable } from '#core/terminal/table.ts';
 import { collect, type Collected, type Follower, runRestore, summaryOf } from '../public/follow-restore.ts';
 import { accessOf, keysOf, withBackup } from './target-options.ts';
 import { keepInherited } from './key-command.ts';
-import { apply, type FileSelection, pin, prepare, titlesOf, verify } from '../restore/restoration.ts';
+import { apply, type FileSelection, pin, prepare, verify } from '../restore/restoration.ts';
 import {
   describeRestore,
   type RestoreOperation,
@@ -37,15 +34,8 @@ import { errors } from '../storage/errors.ts';
 import { credentialsOf } from '../target/target.ts';
 import { serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
-/**
- * The command that the user typed. `store restore` replaces no intact app, needs no confirmation for `--volume`, and in
- * a script skips what needs --yes.
- */
-type Spelling = 'backup restore' | 'store restore';
-
 interface Command {
   readonly request: RestoreRequest;
-  readonly spelling: Spelling;
   readonly isDryRun: boolean;
   readonly invocation: Invocation;
   readonly context: VerbContext;
@@ -58,7 +48,6 @@ function filesOf(invocation: Invocation): FileSelection | undefined {
 
 export async function restoreBackup(
   features: () => Promise<readonly Feature[]>,
-  spelling: Spelling,
   invocation: Invocation,
   context: VerbContext,
 ): Promise<number | undefined> {
@@ -68,9 +57,9 @@ export async function restoreBackup(
   if (isDryRun && !isLocated) await clientFor(invocation).checkRole('objects.restore', context.signal);
   const app = invocation.text('app') ?? invocation.text('volume')?.split('/')[0];
   if (app !== undefined && invocation.argument(0) !== undefined)
-    throw new Fault(ERROR_CODE.invalidCommandLine, '--app and --volume take no name of an object');
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--files excludes the name of an app, and --volume');
   if (invocation.text('as') !== undefined && invocation.text('app') === undefined)
-    throw new Fault(ERROR_CODE.invalidCommandLine, '--as needs --app NAME');
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--as needs the name of an app');
   const from =
     invocation.text('from') ??
     (await clientFor(invocation).call('backups.locate', { app: app && serviceOfSet(app) }, patient(context))).from;
@@ -80,12 +69,11 @@ export async function restoreBackup(
   const request = validate(restoreRequest, {
     ...Object.fromEntries(options),
     from,
-    replace: spelling === 'backup restore',
+    replace: true,
   });
-  const command = { request, spelling, isDryRun, invocation, context };
-  const isConfirmed = spelling === 'backup restore' || app !== undefined || invocation.flag('yes') || isatty(0);
-  const inMesh = isConfirmed && filesOf(invocation) === undefined ? await restoreInMesh(command) : undefined;
-  const code = inMesh ?? (await restoreHere(command, await features(), isConfirmed).catch(rethrowLocal));
+  const command = { request, isDryRun, invocation, context };
+  const inMesh = filesOf(invocation) === undefined ? await restoreInMesh(command) : undefined;
+  const code = inMesh ?? (await restoreHere(command, await features()).catch(rethrowLocal));
   if (invocation.text('keyFile') !== undefined && app === undefined && !isDryRun)
     await keepInherited(clientFor(invocation), await keysOf(invocation, context), context);
   return code;
@@ -93,13 +81,12 @@ export async function restoreBackup(
 
 async function confirmPlan(
   summary: RestoreSummary,
-  isConfirmed: boolean,
-  { request, spelling, isDryRun, invocation, context }: Command,
+  mayAsk: boolean,
+  { request, isDryRun, invocation, context }: Command,
 ): Promise<void> {
-  const asks = isConfirmed && !isDryRun && (spelling === 'backup restore' || request.volume === undefined);
+  const asks = mayAsk && !isDryRun;
   showPlan(summary, asks, context);
-  const replacesFiles =
-    spelling === 'backup restore' && subjectOf(request) === undefined && filesOf(invocation) === undefined;
+  const replacesFiles = subjectOf(request) === undefined && filesOf(invocation) === undefined;
   if (asks && replacesFiles) context.output.note('Stored files return to the backup. Their present versions are kept.');
   if (asks && (summary.steps.length > 0 || replacesFiles) && !invocation.flag('yes')) await confirm(context.signal);
 }
@@ -216,8 +203,7 @@ export async function resume(invocation: Invocation, context: VerbContext): Prom
       next: 'If one has ended and left something out, `robonet status` names that. Then repeat its whole command.',
     });
   const { request } = operation;
-  const run = (): Promise<number> =>
-    resumeOne(operation, { request, spelling: 'backup restore', isDryRun: false, invocation, context });
+  const run = (): Promise<number> => resumeOne(operation, { request, isDryRun: false, invocation, context });
   const steps = [`resume ${describeRestore(request)}`];
   return runLocalChange({ method: 'objects.restore', plan: { steps }, run }, invocation, context);
 }
@@ -236,7 +222,7 @@ async function resumeOne({ node, id, failure }: RestoreOperation, command: Comma
   );
 }
 
-function restoreHere(command: Command, features: readonly Feature[], isConfirmed: boolean): Promise<number> {
+function restoreHere(command: Command, features: readonly Feature[]): Promise<number> {
   const { request, isDryRun, invocation, context } = command;
   const client = clientFor(invocation);
   const approve = (id: string | null): Promise<undefined> =>
@@ -253,15 +239,8 @@ function restoreHere(command: Command, features: readonly Feature[], isConfirmed
       approve,
     });
     const { summary } = await pin(job);
-    await confirmPlan(summary, isConfirmed, command);
+    await confirmPlan(summary, true, command);
     if (isDryRun) return showResult(await verify(job), summary, true, context);
-    const report = await apply(job, isConfirmed);
-    const unconfirmed = isConfirmed ? [] : titlesOf(job.plan);
-    if (unconfirmed.length === 0) return showResult(report, summary, false, context);
-    showResult({ ...report, unconfirmed }, summary, false, context);
-    context.output.complain(
-      printable(`NOT restored, because nobody confirmed it: ${listOf(unconfirmed)}. Run it again with --yes.`),
-    );
-    return EXIT.partlyFailed;
+    return showResult(await apply(job), summary, false, context);
   });
 }

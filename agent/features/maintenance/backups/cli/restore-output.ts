@@ -27,7 +27,7 @@ export function showPlan(summary: RestoreSummary, withSteps: boolean, { output }
 }
 
 export function showResult(
-  { would, damaged, volumes, state, ...report }: RestoreReport & { unconfirmed?: string[] },
+  { would, damaged, volumes, state, ...report }: RestoreReport,
   { at, newer }: RestoreSummary,
   isDryRun: boolean,
   context: VerbContext,

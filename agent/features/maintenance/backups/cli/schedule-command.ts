@@ -72,16 +72,14 @@ export async function runBackup(invocation: Invocation, context: VerbContext): P
 }
 
 function isForHere(invocation: Invocation): boolean {
-  return (
-    hasSettings(invocation) || (['scheduled', 'verify', 'allowShrink'] as const).some((flag) => invocation.flag(flag))
-  );
+  return hasSettings(invocation) || invocation.flag('verify') || invocation.flag('allowShrink');
 }
 
 /**
  * Backs up once, or sets, ends or runs a schedule. A remote target that has a schedule is run by a node, unless an
  * option requests other settings.
  */
-export async function backupOrSchedule(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+async function backupOrSchedule(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const address = addressOf(invocation.argument(0) ?? '');
   const hasInterval = invocation.number('every') !== undefined;
   if (invocation.number('drillEvery') !== undefined && !hasInterval)

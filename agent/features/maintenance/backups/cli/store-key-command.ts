@@ -5,7 +5,6 @@ import { readKey, readText, parseKey } from '#agent/features/storage/objects/pub
 import { patient } from '#agent/features/storage/objects/public/transfer.ts';
 import { grouped, recoveryLines } from '#agent/features/storage/objects/public/recovery-file.ts';
 import { approvedKeyIn, recoveryFileOfMesh } from './key-command.ts';
-import { ifUnsupported, isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /**
  * The prefix of a data key's line in the key file. Earlier releases read such a line as a comment, and so does a
@@ -17,18 +16,12 @@ export async function key(invocation: Invocation, context: VerbContext): Promise
   const client = clientFor(invocation);
   const file = invocation.text('import');
   const secret = file === undefined ? await client.call('objects.key', {}, patient(context)) : readKey(file);
-  // An older agent has no data keys, and supports neither the method nor the field.
-  const none = (error: unknown): string[] | Promise<never> =>
-    isUnsupportedByPeer(error) ? [] : Promise.reject(error as Error);
   const dataKeys =
-    file === undefined ? await client.call('objects.data-keys', {}, patient(context)).catch(none) : readDataKeys(file);
+    file === undefined ? await client.call('objects.data-keys', {}, patient(context)) : readDataKeys(file);
   if (file !== undefined)
     await client.call('objects.import-key', { secret, ...(dataKeys.length > 0 && { dataKeys }) }, patient(context));
   const own = await recoveryFileOfMesh(client, context);
-  const mesh =
-    own.secretsKeys.length === 0
-      ? undefined
-      : await client.call('backups.recovery-key', {}).catch(ifUnsupported(undefined));
+  const mesh = own.secretsKeys.length === 0 ? undefined : await client.call('backups.recovery-key', {});
   // Earlier releases saved a secrets key in the file before it was approved.
   const recovery = mesh?.key === null ? { ...own, secretsKeys: [] } : own;
   const backupKey = recovery.storeKey === secret ? undefined : grouped(recovery.storeKey);

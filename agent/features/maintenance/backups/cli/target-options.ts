@@ -17,7 +17,7 @@ export function accessOf(invocation: Invocation, { env, signal }: VerbContext): 
     client: clientFor(invocation),
     env,
     signal,
-    isWorker: invocation.flag('scheduled'),
+    isWorker: false,
     credentialsFile: invocation.text('credentials'),
     bytesPerSecond: invocation.number('bandwidth'),
   };

@@ -61,7 +61,7 @@ export async function drillApps(
   const volumes = new VolumeRestore(client, context, folder, damage);
   await volumes.choose(saved.manifest.volumes, undefined);
 
-  const current = (await stateOfMesh(client, [], context))?.items ?? [];
+  const current = (await stateOfMesh(client, [], context)).items;
   const { key: recoveryKey } = await client.call('backups.recovery-key', {});
   const sources = { client, saved, current, recoveryKey, secretsKeys };
 

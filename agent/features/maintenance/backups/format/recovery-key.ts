@@ -7,7 +7,6 @@ import type { AgentClient } from '#agent/api/client.ts';
 import type { RecoveryFile } from '#agent/features/storage/objects/public/recovery-file.ts';
 import { patient } from '#agent/features/storage/objects/public/transfer.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** What precedes the 32 bytes of an X25519 key in PKCS #8 (RFC 8410). */
 const PKCS8_PREFIX = '302e020100300506032b656e04220420';
@@ -20,11 +19,7 @@ export function privateKeyOf(digits: string): KeyObject {
 }
 
 export function keyOfBackups(client: AgentClient, context: WorkContext): Promise<string> {
-  return client
-    .call('backups.key', {}, patient(context))
-    .catch((error: unknown) =>
-      isUnsupportedByPeer(error) ? client.call('objects.key', {}, patient(context)) : Promise.reject(error),
-    );
+  return client.call('backups.key', {}, patient(context));
 }
 
 /**

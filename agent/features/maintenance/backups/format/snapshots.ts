@@ -16,7 +16,6 @@ import type { Session } from '../restic/session.ts';
 import type { Tunnel } from '../restic/tunnel.ts';
 import { RepositoryWriter } from '../restic/writer.ts';
 import { errors } from '../storage/errors.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /**
  * The interval at which a host path is read in full. On FAT or a network share, a change that keeps a file's size and
@@ -77,13 +76,8 @@ export class Snapshots {
       const entry = await this.#copy(files, earlier);
       this.#made.push(entry);
       return entry;
-    } catch (cause) {
+    } catch (error) {
       this.hasUnfinishedUpload ||= this.writer.copiedBytes > copiedBefore;
-      const error = isUnsupportedByPeer(cause)
-        ? new Fault(errors.resticUnavailable, 'a node runs an earlier version', {
-            next: 'Run `robonet update --everywhere`.',
-          })
-        : cause;
       // An archive beside the snapshots would need the space a second time.
       if (!isFault(error, ERROR_CODE.resticUnavailable) || earlier !== undefined) throw error;
       const text = `${error.message}, so ${files.path} is read whole, without exclusions, and cannot be browsed`;

@@ -8,23 +8,20 @@ import { patient } from '#agent/features/storage/objects/public/transfer.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import type { Generation } from '../model/generations.ts';
-import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 
 type Retention = Generation['retention'];
 
-/** Returns how long the file store keeps old versions. Undefined if the agent is too old to report it. */
-export function retentionOf(client: AgentClient, context: WorkContext): Promise<Retention> {
-  return client
-    .call('objects.retention', {}, patient(context))
-    .then(({ keepMs, folders }) => ({ keepMs, folders }), ifUnsupported(undefined));
+/** Returns how long the file store keeps old versions. */
+export function retentionOf(client: AgentClient, context: WorkContext): Promise<NonNullable<Retention>> {
+  return client.call('objects.retention', {}, patient(context)).then(({ keepMs, folders }) => ({ keepMs, folders }));
 }
 
 /**
  * Returns a line, with the command that restores it, for each retention setting that differs from the backup. `only` is
  * the file or folder that is restored, or empty for all.
  */
-export function retentionChanges(saved: Retention, current: Retention, only: string): string[] {
-  if (saved === undefined || current === undefined) return [];
+export function retentionChanges(saved: Retention, current: NonNullable<Retention>, only: string): string[] {
+  if (saved === undefined) return [];
   const line = (where: string, was: number, is: number, command: string): string[] =>
     was === is
       ? []

@@ -9,13 +9,6 @@ import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import { VERSIONS_PER_CALL } from '../model/schemas.ts';
 import type { Bucket } from '../model/generations.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
-
-/** Returns an empty list if the agent is too old to have the method, and rethrows any other error. */
-function ignoreUnsupported(error: unknown): [] {
-  if (!isUnsupportedByPeer(error)) throw error;
-  return [];
-}
 
 /** Returns the S3 attributes of the objects that have any, by version. */
 export async function attributesOf(
@@ -25,16 +18,18 @@ export async function attributesOf(
 ): Promise<Map<string, KeptAttributes>> {
   const found = new Map<string, KeptAttributes>();
   for (const batch of batchesOf(objects, VERSIONS_PER_CALL)) {
-    const items = await client
-      .call('objects.attributes', { versions: batch.map(({ version }) => version) }, patient(context))
-      .catch(ignoreUnsupported);
+    const items = await client.call(
+      'objects.attributes',
+      { versions: batch.map(({ version }) => version) },
+      patient(context),
+    );
     for (const { version, attributes } of items) found.set(version, attributes);
   }
   return found;
 }
 
 export function bucketsOf(client: AgentClient, context: WorkContext): Promise<Bucket[]> {
-  return client.call('backups.buckets', {}, patient(context)).catch(ignoreUnsupported);
+  return client.call('backups.buckets', {}, patient(context));
 }
 
 /** Creates the backed-up buckets that the file store lacks. */

@@ -74,20 +74,12 @@ export async function summaryOf(api: ApiCaller, job: { node: string; id: string 
   throw new Fault(errors.restoreUnfinished, 'the node did not send the plan');
 }
 
-/**
- * Starts the restore as a signed operation. Returns false if it was confirmed before, there is no signer, or an agent
- * is too old for operations.
- */
+/** Starts the restore as a signed operation. Returns false if it was confirmed before, or there is no signer. */
 async function startSigned(api: ApiCaller, { order, operators }: RestoreSummary, follower: Follower): Promise<boolean> {
   const signer = order && (await follower.signer());
   if (order === undefined || signer === undefined) return false;
-  try {
-    await startOperation(api, restoreKind, { ...order, operators }, {}, signer);
-    return true;
-  } catch (error) {
-    if (isFault(error, ERROR_CODE.invalidRequest)) return false;
-    throw error;
-  }
+  await startOperation(api, restoreKind, { ...order, operators }, {}, signer);
+  return true;
 }
 
 /**

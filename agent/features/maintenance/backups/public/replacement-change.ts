@@ -1,12 +1,9 @@
 /** The change that gives a machine with a new system the name, vote, apps and data of its former identity. */
 import * as z from 'zod';
 import { UNCHANGED } from '#agent/features/cluster/config/public/await-change.ts';
-import { errors as configErrors } from '#agent/features/cluster/config/public/errors.ts';
 import { defineChange, type Outcome, type RunContext } from '#agent/platform/changes/change.ts';
 import { describeOnlyCopies } from '#agent/platform/workloads/holdings.ts';
-import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
-import { printable } from '#core/terminal/table.ts';
+import { isFault } from '#core/errors/fault.ts';
 import { planReplacement, type ReplacementPlan } from './replacement-plan.ts';
 import { PARTLY_RESTORED, replacement, replacementNews, type ReplacementNews } from './replacement.ts';
 import { secretTitle } from '#mesh/approvals/secret-titles.ts';
@@ -71,9 +68,6 @@ export function outcomeOf(
   { delivery = UNCHANGED, failures = [] }: ReplacementNews,
 ): Outcome<object> {
   const skipped = failures.map(({ text }) => text);
-  // Scripts for release 0.3 expect this error and its exit code.
-  if (failures.some(({ code }) => code === ERROR_CODE.configRolloutReverted))
-    throw new Fault(configErrors.configRolloutReverted, printable(skipped.join(' ')));
   return {
     message: skipped.length > 0 ? '' : `${board.name} has its place back, and starts its apps.`,
     hints: skipped.length > 0 ? [] : ['`robonet status` shows when its apps have started.'],

@@ -37,8 +37,7 @@ export async function runNow(
   const { operation: current } = await api.call('backups.run', { node, path, dryRun: true });
   // The node queues the new run, because the client may be gone when the current run ends.
   let { operation } = await api.call('backups.run', { node, path, drill });
-  if (operation === undefined)
-    return 'it has begun on a node with an older agent, and cannot be followed. The list of backups will show its result.';
+  if (operation === undefined) return 'it has begun, but cannot be followed. The list of backups will show its result.';
   if (operation.id === current?.id) {
     progress('waiting for the run that is under way');
     operation = await runAfter(api, await follow(operation), signal);

@@ -109,8 +109,7 @@ test('a part that the backup does not give is reported', async () => {
   await expect(restoreSecret(lacking.context, SECRET)).rejects.toThrow('the backup lacks them');
 });
 
-test('a replacement whose settings were rolled back fails with the error of the rollout', () => {
-  const outcomeAfter = (code) => outcomeOf({ input: { board } }, { failures: [{ code, text: 'It has failed.' }] });
-  expect(outcomeAfter('RN-BACKUP-019')).toMatchObject({ skipped: ['It has failed.'] });
-  expect(() => outcomeAfter('RN-CONFIG-003')).toThrow(expect.objectContaining({ code: 'RN-CONFIG-003' }));
+test.each(['RN-BACKUP-019', 'RN-CONFIG-003'])('a replacement reports the failure %s as a skipped part', (code) => {
+  const outcome = outcomeOf({ input: { board } }, { failures: [{ code, text: 'It has failed.' }] });
+  expect(outcome).toMatchObject({ message: '', skipped: ['It has failed.'] });
 });

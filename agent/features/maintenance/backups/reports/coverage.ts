@@ -43,7 +43,7 @@ export function restoreAdviceFor(
   if (newest === undefined) return undefined;
   if (offline.includes(newest.host))
     return { next: `bring ${newest.host} online, after which its backup can be restored` };
-  const words = `backup restore --from ${quoteWord(newest.path)} ${state === 'lost' && !isNodeSet(name) ? '--app' : '--volume'} ${name}`;
+  const words = `backup restore --from ${quoteWord(newest.path)} ${state === 'lost' && !isNodeSet(name) ? '' : '--volume '}${name}`;
   const restore = remedy('discards', words, ['backups.restore-app', { name }], { role: 'admin-key' });
   return advise`restore its backup (${lastGoodText(newest, now)}) with ${restore}`;
 }

@@ -19,7 +19,7 @@ import {
   findSuccessor,
   hasVolumesAsOf,
 } from './restore-choice.ts';
-import { planInheritance, RECOVERY_ITEM } from './restore-keys.ts';
+import { planInheritance } from './restore-keys.ts';
 import {
   type Attempt,
   emptyReport,
@@ -303,23 +303,14 @@ async function markDevices(
   return { marked, plan: { ...plan, steps: plan.steps.filter((step) => !isMark(step)) } };
 }
 
-/**
- * Applies the restore, and returns its report. Without `isConfirmed`, only stored files and volumes are restored, as in
- * version 0.2.
- */
-export async function apply(
-  job: Restoration,
-  isConfirmed: boolean,
-  onApplied?: (item: string) => void,
-): Promise<RestoreReport> {
+/** Applies the restore, and returns its report. */
+export async function apply(job: Restoration, onApplied?: (item: string) => void): Promise<RestoreReport> {
   const { client, backup, request, volumes, failed, context } = job;
   const record = async (isFinished: boolean, missing: string[]): Promise<void> => {
-    // An unconfirmed restore of this mesh's own backup is a script that restores files. Whatever else the backup has
-    // was removed on purpose.
-    if (!isWhole(job) || (!isConfirmed && !backup.isForeign)) return;
+    if (!isWhole(job)) return;
     const result = {
       from: backup.folder.path,
-      isSuccessor: isConfirmed && backup.isForeign && !request.trial,
+      isSuccessor: backup.isForeign && !request.trial,
       isFinished,
       missing,
     };
@@ -327,7 +318,7 @@ export async function apply(
   };
 
   await record(false, []);
-  const { marked, plan } = isConfirmed ? await markDevices(job, onApplied) : { marked: [], plan: job.plan };
+  const { marked, plan } = await markDevices(job, onApplied);
   // A second pass would undo what was stored since, while the volumes of a large mesh were being copied.
   const hasFiles = job.attempt?.applied.includes(STORED_FILES) === true;
   if (hasFiles) context.output.note('the stored files were restored before the interruption');
@@ -336,20 +327,14 @@ export async function apply(
   const beforeLast = async (): Promise<void> => {
     if ((request.app ?? request.volume) === undefined) await volumes.restoreAbsent();
   };
-  const state = await applySteps(isConfirmed ? plan.steps : [], failed, { beforeLast, onApplied }, context);
-  report.failed.push(...failed, ...(isConfirmed ? plan.failed : []));
+  const state = await applySteps(plan.steps, failed, { beforeLast, onApplied }, context);
+  report.failed.push(...failed, ...plan.failed);
   const named = new Set(report.failed.map(({ name }) => name));
   report.failed.push(...(job.attempt?.summary.failed ?? []).filter(({ name }) => !named.has(name)));
-  await record(true, [...(isConfirmed ? [] : titlesOf(plan)), ...report.failed.map(({ name }) => name)]);
+  await record(
+    true,
+    report.failed.map(({ name }) => name),
+  );
   await recordDamage(client, request.from, report.failed, context);
   return { ...report, volumes: volumes.restored, damaged: volumes.damaged, state: [...marked, ...state] };
-}
-
-/** Returns the titles of the plan's items and failures. An app's secrets and images are not listed separately. */
-export function titlesOf({ steps, failed }: RestorePlan): string[] {
-  const needed = new Set(steps.flatMap(({ item }) => item.needs));
-  const named = steps
-    .filter(({ item }) => item !== RECOVERY_ITEM)
-    .filter(({ item }) => item.needs.length > 0 || !needed.has(keyOf(item)));
-  return [...named.map(({ item }) => titleOf(item)), ...failed.map(({ name }) => name)];
 }

@@ -5,7 +5,6 @@ import type { OpenBackup } from '../target/open-backup.ts';
 import { chooseState } from './restore-choice.ts';
 import type { Approve, Planned } from './restore-plan.ts';
 import { savedItem } from '../state/manifest.ts';
-import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 
 export const RECOVERY_ITEM = savedItem.parse({ kind: 'recovery', name: 'key', value: null });
 
@@ -19,11 +18,11 @@ export async function planInheritance(
   recoveryKey: string | null,
   approve: Approve,
 ): Promise<Planned | string | undefined> {
-  const own = await client.call('backups.recovery-key', {}).catch(ifUnsupported(undefined));
+  const own = await client.call('backups.recovery-key', {});
   const writers = (await chooseState(folder, undefined, undefined, []))?.manifest.lineage ?? [''];
   const keepsOwn =
     'This mesh keeps its own recovery key. The key of this backup will NOT open later backups; see `robonet backup key`.';
-  if (own?.lineage === undefined) return keepsOwn;
+  if (own.lineage === undefined) return keepsOwn;
   const hasKey = (await client.call('backups.key', {})) === keys.storeKey;
   if (!hasKey && (own.key !== null || (await client.call('backups.list', {})).length > 0)) return keepsOwn;
 

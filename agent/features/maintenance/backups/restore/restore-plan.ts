@@ -88,10 +88,6 @@ export async function planRestore(sources: Sources, context: WorkContext): Promi
   const { manifest } = saved;
   const kinds = await kindsOf(sources.features);
   const listing = await stateOfMesh(client, manifest.parts, context);
-  if (listing === undefined)
-    throw new Fault(ERROR_CODE.invalidRequest, 'this agent is too old to restore apps', {
-      next: 'Run `robonet update`.',
-    });
   const existing = new Map(listing.items.map((item) => [keyOf(item), item]));
   const needed = new Set(manifest.items.flatMap(({ needs }) => needs));
   const wanted = manifest.items

@@ -9,10 +9,9 @@ import type { RestoreReport } from '../public/restore.ts';
 import { isDamageText } from '../storage/errors.ts';
 import { placeOf } from '../target/target.ts';
 import { SERVICE } from '../state/manifest.ts';
-import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 
 export function isSuccessor(client: AgentClient): Promise<boolean> {
-  return client.call('backups.last-restore', {}).then((last) => last?.isSuccessor === true, ifUnsupported(false));
+  return client.call('backups.last-restore', {}).then((last) => last?.isSuccessor === true);
 }
 
 /**

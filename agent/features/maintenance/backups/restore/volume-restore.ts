@@ -20,7 +20,6 @@ import { contentOf, verifyContent } from '../format/chunk-series.ts';
 import { VolumeReader } from '../format/volume-reader.ts';
 import { isTargetFault } from '../storage/errors.ts';
 import { isNodeSet, namesSet, nodeSetName, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
-import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 
 type Failures = TransferReport['failed'];
 type Archive = readonly [volume: string, entries: readonly Entry[]];
@@ -264,9 +263,7 @@ export class VolumeRestore {
   /** Replaces the contents of one volume, or of all volumes of a service, with the backup's copy. */
   async replace(wanted: string): Promise<void> {
     if (!wanted.includes('/')) return this.#replaceService(wanted);
-    await this.#attempt(`volume ${wanted}`, () =>
-      this.#importSingly(serviceOf(wanted), [[wanted, this.#archiveOf(wanted)]], this.#options.on),
-    );
+    await this.#attempt(`volume ${wanted}`, () => this.#importVolume([wanted, this.#archiveOf(wanted)]));
   }
 
   async #replaceService(service: string): Promise<void> {
@@ -322,29 +319,19 @@ export class VolumeRestore {
     this.#failed.push({ name: `volume ${volume}`, error });
   }
 
-  /**
-   * Checks the import in a dry run, and returns whether the present volumes are lost. Undefined if an agent is too old
-   * to import several volumes at once.
-   */
-  #check(
-    service: string,
-    archives: readonly Archive[],
-    on: string | undefined,
-  ): Promise<{ isLost: boolean } | undefined> {
-    return this.#client
-      .call(
-        'volumes.import-all',
-        { service, volumes: describeArchives(archives), on, keepsOthers: this.#keepsOthers, dryRun: true },
-        patient(this.#context),
-      )
-      .catch(ifUnsupported(undefined));
+  /** Checks the import in a dry run, and returns whether the present volumes are lost. */
+  #check(service: string, archives: readonly Archive[], on: string | undefined): Promise<{ isLost: boolean }> {
+    return this.#client.call(
+      'volumes.import-all',
+      { service, volumes: describeArchives(archives), on, keepsOthers: this.#keepsOthers, dryRun: true },
+      patient(this.#context),
+    );
   }
 
   async #import(service: string, archives: readonly Archive[], on: string | undefined): Promise<void> {
     const context = this.#context;
     for (const [volume] of archives) this.#attempted.add(volume);
     const checked = await this.#check(service, archives, on);
-    if (checked === undefined) return this.#importSingly(service, archives, on);
     await this.#verify(archives, this.#hasVolumes(service) && !checked.isLost);
     if (this.#options.isDryRun === true) return;
     const parts = joinParts(archives.map(([volume, entries]) => this.#reader.content(volume, entries)));
@@ -356,25 +343,18 @@ export class VolumeRestore {
     for (const [index, archive] of archives.entries()) this.#report(archive, node, undo[index] ?? null);
   }
 
-  /** Imports the volumes one by one. Used to restore a single volume of a service, and for agents of version 0.3. */
-  async #importSingly(service: string, archives: readonly Archive[], on: string | undefined): Promise<void> {
+  /** Imports one volume of a service, and leaves its other volumes as they are. */
+  async #importVolume(archive: Archive): Promise<void> {
+    const [volume, entries] = archive;
     const context = this.#context;
-    const client = this.#client;
-    const { volumes } = await volumesOfMesh(client, context);
-    if (archives.length > 1 && volumes.some((volume) => volume.service === service && volume.isInUse))
-      throw new Fault(ERROR_CODE.invalidCommandLine, `${service} would start between the restores of its volumes`, {
-        next: `Upgrade with \`robonet update\`, or run \`robonet service update ${service} --replicas 0\` first.`,
-      });
-    for (const [volume] of archives)
-      await client.call('volumes.import', { volume, on, dryRun: true }, patient(context));
-    await this.#verify(archives, this.#hasVolumes(service));
+    const { on } = this.#options;
+    await this.#client.call('volumes.import', { volume, on, dryRun: true }, patient(context));
+    await this.#verify([archive], this.#hasVolumes(serviceOf(volume)));
     if (this.#options.isDryRun === true) return;
-    for (const [volume, entries] of archives) {
-      const body = withProgress(this.#reader.content(volume, entries), context, { bytes: 0 });
-      const input = { volume, on, isLocal: isLocal(entries) };
-      const { node, undo } = await client.call('volumes.import', input, { ...patient(context), body });
-      this.#report([volume, entries], node, undo);
-    }
+    const body = withProgress(this.#reader.content(volume, entries), context, { bytes: 0 });
+    const input = { volume, on, isLocal: isLocal(entries) };
+    const { node, undo } = await this.#client.call('volumes.import', input, { ...patient(context), body });
+    this.#report(archive, node, undo);
   }
 
   /**

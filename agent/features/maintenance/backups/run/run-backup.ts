@@ -4,7 +4,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import type { ObjectInfo } from '#agent/features/storage/objects/public/object-info.ts';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
 import { writtenAt } from '#agent/features/storage/objects/public/history.ts';
-import { latestUnder, objectsUnder } from '#agent/features/storage/objects/public/names.ts';
+import { objectsUnder } from '#agent/features/storage/objects/public/names.ts';
 import {
   type Advance,
   counting,
@@ -261,14 +261,7 @@ export class BackupRun {
    */
   async #unknownToStore(entries: readonly Entry[]): Promise<Entry[]> {
     const unknown = await unknownVersions(this.#client, entries, this.#context);
-    if (unknown !== undefined) return entries.filter(({ version }) => unknown.has(version));
-    // An older agent can only show deletions.
-    const deleted = new Set(
-      (await latestUnder(this.#client, '', this.#context.signal)).flatMap(({ name, deleted: isDeleted }) =>
-        isDeleted ? [name] : [],
-      ),
-    );
-    return entries.filter(({ name }) => !deleted.has(name));
+    return entries.filter(({ version }) => unknown.has(version));
   }
 
   /** Reads back this run's share of the files to verify them, and returns the bytes read. */

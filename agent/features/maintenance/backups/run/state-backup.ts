@@ -33,7 +33,6 @@ import {
 } from '../state/manifest.ts';
 import { readManifest } from '../format/saved-state.ts';
 import type { VolumeResult } from './volume-backup.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import { isLinkFailure } from '#agent/platform/calls/resume.ts';
 
 export interface Listing {
@@ -71,24 +70,19 @@ export const omissionsOf = ({ items, omitted }: Pick<Listing, 'items' | 'omitted
   ...new Set([...items.flatMap((item) => item.omitted), ...omitted]),
 ];
 
-/** Lists the state of the mesh's features. Undefined if the agent is too old to list it. */
+/** Lists the state of the mesh's features. */
 export async function stateOfMesh(
   client: AgentClient,
   parts: readonly OptionalPart[],
   { signal }: WorkContext,
-): Promise<Listing | undefined> {
+): Promise<Listing> {
   const listing: Listing = { items: [], omitted: [], optionalBlobs: new Set(), unlisted: [] };
-  try {
-    for await (const line of client.stream('backups.state', { parts }, { signal })) {
-      if ('item' in line) {
-        listing.items.push(line.item);
-        for (const id of line.optionalBlobs ?? []) listing.optionalBlobs.add(blobName(line.item.kind, id));
-      } else if ('omitted' in line) listing.omitted.push(line.omitted);
-      else listing.unlisted.push(line);
-    }
-  } catch (error) {
-    if (isUnsupportedByPeer(error)) return undefined;
-    throw error;
+  for await (const line of client.stream('backups.state', { parts }, { signal })) {
+    if ('item' in line) {
+      listing.items.push(line.item);
+      for (const id of line.optionalBlobs ?? []) listing.optionalBlobs.add(blobName(line.item.kind, id));
+    } else if ('omitted' in line) listing.omitted.push(line.omitted);
+    else listing.unlisted.push(line);
   }
   return listing;
 }
@@ -194,15 +188,10 @@ export class StateBackup {
 
   /**
    * Copies the features' state as a new generation. Without `given`, includes the same optional parts as the last run.
-   * Undefined if the agent is too old to list its state.
    */
-  async run(
-    given: readonly OptionalPart[] | undefined,
-    volumes: VolumeResult | undefined,
-  ): Promise<StateResult | undefined> {
+  async run(given: readonly OptionalPart[] | undefined, volumes: VolumeResult | undefined): Promise<StateResult> {
     const parts = [...(given ?? this.#earlier?.parts ?? [])];
     const listing = await stateOfMesh(this.#client, parts, this.#context);
-    if (listing === undefined) return undefined;
     const { key, lineage } = await this.#client.call('backups.recovery-key', {});
     const failed: FailedItem[] = listing.unlisted.map(({ kind, error }) => ({ name: `each ${kind}`, error }));
     const items = this.#carryOver((item) => listing.unlisted.some(({ kind }) => kind === item.kind));

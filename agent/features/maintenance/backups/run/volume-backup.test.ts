@@ -9,6 +9,7 @@ import { BackupFolder } from '../format/backup-folder.ts';
 import { chooseGeneration } from '../format/choose-generation.ts';
 import { VolumeBackup } from './volume-backup.ts';
 import { VolumeRestore } from '../restore/volume-restore.ts';
+import { errors } from '../storage/errors.ts';
 import { LocalStorage } from '../storage/local-storage.ts';
 
 let folder, contents, removed;
@@ -22,14 +23,14 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder.path, { recursive: true }));
 
-/** An agent of version 0.3, which sends archives. A volume whose content is null fails while it is read. */
+/** An agent without restic, which sends archives. A volume whose content is null fails while it is read. */
 const client = {
   call: async (method) =>
     method === 'volumes.checkpoint'
       ? JSON.stringify(contents)
       : { volumes: Object.keys(contents).map((name) => ({ service: 'db', name, kind: 'replicated' })), removed },
   async *stream(method, { volume }) {
-    if (method === 'backups.restic') throw new Fault('RN-AGENT-008', 'the running agent does not support this request');
+    if (method === 'backups.restic') throw new Fault(errors.resticUnavailable, 'no node has restic');
     yield Buffer.from(contents[volume.slice('db/'.length)]);
   },
 };
@@ -88,7 +89,7 @@ test('a restore fails for a volume whose holder has left, and leaves the other o
   const restore = new VolumeRestore({ call: async () => ({ volumes }) }, context, folder, failed);
   await restore.choose(undefined, undefined);
   await restore.restoreAbsent();
-  expect(failed).toEqual([{ name: 'volume db/data', error: expect.stringContaining('--app db') }]);
+  expect(failed).toEqual([{ name: 'volume db/data', error: expect.stringContaining('backup restore db') }]);
   expect(context.output.note.mock.calls).toEqual([[expect.stringContaining('db/files exists')]]);
 });
 
@@ -119,13 +120,11 @@ test.each([
   expect([await newest(), failed, inconsistent]).toEqual([held, [], expected]);
 });
 
-/** A restore through an agent of version 0.3, which has these volumes. */
-async function restoreOnOldAgent(volumes) {
+/** A restore through an agent that has these volumes. */
+async function restoreOver(volumes) {
   await run();
   const imported = [];
   const call = async (method, { volume }, { body }) => {
-    if (method === 'volumes.import-all')
-      throw new Fault('RN-AGENT-008', 'the running agent does not support this request');
     if (body !== undefined) imported.push(`${volume} ${await Array.fromAsync(body)}`);
     return { volumes, undo: null };
   };
@@ -135,17 +134,8 @@ async function restoreOnOldAgent(volumes) {
   return { imported, restore };
 }
 
-test('an older agent gets one volume at a time, and only while the service is stopped', async () => {
-  const volume = { service: 'db', name: 'data', isInUse: true };
-  const { restore, imported } = await restoreOnOldAgent([volume]);
-  await expect(restore.replace('db')).rejects.toThrow('would start between');
-  volume.isInUse = false;
-  await restore.replace('db');
-  expect(imported).toEqual(['db/data one', 'db/files two']);
-});
-
 test('a restore adds no volume to those of another time', async () => {
-  const { restore, imported } = await restoreOnOldAgent([{ service: 'db', name: 'data' }]);
+  const { restore, imported } = await restoreOver([{ service: 'db', name: 'data' }]);
   expect(() => restore.planService('db', ['data', 'files'], 'db')).toThrow('another time');
   await restore.restoreAbsent();
   expect(imported).toEqual([]);

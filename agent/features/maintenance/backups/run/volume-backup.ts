@@ -17,7 +17,6 @@ import { diskFault } from '../target/disk.ts';
 import { isTargetFault } from '../storage/errors.ts';
 import { type Entry, totalBytes } from '../model/generations.ts';
 import { isNodeSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
-import { ifUnsupported, isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** The ETag of a volume that has no snapshots. */
 export const LOCAL = 'local';
@@ -52,11 +51,8 @@ interface ServiceCopy {
 export const referenceOf = ({ service, name }: { readonly service: string; readonly name: string }): string =>
   `${service}/${name}`;
 
-export async function volumesOfMesh(client: AgentClient, context: WorkContext): Promise<MeshVolumes> {
-  return client.call('volumes.inventory', {}, patient(context)).catch((error: unknown) => {
-    if (isUnsupportedByPeer(error)) return { volumes: [], removed: [] }; // an agent from before volumes
-    throw error;
-  });
+export function volumesOfMesh(client: AgentClient, context: WorkContext): Promise<MeshVolumes> {
+  return client.call('volumes.inventory', {}, patient(context));
 }
 
 /** Returns the next step for a service whose volumes could not be copied. `isOrphaned`: their holder has left the mesh. */
@@ -218,14 +214,9 @@ export class VolumeBackup {
     return { archives, isConsistent: before === undefined || before === (await this.#fingerprint(service)) };
   }
 
-  /**
-   * Returns a value that changes when the service's local volumes change. Undefined if the holder's agent is too old to
-   * compute it.
-   */
-  #fingerprint(service: string): Promise<string | undefined> {
-    return this.#client
-      .call('volumes.fingerprint', { volume: service }, patient(this.#context))
-      .catch(ifUnsupported(undefined));
+  /** Returns a value that changes when the service's local volumes change. */
+  #fingerprint(service: string): Promise<string> {
+    return this.#client.call('volumes.fingerprint', { volume: service }, patient(this.#context));
   }
 
   #export(name: string, etag: string): AsyncIterable<Uint8Array> {

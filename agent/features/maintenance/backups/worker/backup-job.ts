@@ -28,7 +28,6 @@ import { countKinds, type Recording, reportRun, type RunReport, type WholeRun } 
 import { BackupRun, type RunOptions } from '../run/run-backup.ts';
 import { referenceOf, VolumeBackup, volumesOfMesh } from '../run/volume-backup.ts';
 import { SavedState } from '../format/saved-state.ts';
-import { ifUnsupported, isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 export interface BackupInput extends Omit<RunOptions, 'policy'> {
   /** The number of generations to keep. It applies only to a target without a schedule. Default: as in the last run. */
@@ -106,7 +105,6 @@ function record(place: Place, outcome: Outcome, { client }: BackupContext): Prom
   return client.call('backups.record', { ...place, outcome }).then(
     (response) => ({ isKept: true, unrecorded: response?.unrecorded }),
     (error: unknown) => {
-      if (isUnsupportedByPeer(error)) return { isKept: true };
       return { isKept: false, unrecorded: `\`robonet status\` will not show this run: ${messageOf(error)}` };
     },
   );
@@ -122,7 +120,7 @@ async function withTarget<Result>(
   // A run may read back what an interrupted one has uploaded, which must not take as long again.
   const target = await openTarget(input.target, await context.keys(), context, input.drill ? 'both' : 'uploads');
   try {
-    const known = await client.call('backups.find', place).catch(ifUnsupported(null));
+    const known = await client.call('backups.find', place);
     const job = { ...target, input, place, known };
     const mountPoint = await checkTarget(job, client);
     const { isDue, allowsShrink } = input;
@@ -222,8 +220,8 @@ async function checkTarget(
 }
 
 async function hasRotatedKey(client: AgentClient): Promise<boolean> {
-  const state = await client.call('backups.recovery-key', {}).catch(ifUnsupported(undefined));
-  return state?.rotatedKeyId !== undefined;
+  const state = await client.call('backups.recovery-key', {});
+  return state.rotatedKeyId !== undefined;
 }
 
 /**
@@ -261,8 +259,8 @@ async function preview({ folder, input, options }: Job, context: BackupContext):
   const would = [
     `copy ${toCopy} of ${counted(objects, 'object')} to ${folder.path}`,
     ...volumes.map((volume) => `copy the changes of volume ${referenceOf(volume)}`),
-    ...(state === undefined ? [] : [`copy ${countKinds(state.items)}`]),
-    ...[...(state === undefined ? [] : omissionsOf(state)), ALWAYS_OMITTED].map((text) => `leave out ${text}`),
+    `copy ${countKinds(state.items)}`,
+    ...[...omissionsOf(state), ALWAYS_OMITTED].map((text) => `leave out ${text}`),
     ...(input.excludes ?? earlier?.manifest.excludes ?? []).map((path) => `leave out ${path}`),
     ...(carried === 0 ? [] : [`keep ${counted(carried, 'object')} that the store has no record of`]),
     ...expired.map((number) => `delete generation ${number}`),

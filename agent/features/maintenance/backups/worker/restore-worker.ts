@@ -44,7 +44,7 @@ export async function restore(
       approve: approver(client, emit, signal),
     });
     if (attempt === undefined) emit({ kind: 'pinned', plan: await pin(job) });
-    else emitReport(await apply(job, true, (item) => emit({ kind: 'applied', item })), emit);
+    else emitReport(await apply(job, (item) => emit({ kind: 'applied', item })), emit);
     if (verifies === true) emitReport(await verify(job), emit);
   } finally {
     await target.folder.storage.close();

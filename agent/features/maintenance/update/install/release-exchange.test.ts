@@ -7,7 +7,6 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Fault } from '#core/errors/fault.ts';
 import type { ReleaseKey } from '#core/node/minisign.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
-import { NO_STREAMS } from '#test/kit/streams.ts';
 import { statusReaders } from '#test/kit/status-readers.ts';
 import { fetchFirst, fetchRelease } from './fetch.ts';
 import { bringRelease, incomingPath, keepRelease, keptRelease } from './kept.ts';
@@ -144,7 +143,16 @@ describe('a release on its way', () => {
           return answer;
         },
       },
-      NO_STREAMS,
+      {
+        async *open(aid, _method, { offset }) {
+          for (let at = offset; ;) {
+            const chunk = await releases(name).read(aid, digest, at);
+            if (chunk.length === 0) return;
+            at += chunk.length;
+            yield chunk;
+          }
+        },
+      },
       place(name),
     );
   const read = (aid: string, offset: number) => releases('three').download(aid, digest, offset);

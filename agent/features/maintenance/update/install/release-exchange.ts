@@ -96,13 +96,7 @@ export class ReleaseExchange {
     const read = (offset: number): AsyncGenerator<Uint8Array, void> =>
       this.#streams.open(aid, 'update.download', { digest, offset }, { idleTimeoutMs: stallMs });
     if (this.#isRemote) return yield* resuming(read, { offset: start, patienceMs: stallMs });
-    if (this.#streams.isSupportedBy(aid)) return yield* read(start);
-    for (let offset = start; ;) {
-      const chunk = await this.read(aid, digest, offset);
-      if (chunk.length === 0) return;
-      offset += chunk.length;
-      yield chunk;
-    }
+    yield* read(start);
   }
 
   /** Reads one batch of a node's release from `offset` on. The result is empty at the end. */

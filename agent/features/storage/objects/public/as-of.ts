@@ -19,7 +19,6 @@ import { removeObjects } from './remove-objects.ts';
 import { asFolder, historyUnder } from './names.ts';
 import { patient, requireCopy, transfer, type TransferReport } from './transfer.ts';
 import { finish, transferPlan } from './transfer-output.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 interface State {
   readonly isFolder: boolean;
@@ -71,9 +70,7 @@ async function purgedSince(
   context: VerbContext,
 ): Promise<Map<string, ObjectInfo>> {
   const versions = new Map<string, ObjectInfo>();
-  for (const { object, purgedAt } of (await Array.fromAsync(
-    client.stream('objects.purged', { prefix }, patient(context)),
-  ).catch(ifOlderAgent)) ?? [])
+  for await (const { object, purgedAt } of client.stream('objects.purged', { prefix }, patient(context)))
     if (object.storedAt <= time && time < purgedAt && !versions.has(object.name)) versions.set(object.name, object);
   return versions;
 }
@@ -88,19 +85,11 @@ async function whyIncomplete(
   time: number,
   now: number,
 ): Promise<string | undefined> {
-  const {
-    keepMs = Infinity,
-    folders = [],
-    freedAt = 0,
-  } = (await client.call('objects.retention', {}).catch(ifOlderAgent)) ?? {};
+  const { keepMs, folders, freedAt = 0 } = await client.call('objects.retention', {});
   const own = folders.find((each) => each.folder === folderOf(folder))?.keepMs ?? keepMs;
   const shortest = folder === '' ? Math.min(keepMs, ...folders.map((each) => each.keepMs)) : own;
   if (now - time > shortest) return `old versions are kept for only ${formatLimit(shortest)}`;
   return freedAt > time ? `versions in the store were freed on ${formatLocal(freedAt).slice(0, 19)}` : undefined;
-}
-
-function ifOlderAgent(error: unknown): undefined {
-  if (!isUnsupportedByPeer(error)) throw error;
 }
 
 /**

@@ -10,7 +10,6 @@ import { asFolder, latestUnder } from './names.ts';
 import type { ObjectInfo } from './object-info.ts';
 import { patient, requireCopy, transfer, type TransferReport } from './transfer.ts';
 import { finish, transferPlan } from './transfer-output.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** The deleted objects in a folder, and the purged ones that have not been stored again. */
 async function goneFrom(
@@ -21,13 +20,8 @@ async function goneFrom(
   const latest = await latestUnder(client, folder, context.signal);
   const known = new Set(latest.map(({ name }) => name));
   const gone = latest.filter(({ deleted }) => deleted);
-  try {
-    for await (const { object } of client.stream('objects.purged', { prefix: folder }, patient(context)))
-      if (!known.has(object.name) && known.add(object.name)) gone.push(object);
-  } catch (error) {
-    // An older agent lacks the method.
-    if (!isUnsupportedByPeer(error)) throw error;
-  }
+  for await (const { object } of client.stream('objects.purged', { prefix: folder }, patient(context)))
+    if (!known.has(object.name) && known.add(object.name)) gone.push(object);
   return gone;
 }
 
@@ -38,7 +32,7 @@ export async function restore(invocation: Invocation, context: VerbContext): Pro
   const input = { version: invocation.text('versionId'), acceptRisk: invocation.flag('acceptRisk') };
   if (typed === undefined)
     throw new Fault(ERROR_CODE.invalidCommandLine, 'say what to restore', {
-      next: 'Name an object, or a backup with --from FOLDER.',
+      next: 'Name a stored file or folder. To restore from a backup, run `robonet backup restore`.',
     });
   if (isRecursive && input.version !== undefined)
     throw new Fault(

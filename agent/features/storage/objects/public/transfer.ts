@@ -40,8 +40,6 @@ export interface TransferReport {
   volumes?: readonly string[];
   /** The apps, secrets, settings and other state that were restored. */
   state?: readonly string[];
-  /** The state that was not restored, because nobody confirmed it. */
-  unconfirmed?: readonly string[];
   /** Local files that were not overwritten or deleted, and where they are now. */
   kept?: { readonly path: string; readonly keptAs: string }[];
 }

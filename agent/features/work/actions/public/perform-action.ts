@@ -1,7 +1,6 @@
 /** Describes a planned action in text, and runs it for any client. */
 import { type Previewed, shortId } from '#agent/features/cluster/approvals/public/approval.ts';
 import { reportingWaits } from '#agent/features/cluster/holds/public/report-waits.ts';
-import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 import type { Outcome, Runner } from '#agent/platform/changes/change.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
@@ -55,7 +54,7 @@ export function orderOf({ action, wholeMesh, targets }: ActAnswer, words: readon
 export async function performAction(wanted: Wanted, plan: ActAnswer, runner: Runner): Promise<Outcome<ActionResult>> {
   const { api } = runner;
   const { action, words, reason } = wanted;
-  const rolledOut = await rollOut(wanted, plan, runner).catch(ifUnsupported(undefined));
+  const rolledOut = await rollOut(wanted, plan, runner);
   if (rolledOut !== undefined) return outcomeOf({ action, command: rolledOut, stays: [] });
   const on = plan.targets.map(({ aid }) => aid);
   const { self } = await api.call('status', {});

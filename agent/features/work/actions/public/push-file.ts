@@ -76,12 +76,7 @@ export async function withPlannedPush<Result>(
     let request = requestFor(unpack === undefined && path.endsWith('/') ? inside : path);
     const plan = await preview(client, request, context)
       .catch((error: unknown) => {
-        if (unpack !== undefined && isFault(error) && error.message.includes('of another form'))
-          throw new Fault(ERROR_CODE.commandUnsupportedByNode, 'an agent is too old to receive folders', {
-            cause: error,
-            next: 'Run `robonet update --everywhere`.',
-          });
-        // Agents of every version use this text to report that the target is a folder.
+        // Agents use this text to report that the target is a folder.
         if (!isFault(error, ERROR_CODE.commandUnsupportedByNode) || !error.message.includes(`${path} is no file`))
           throw error;
         request = requestFor(inside);

@@ -1,5 +1,5 @@
 /**
- * What an update of packages left out on a node. A request's outcome is only text, also from an agent of release 0.5,
+ * What an update of packages left out on a node. A request's outcome is only text,
  * so these phrases are written and recognised here. Pure.
  */
 

@@ -7,7 +7,7 @@ test('an approver can tell the variables and the arguments of a command apart', 
   expect(identifyRun(order, 3).command).toBe(`LD_X='two words' sh -c 'echo it'\\''s; id' 'A=b'`);
 });
 
-test('a mesh that may have agents of release 0.5 gets the text that those compare', () => {
+test('a mesh that is not finalized gets the command without quotes', () => {
   expect(identifyRun(order, 2)).toEqual({
     command: "sh -c echo it's; id A=b LD_X=two words",
     digest: identifyRun(order, 3).digest,

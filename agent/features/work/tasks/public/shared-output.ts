@@ -4,7 +4,6 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { TaskOutput } from './task-output.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /**
  * Returns a function that gives each task's stored output as it grows. There is no backpressure, so start reading all
@@ -17,10 +16,8 @@ export function shareOutput(
 ): (id: string) => AsyncIterable<TaskOutput> {
   const queues = new Map(ids.map((id) => [id, new Readable({ objectMode: true, read: () => undefined })]));
   const open = new Map(queues);
-  let isSupported = false;
   const distribute = async (): Promise<void> => {
     for await (const { id, item } of client.stream('tasks.outputs', { tasks: [...ids] }, { signal })) {
-      isSupported = true;
       open.get(id)?.push(item);
       if (item === null) open.delete(id);
     }
@@ -29,12 +26,6 @@ export function shareOutput(
   };
   if (ids.length > 0) distribute().catch((error: unknown) => open.forEach((queue) => queue.destroy(error as Error)));
   return async function* (id) {
-    try {
-      yield* queues.get(id) ?? [];
-    } catch (error) {
-      // An older agent lacks the method.
-      if (isSupported || !isUnsupportedByPeer(error)) throw error;
-      yield* client.stream('tasks.output', { task: id, live: false }, { signal });
-    }
+    yield* queues.get(id) ?? [];
   };
 }
