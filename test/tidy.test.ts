@@ -12,6 +12,7 @@ import { checkCycles } from '#scripts/tidy/cycles.ts';
 import { checkFileNames, checkLimits, checkLinks, checkRules } from '#scripts/tidy/documents.ts';
 import { checkFloors } from '#scripts/tidy/floors.ts';
 import { checkFolderCycles } from '#scripts/tidy/folder-cycles.ts';
+import { checkMigrationFiles, checkReleaseNumbers } from '#scripts/tidy/releases.ts';
 import { type Finding, readTree } from '#scripts/tidy/source-tree.ts';
 import { checkLockfile, checkTraces } from '#scripts/tidy/traces.ts';
 import { checkConstructs, checkPurity } from '#scripts/tidy/words.ts';
@@ -52,6 +53,10 @@ describe('the repository keeps its own rules', () => {
   test('the source files that documents name exist', () => {
     const scripts = globSync('{agent,images,test}/**/*.{tsx,pl,sh}', { cwd: root });
     expectTidy(checkFileNames(tree, [...tree.keys(), ...scripts]), 50);
+  });
+  test('only a file of migrations names a release, and a feature has at most one', () => {
+    expectTidy(checkReleaseNumbers(tree), 500);
+    expectTidy(checkMigrationFiles(tree), 10);
   });
   test('links in documents lead somewhere', () => {
     expectTidy(

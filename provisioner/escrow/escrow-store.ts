@@ -28,7 +28,7 @@ export interface EscrowFile extends IdentityDocument {
   readonly nextKey: string;
   /** The host that the key came from, as it was named on the command line. */
   readonly host: string;
-  /** The SSH destination at which the host was reached. Files of release 0.1.0 have none. */
+  /** The SSH destination at which the host was reached, if the file records it. */
   readonly destination?: string | undefined;
   /** When the key was stored, in milliseconds since 1970 on this machine's clock. */
   readonly escrowedAt: number;

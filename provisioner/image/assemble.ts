@@ -77,8 +77,8 @@ export async function assemble({ recipe, base, agent, seed, output }: AssembleOp
 }
 
 /**
- * Gives the disk the identifiers of `NEW_DISK`, and writes a matching cmdline.txt to the folder `fat`. SD cards up to
- * release 0.4 keep the base image's identifiers, and may be attached beside a new card.
+ * Gives the disk the identifiers of `NEW_DISK`, and writes a matching cmdline.txt to the folder `fat`. An older
+ * card that has the base image's identifiers may be attached beside a new card.
  */
 async function markAsNew(disk: string, fat: string, date: string): Promise<void> {
   const { id, uuid, label } = NEW_DISK;

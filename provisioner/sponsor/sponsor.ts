@@ -191,8 +191,7 @@ export class Sponsor {
   }
 
   /**
-   * Returns a warning about data that may exist only on this node. Null if there is none, or if the agent is release
-   * 0.3 or older.
+   * Returns a warning about data that may exist only on this node. Null if there is none.
    */
   async onlyCopiesOn(aid: string, signal: AbortSignal): Promise<string | null> {
     const reply = await this.#ask(['node', 'close', aid, '--dry-run', '--if-copied'], z.unknown(), signal);

@@ -84,8 +84,8 @@ interface KeyOwner {
 type Names = readonly [string, ...string[]];
 
 /**
- * Returns the names under which known_hosts may record a host: OpenSSH's name first, then the name as typed (release
- * 0.1.0 recorded that name), then the IP address.
+ * Returns the names under which known_hosts may record a host: OpenSSH's name first, then the name as typed,
+ * then the IP address.
  */
 export function hostKeyNames({ host, hostName = host, address, port, alias }: KeyOwner): Names {
   return alias === undefined

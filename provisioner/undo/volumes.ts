@@ -18,8 +18,7 @@ export const volumeListSchema = z.object({
 export const PURGE_CHECK = ['agent', 'uninstall', '--dry-run', '--purge', '--if-copied'] as const;
 
 /**
- * Returns an error if the agent replied that it has the only copy of some data. Otherwise null, also for an agent up to
- * 0.3, which lacks that check.
+ * Returns an error if the agent replied that it has the only copy of some data. Otherwise null.
  */
 export function onlyCopiesFault(reply: Reply<unknown>): Fault | null {
   const hasOnlyCopies = reply.kind === 'refused' && reply.code === ERROR_CODE.nodeHasOnlyCopies;

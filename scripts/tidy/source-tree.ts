@@ -20,7 +20,7 @@ export interface Finding {
 
 const skippedFolders: ReadonlySet<string> = new Set(['node_modules', 'dist', 'build', 'coverage', '.git', '.cache']);
 const textEndings =
-  /(\.(ts|mts|mjs|js|json|md|yaml|yml|txt|sh|service|mk)|(^|\/)(\.npmrc|\.gitignore|Dockerfile[^/]*|run|LICENSE))$/;
+  /(\.(tsx?|mts|mjs|js|json|md|yaml|yml|txt|sh|service|mk)|(^|\/)(\.npmrc|\.gitignore|Dockerfile[^/]*|run|LICENSE))$/;
 
 /** The paths of all files below `root`, without installed and built ones. */
 export function listFiles(root: string, folder = ''): string[] {

@@ -1,4 +1,5 @@
 /** The values that each member replaced or deleted, as this node saw it. It is private, so that member cannot erase it. */
+import { MIGRATIONS } from './migrations.ts';
 import type { DatabaseSync } from 'node:sqlite';
 import { isFault } from '#core/errors/fault.ts';
 import type { Store } from '#mesh/driver/store/store.ts';
@@ -19,12 +20,6 @@ const ROW_BYTES = 32;
 const FLUSH_MS = 30_000;
 const PRUNE_MS = 600_000;
 const WRITES_AT_ONCE = 64;
-
-const MIGRATIONS = [
-  `CREATE TABLE changes (mesh TEXT NOT NULL, key TEXT NOT NULL, revision INTEGER NOT NULL, writer TEXT NOT NULL, at REAL NOT NULL,
-     isDeletion INTEGER NOT NULL, isOthers INTEGER NOT NULL, bytes INTEGER NOT NULL, previous BLOB, UNIQUE (mesh, key, revision))`,
-  'CREATE TABLE operators (mesh TEXT NOT NULL, revision INTEGER NOT NULL, operator TEXT NOT NULL, isVerified INTEGER NOT NULL, UNIQUE (mesh, revision))',
-];
 
 interface Row {
   readonly key: string;

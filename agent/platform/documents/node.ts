@@ -26,7 +26,7 @@ export const capabilities = z.strictObject({
   sleeps: z.literal(true).optional().describe('its class is laptop, as set or as detected'),
   battery: z.literal(true).optional(),
   wireless: z.literal(true).optional().describe('Wi-Fi is its only link'),
-  origin: z.enum(ORIGINS).optional().describe('`upgraded`: it ran release 0.5 or earlier before'),
+  origin: z.enum(ORIGINS).optional().describe('`upgraded`: it was installed before nodes had classes'),
   devices: z
     .array(z.strictObject({ kind: z.enum(DEVICE_KINDS), path: text, name: text, stableNames: z.array(text) }))
     .optional(),

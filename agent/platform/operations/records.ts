@@ -42,7 +42,7 @@ const progress = operationView
     reportsItself: z.boolean(),
     remainder: z.string().optional(),
     isStuck: z.boolean(),
-    /** Why the operation cannot continue now. Absent up to release 0.5. */
+    /** Why the operation cannot continue now.  */
     obstacle: z.string().nullish(),
     steps: z.int(),
     startedAt: z.number(),

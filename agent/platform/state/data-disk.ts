@@ -33,8 +33,8 @@ export interface ChosenDisk {
   /** This node's folder on the disk. */
   readonly root: string;
   /**
-   * The disk's ID, which is also stored on the disk. A disk that was chosen up to release 0.3 has none, and the volumes
-   * may then be elsewhere.
+   * The disk's ID, which is also stored on the disk. If the recorded choice has none, the volumes may be
+   * elsewhere.
    */
   readonly id?: string | undefined;
   /** The file system's UUID, and the disk's model and size. Set only if the agent mounts the disk. */
@@ -60,7 +60,7 @@ export interface DiskMove {
   readonly bytes: number;
   /** The free space on the new disk when the move started. */
   readonly freeBytes: number;
-  /** Why release 0.4 stopped the move. The former disk is still in use. */
+  /** Why the move stopped before it had an operation. The former disk is still in use. */
   readonly failure?: string | undefined;
   /**
    * The former folders, which are to be deleted. Writing this field commits the move: from then on, `to` is the data

@@ -53,7 +53,7 @@ const succeeds = (command: readonly string[]): Promise<boolean> =>
     () => false,
   );
 
-/** Reads the command of a container's health check. Undefined if release 0.3 or earlier wrote the folder. */
+/** Reads the command of a container's health check. Undefined if the folder does not record it. */
 function commandOf(folder: ServiceFolder, container: string): readonly string[] | undefined {
   const json = folder.read(`${container}.check`);
   return json === undefined ? undefined : (JSON.parse(json) as readonly string[]);

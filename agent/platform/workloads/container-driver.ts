@@ -250,7 +250,7 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     restarting.add(name);
     try {
       await stopUnits([unit]);
-      // Release 0.2 ordered its units, and systemd keeps a stopped unit while another is ordered after it.
+      // systemd keeps a stopped unit while another is ordered after it.
       const isLoaded = (await showUnits([unit]))[0]?.['LoadState'] === 'loaded';
       if (isLoaded) await outputOf(['systemctl', 'reset-failed', unit]);
       folder.remove([`${name}.exit`, `${name}.error`]);

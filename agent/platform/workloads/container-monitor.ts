@@ -1,4 +1,5 @@
 /** Observes the containers of one service, from its start until all of them are stopped. */
+import { restartsTogether } from './migrations.ts';
 import { existsSync, type FSWatcher, watch } from 'node:fs';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { invocationOf } from '../sandbox/systemd-run.ts';
@@ -156,7 +157,7 @@ export class ContainerMonitor {
       usage: { cpuSeconds: sum('cpuSeconds'), memoryBytes: sum('memoryBytes') },
       containers: containers.map(({ name, state }) => ({ name, state })),
       ...(withheld.length > 0 && { withheld }),
-      ...(plan.version === undefined && { restartsTogether: true }),
+      ...(restartsTogether(plan) && { restartsTogether: true }),
       ...(isStopping(parent) && { isStopping: true }),
       ...(awaitsOnlyUptime && { awaitsOnlyUptime }),
       notListening,

@@ -37,8 +37,7 @@ export interface PlannedContainer {
 
 export interface Plan {
   /**
-   * The service's version. Absent if release 0.2 started the service, whose containers can then be replaced only
-   * together.
+   * The service's version. See `restartsTogether` for a plan without one.
    */
   readonly version?: string;
   /** The containers, in the order in which they start. */

@@ -232,7 +232,7 @@ const GUARDED_ULIMITS = [
 ];
 
 /**
- * Returns a description of each ulimit that needs approval, by the limit's name. A definition from release 0.2 can have
+ * Returns a description of each ulimit that needs approval, by the limit's name. A stored definition can have
  * such limits without an approval.
  */
 export function ulimitGrants({ ulimits = {} }: Pick<ContainerSpec, 'ulimits'>): ReadonlyMap<string, string> {

@@ -143,7 +143,7 @@ export interface ContainerEngine {
   setPeers(service: string, peers: readonly Peer[]): Promise<void>;
   /** Gives the running containers the node's name servers. It costs little if those are unchanged. */
   followNameServers(): Promise<void>;
-  /** Blocks sandboxed commands from the unpublished ports of services that release 0.2 started. */
+  /** Blocks sandboxed commands from the unpublished ports of services whose firewall lacks that rule. */
   upgradeFirewalls(): Promise<void>;
   /** Removes the containers that a reboot has kept, except those of `services`. */
   removeLeftovers(services: readonly string[]): Promise<void>;

@@ -55,7 +55,7 @@ export interface Fences {
    * ended. An empty list turns that off.
    */
   setDevices(service: string, devices: FenceDevices, leaseMs: number): void;
-  /** Takes charge of a service that runs under the fence of release 0.3 or earlier, which would kill it at the deadline. */
+  /** Takes charge of a service that runs under a fence process of its own, which would kill it at the deadline. */
   adopt(service: string, mount: string): Promise<void>;
   /**
    * Starts the service's fence; set a deadline first. At a shutdown, `mount` stays mounted until the fence has ended.

@@ -187,8 +187,7 @@ export class LinuxFences implements Fences {
   }
 
   /**
-   * Returns the deadline from a service's own fence file, which releases up to 0.3 used. Undefined if there is none, or
-   * it has been adopted.
+   * Returns the deadline from a service's own fence file. Undefined if there is none, or it has been adopted.
    */
   #ownDeadline(service: string): number | undefined {
     const text = existsSync(this.#leaseOf(service)) ? readProc(this.#leaseOf(service)).trim() : NEVER;

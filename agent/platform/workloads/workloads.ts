@@ -82,7 +82,7 @@ export interface ProcessState {
    * none.
    */
   readonly withheld?: readonly WithheldContainer[];
-  /** Release 0.2 started the containers, so none can keep running through an update. */
+  /** The containers were started as one unit, so none can keep running through an update. */
   readonly restartsTogether?: boolean;
   /** The whole service is being stopped, as for a move of its volumes, so exits are no failures. */
   readonly isStopping?: boolean;

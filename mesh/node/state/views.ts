@@ -57,8 +57,8 @@ export interface Capabilities {
   /** True if Wi-Fi is the node's only network connection. */
   readonly wireless?: true;
   /**
-   * How the agent got onto the node. `upgraded` means that the node ran release 0.5 or earlier before, so that
-   * release's choice of voters is kept. Absent for agents of those releases.
+   * How the agent got onto the node. `upgraded` means that the node was installed before nodes had
+   * classes, so its vote stays as it was chosen then.
    */
   readonly origin?: (typeof ORIGINS)[number];
   /** The hardware devices attached to the node. */

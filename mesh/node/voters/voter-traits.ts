@@ -1,4 +1,5 @@
 /** Derives from a node's class and hardware how suitable it is as a voter (C-39). Pure. */
+import { wasLaptop } from './migrations.ts';
 import { GROWTH_LIMITS as LIMITS } from '#mesh/consensus/growth/limits.ts';
 import type { Candidate } from '#mesh/consensus/growth/plan-voters.ts';
 import type { Capabilities } from '#mesh/node/state/views.ts';
@@ -6,13 +7,10 @@ import type { Capabilities } from '#mesh/node/state/views.ts';
 type Traits = Required<Pick<Candidate, 'isEdge' | 'keepsVote' | 'sleeps' | 'weakness'>>;
 
 export function traitsOf(capabilities: Capabilities | null | undefined): Traits {
-  const { class: setting, sleeps, battery, wireless, origin, memoryBytes = Infinity } = capabilities ?? {};
-  // Up to release 0.5, any node with a battery counted as a laptop. Such a node votes as before until the owner sets
-  // its class.
-  const wasLaptop = setting === undefined && battery === true && origin === 'upgraded';
+  const { class: setting, sleeps, wireless, origin, memoryBytes = Infinity } = capabilities ?? {};
   const weakness = 2 * Number(memoryBytes < LIMITS.memoryBytesMin) + Number(wireless === true);
   return {
-    sleeps: sleeps === true || wasLaptop,
+    sleeps: sleeps === true || wasLaptop(capabilities),
     isEdge: setting === 'edge',
     weakness: setting === 'server' ? 0 : weakness,
     keepsVote: origin !== 'installed',

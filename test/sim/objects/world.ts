@@ -1,7 +1,7 @@
 /** Real storage nodes, with real SQLite and encryption, on a virtual clock, network and disk. */
 import { DatabaseSync } from 'node:sqlite';
 import { setImmediate as settle } from 'node:timers/promises';
-import { MIGRATIONS } from '#agent/features/storage/objects/engine/database.ts';
+import { MIGRATIONS } from '#agent/features/storage/objects/engine/migrations.ts';
 import type { Disk, Environment, JournalFile, Policy } from '#agent/features/storage/objects/engine/environment.ts';
 import { KeyRing } from '#agent/features/storage/objects/engine/key-ring.ts';
 import { REQUESTS } from '#agent/features/storage/objects/engine/protocol.ts';

@@ -34,7 +34,7 @@ interface Board {
    * machine do.
    */
   readonly macs: readonly string[];
-  /** Whether the node was a voter when it was last online. Release 0.3 records neither this nor `dataDisk`. */
+  /** Whether the node was a voter when it was last online. Absent if that was not recorded. */
   readonly wasVoter?: boolean | undefined;
   /** The ID of the node's data disk, as its `DATA_DISK_SKILL` skill announces it. */
   readonly dataDisk?: string | undefined;

@@ -2,7 +2,7 @@
  * Watches this machine's hardware: conditions and devices every few seconds, capabilities hourly, and changes since the last start. It reports changes, and the runtime
  * announces them (PHYS-08).
  */
-import { existsSync } from 'node:fs';
+import { originOf } from './migrations.ts';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { listDeviceFiles, readAttachedDevices } from '#agent/lib/facts/attached-devices.ts';
@@ -35,8 +35,6 @@ const CHANGE_SHOWN_MS: Millis = DAY;
 /** The smallest step of the wall clock between two polls that counts as the clock being set. */
 const CLOCK_STEP_MS_MIN: Millis = 60 * SECOND;
 const RECORD_NAME = 'hardware.json';
-/** The marker file that exists on a node whose first start was after release 0.5. */
-const INSTALLED_NAME = 'installed.json';
 
 /** An event of the agent itself, before the mesh stamps it. */
 export interface OwnEvent {
@@ -91,7 +89,7 @@ export class HardwareWatch {
     const record = readHardware(options.facts);
     const capabilities = {
       ...(await readCapabilities(options.facts, options.agentVersion)),
-      origin: originOf(options),
+      origin: originOf(options, join(options.stateDirectory, RECORD_NAME)),
     };
     const difference = compareWithLast(options, record);
     const now = systemClock.wall();
@@ -213,24 +211,6 @@ export class HardwareWatch {
     const capabilities = await readCapabilities(this.#options.facts, this.#options.agentVersion);
     this.#capabilities = { ...capabilities, ...(origin && { origin }) };
     this.#options.onChange(this.#capabilities, this.#conditions);
-  }
-}
-
-/**
- * Returns whether this node was installed after release 0.5 or upgraded from an earlier release. Call it before the
- * hardware record is written, because that record is the sign of an earlier release. In doubt the node counts as
- * upgraded, which moves no vote.
- */
-function originOf({ stateDirectory, state, log }: HardwareWatchOptions): NonNullable<Capabilities['origin']> {
-  const marker = state.file({ name: INSTALLED_NAME, isCache: true });
-  try {
-    if (marker.isInUse) return 'installed';
-    if (existsSync(join(stateDirectory, RECORD_NAME))) return 'upgraded';
-    marker.writeJson(true);
-    return 'installed';
-  } catch (error) {
-    log('warning', `${marker.path} cannot be written: ${messageOf(error)}`);
-    return 'upgraded';
   }
 }
 

@@ -34,7 +34,7 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
     });
   if (view === null)
     throw new Fault(errors.appNotFound, `the mesh has no files of an app called ${name}`, {
-      next: 'See `robonet app list`. An app from release 0.2 gets them with its next `robonet app up`.',
+      next: 'See `robonet app list`. An app that is listed there gets them with its next `robonet app up`.',
     });
 
   const source = withShellFile(view.source);

@@ -59,7 +59,7 @@ const file = z.looseObject({
 export interface Entry extends Listing {
   readonly description: string;
   readonly notes: string;
-  /** The URL of the app's icon. Missing in entries that release 0.3 stored. */
+  /** The URL of the app's icon. A stored entry may lack it. */
   readonly icon?: string;
   /** The location of the app's web interface. `port` is a published port, or empty. */
   readonly web: { readonly port: string; readonly scheme: string; readonly path: string };

@@ -586,7 +586,7 @@ export const contract = {
     SERVICE_DEVICE_AMBIGUOUS: 'a device name of a service fits several devices of its node',
     SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author, or its author is a revoked device',
     SERVICE_PASSWORD_READABLE: 'a definition seems to hold a password, and was stored unencrypted on remote devices',
-    SERVICE_ULIMITS_UNAPPROVED: 'a service from release 0.2 has raised ulimits, which now need approval',
+    SERVICE_ULIMITS_UNAPPROVED: 'a service has raised ulimits that nobody has approved',
     NODE_PREPARED: 'this node has shared secrets with a node that the owner confirmed',
     NODE_UNPREPARED: 'a node lacks the packages, the private values or the certificate of an app that it may run',
     OUT_OF_MEMORY: 'a container or another process was killed for lack of memory',

@@ -30,7 +30,7 @@ export const disablePage = defineChange({
 
 export const confirmManager = defineChange({
   name: 'ui.confirm-manager',
-  summary: 'Give a manager that release 0.3 paired the present rights of a manager.',
+  summary: 'Give an unconfirmed manager the full rights of a manager.',
   method: 'ui.add-device',
   input: z.strictObject({ name: z.string() }),
   async plan({ name }, { api }) {

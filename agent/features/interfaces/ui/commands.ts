@@ -51,7 +51,7 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'confirm',
-    summary: 'give the current rights of a manager to a browser that was paired under release 0.3',
+    summary: 'give the full rights of a manager to a browser that was paired with fewer',
     arguments: [{ form: '<name>', text: 'the name of the paired browser' }],
     options: [dryRunOption],
     examples: [['robonet ui confirm phone', 'it may then change apps that have passwords']],

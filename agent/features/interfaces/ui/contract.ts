@@ -20,7 +20,10 @@ export const deviceView = z.strictObject({
   role,
   pairedAt: z.number(),
   isSignedOut: z.boolean(),
-  isConfirmed: z.boolean().optional().describe('false while a manager has only the rights of release 0.3'),
+  isConfirmed: z
+    .boolean()
+    .optional()
+    .describe('false while a manager has only the fewer rights that it was paired with'),
   isRecoveryCode: z.boolean().optional().describe('its key is derived from a printed code'),
   pairedBy: z.string().optional().describe("an operator's public key in hexadecimal"),
 });

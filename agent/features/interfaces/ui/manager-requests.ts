@@ -1,4 +1,5 @@
 /** Each voter approves a request that a paired manager may make, from its own copy of the transaction. */
+import { hadRight } from './migrations.ts';
 import * as z from 'zod';
 import { effectsOfRequest } from '#agent/lib/requests/explain-request.ts';
 import { deviceOf, isPairedManager } from '#agent/platform/definitions/protected-services.ts';
@@ -29,9 +30,7 @@ async function isManagersRight(platform: Platform, { id, by, requester }: Comman
   const effects = await effectsOfRequest(platform, id);
   if (effects.some(({ managedApps }) => managedApps === undefined)) return false;
   const apps = effects.flatMap(({ managedApps = [] }) => managedApps);
-  // Release 0.3 let a manager change apps through the only voter.
-  const hadRight = apps.length > 0 && authority.actsAsAdmin(manager);
-  if (deviceOf(platform, manager.key)?.isConfirmed !== true && !hadRight) return false;
+  if (deviceOf(platform, manager.key)?.isConfirmed !== true && !hadRight(platform, manager, apps)) return false;
   const services = await platform.use('services');
   return apps.every((name) => services.isOpenToManagers(name));
 }

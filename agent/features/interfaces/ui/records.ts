@@ -15,7 +15,7 @@ export type PageRecord = z.infer<typeof pageRecord>;
 export const deviceRecord = z.object({
   role: z.enum(DEVICE_ROLES),
   pairedAt: z.number(),
-  /** Whether an admin has granted the browser a manager's present rights. Release 0.3 gave managers fewer rights. */
+  /** Whether an admin has granted the browser a manager's full rights. */
   isConfirmed: z.boolean().default(false),
   isRecoveryCode: z.boolean().default(false),
   /** The public key of the operator who paired the browser, in hexadecimal. */

@@ -12,8 +12,8 @@ import type { NodePolicy } from './records.ts';
 
 export const savedState = nodeProgress.extend({
   /**
-   * The preparatory step in progress, at the start of the phase `draining`. A separate field, because agents of release
-   * 0.4 accept no new phase.
+   * The preparatory step in progress, at the start of the phase `draining`. Other nodes see only
+   * the phase.
    */
   preparation: z.enum(['downloading', 'copying']).optional(),
   run: z.string(),

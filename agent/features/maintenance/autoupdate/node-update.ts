@@ -84,8 +84,7 @@ export class NodeUpdate {
   }
 
   /**
-   * Continues an unfinished update after the agent starts. Also starts its operation, because release 0.4 began updates
-   * without one.
+   * Continues an unfinished update after the agent starts. Also starts its operation, if it has none.
    */
   async resume(): Promise<void> {
     if (this.#state === undefined) return;

@@ -1,10 +1,11 @@
+import { fromStored } from './public/migrations.ts';
 import * as z from 'zod';
 import { access, loss, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { describePolicy } from './model/history.ts';
 import { inheritance } from './records/inheritance.ts';
 import { ANY_NODE, INHERITANCE, RECOVERY_KEY, SCHEDULES } from './model/keys.ts';
-import { fromStored, keyOf, schedule } from './records/registry.ts';
+import { keyOf, schedule } from './records/registry.ts';
 import { RESULTS } from './records/results.ts';
 
 export const rules: readonly WriteRule[] = [

@@ -5,7 +5,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { stub } from '#test/kit/stub.ts';
 import { restoreApp } from './operations/app-restore.ts';
 import { checkNeeds } from './drill/drill-needs.ts';
-import { EarlierRestores } from './operations/earlier-restores.ts';
+import { adoptRestores } from './public/migrations.ts';
 import { restoreObjects } from './restore/object-restore.ts';
 import { requireBackup } from './target/open-backup.ts';
 import { chooseGeneration } from './format/choose-generation.ts';
@@ -179,15 +179,14 @@ describe('a node', () => {
     const calls = [];
     const record = (owner) => ({ id: owner, node: owner, failure: null });
     const earlier = {
+      local: { list: () => ({ entries: [{ value: record(node) }] }) },
       list: async () => ({
         entries: [record(node), record('c')].map((value) => ({ value })),
         at: calls.push('earlier.list'),
       }),
       put: async () => calls.push('put'),
     };
-    const file = stub({ isInUse: false, readJson: () => ({}) });
-    const platform = { members: { self: () => ({ aid: 'a' }) }, state: { file: () => file } };
-    await new EarlierRestores({ platform, restores: { all: () => [record(node)], earlier } }, stub()).adopt();
+    await adoptRestores(earlier, 'a', [], stub());
     expect(calls).toEqual(expected);
   });
 });

@@ -40,7 +40,7 @@ import type { Location } from './records/results.ts';
 import { ageOf, archiveProblem, overviewOf, problemOf, unrecordedProblem } from './reports/report.ts';
 import { acceptedOutcome, touchesOf } from './rights.ts';
 import { subjectOf } from './public/restore.ts';
-import { EarlierRestores } from './operations/earlier-restores.ts';
+import { restoreAdoption } from './operations/adopted-restores.ts';
 import type { Parts } from './operations/parts.ts';
 import { RestoreList } from './operations/restore-list.ts';
 import { RestorePlans } from './operations/restore-plans.ts';
@@ -114,7 +114,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
   const scheduler = new Scheduler(platform, { registry, secrets, operations, restores });
   const plans = new RestorePlans(platform, secrets);
   const shared: Parts = { platform, operations, registry, scheduler, restores, plans };
-  const earlier = new EarlierRestores(shared, secrets);
+  const adoptRestores = restoreAdoption(shared, secrets);
   const restoring = restoreHandlers(shared);
   const locationOf = ({ path, computer }: Place): Location => {
     const host = isRemoteAddress(path, true) ? ANY_NODE : computer;
@@ -191,8 +191,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       platform.loop('looking for data without a backup', { every: 3 * CHECK_MS, startNow: true, wakeOn }, findData);
       const activity = 'starting scheduled backups';
       platform.loop('keeping the plans of restores', { every: CHECK_MS, startNow: true }, () =>
-        earlier
-          .adopt()
+        adoptRestores()
           .then(() => plans.release((id) => restores.find(id) !== undefined))
           .catch(ignoreLostQuorum),
       );

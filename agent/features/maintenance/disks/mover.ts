@@ -73,8 +73,8 @@ export class Mover {
   }
 
   /**
-   * Starts the operation of a stored move that has none. Call it repeatedly. Release 0.4 stored moves without an
-   * operation, and a power cut can leave a move in that state.
+   * Starts the operation of a stored move that has none. Call it repeatedly. A power cut can leave a move in that
+   * state.
    */
   adopt(): Promise<void> {
     return this.#starts.run(async () => {

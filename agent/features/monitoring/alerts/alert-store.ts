@@ -4,15 +4,8 @@
  */
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
-import {
-  type Alert,
-  alertRecord,
-  type AlertSettings,
-  fromStored,
-  type Silence,
-  silenceRecord,
-  storedSettings,
-} from './records.ts';
+import { fromStored, storedSettings } from './migrations.ts';
+import { type Alert, alertRecord, type AlertSettings, type Silence, silenceRecord } from './records.ts';
 import { NO_SETTINGS } from './rules.ts';
 
 interface Unsaved {

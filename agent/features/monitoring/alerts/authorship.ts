@@ -16,15 +16,8 @@ import { Fault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import { errors } from './errors.ts';
-import {
-  type AlertSettings,
-  fromStored,
-  type Receiver,
-  type Silence,
-  silenceRecord,
-  storedSettings,
-  toStored,
-} from './records.ts';
+import { fromStored, storedSettings, toStored } from './migrations.ts';
+import { type AlertSettings, type Receiver, type Silence, silenceRecord } from './records.ts';
 import { NO_SETTINGS } from './rules.ts';
 
 export const SETTINGS = 'trusted/settings/current';

@@ -1,6 +1,7 @@
 import type { StateKind } from '#agent/platform/feature.ts';
 import { APPROVAL, secretUsesOf, SETTINGS } from './authorship.ts';
-import { type AlertSettings, alertSettings, fromStored, storedSettings, toStored } from './records.ts';
+import { fromStored, storedSettings, toStored } from './migrations.ts';
+import { type AlertSettings, alertSettings } from './records.ts';
 
 /**
  * Returns the settings with `change` applied to every node reference. The key-value store refers to nodes by identity,

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { startWebhook } from '#test/kit/webhook.ts';
 import { Coordinator } from './coordinator.ts';
 import { newAlert, queued, receiverKey } from './engine.ts';
-import { fromStored, toStored } from './records.ts';
+import { fromStored, toStored } from './migrations.ts';
 import { readRulesFile } from './rules-file.ts';
 import { send, sendHere } from './sender.ts';
 import { problemsOf } from './views.ts';

@@ -24,7 +24,7 @@ export const rule = z.object({
 });
 
 const url = z.url({ protocol: /^https?$/ });
-const receiver = z.intersection(
+export const receiver = z.intersection(
   z.object({ severity }),
   z.discriminatedUnion('kind', [
     z.object({ kind: z.enum(['webhook', 'ntfy', 'discord', 'slack', 'gotify']), url, secret: z.string().optional() }),
@@ -49,26 +49,6 @@ export const alertSettings = z.object({
   /** The text of the rules file, as the user wrote it. */
   source: z.string().max(LIMITS.fileBytesMax),
 });
-
-/**
- * The stored form of the alert settings. Earlier agents ignore all settings if `receivers` holds an unknown kind, so
- * receivers of newer kinds are stored in `laterReceivers`.
- */
-export const storedSettings = alertSettings.extend({ laterReceivers: z.array(receiver).optional() });
-
-export function toStored(settings: AlertSettings): z.output<typeof storedSettings> {
-  const isEarly = ({ kind }: Receiver): boolean => kind === 'webhook' || kind === 'ntfy' || kind === 'command';
-  if (settings.receivers.every(isEarly)) return settings;
-  return {
-    ...settings,
-    receivers: settings.receivers.filter(isEarly),
-    laterReceivers: settings.receivers.filter((each) => !isEarly(each)),
-  };
-}
-
-export function fromStored({ laterReceivers = [], ...settings }: z.output<typeof storedSettings>): AlertSettings {
-  return { ...settings, receivers: [...settings.receivers, ...laterReceivers] };
-}
 
 /** A rule whose condition has held on one node for `forMs`. `subjects` are the disks or services on which it has held for the rule's time. */
 export const breach = z.object({

@@ -8,7 +8,8 @@ import {
   type WriteRule,
 } from '#agent/platform/contract/request-text.ts';
 import { APPROVAL, SETTINGS } from './authorship.ts';
-import { fromStored, type Receiver, storedSettings } from './records.ts';
+import { fromStored, storedSettings } from './migrations.ts';
+import { type Receiver } from './records.ts';
 
 /** Returns only the host of a URL, because the rest may hold a token. */
 const hostOf = (url: string): string => new URL(url).host;

@@ -1,4 +1,5 @@
 /** Stores this node's log lines and the copies that it holds for peers, all with times on this node's clock. */
+import { MIGRATIONS } from './migrations.ts';
 import type { DatabaseSync } from 'node:sqlite';
 import { setImmediate } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -9,9 +10,6 @@ import type { Scan } from './contract.ts';
 import { LOG_LIMITS as LIMITS } from './public/limits.ts';
 import { matches } from './lines.ts';
 
-const MIGRATIONS = [
-  'CREATE TABLE lines (id INTEGER PRIMARY KEY, at REAL, aid TEXT, node TEXT, run TEXT, sequence INTEGER, level TEXT, code TEXT, text TEXT)',
-];
 const PAGE_ROWS = 500;
 
 export class LogStore {

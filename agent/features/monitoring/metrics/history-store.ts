@@ -1,4 +1,5 @@
 /** The samples of this node and the copies that it holds for peers. They wait in memory and are written in batches, to spare SD cards. */
+import { MIGRATIONS } from './migrations.ts';
 import type { DatabaseSync } from 'node:sqlite';
 import type { Platform } from '#agent/platform/feature.ts';
 import { HistoryDatabase } from '#agent/platform/state/history-database.ts';
@@ -9,11 +10,6 @@ import type { Reading } from './public/catalog.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
 import { packRows, unpackRows } from './rows.ts';
 
-/** The database schema. Samples are ordered by time, so that a batch touches only the last pages. */
-const MIGRATIONS = [
-  `CREATE TABLE nodes (id INTEGER PRIMARY KEY, aid TEXT NOT NULL UNIQUE);
-   CREATE TABLE samples (step INTEGER, at INTEGER, node INTEGER, data BLOB NOT NULL, PRIMARY KEY (step, at, node)) WITHOUT ROWID`,
-];
 const RETENTION = [
   [LIMITS.sampleMs, LIMITS.samplesKeptMs],
   [LIMITS.rollupMs, LIMITS.rollupsKeptMs],

@@ -7,7 +7,7 @@ import type { StateDatabase } from '#agent/platform/state/database.ts';
 import type { FeatureState } from '#agent/platform/state/state.ts';
 import { STATE_FILE_MODE, STATE_FOLDER_MODE } from '#core/node/disk.ts';
 import { FULL_BYTES, isDiskFull } from '#core/node/full-disk.ts';
-import { MIGRATIONS } from './engine/database.ts';
+import { MIGRATIONS } from './engine/migrations.ts';
 import type { Disk } from './engine/environment.ts';
 import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
 import { lengthOf } from './engine/protocol.ts';

@@ -1,4 +1,5 @@
 /** Usage is recorded on the node where a request was made, and summed over the mesh on demand. */
+import { MIGRATIONS } from './migrations.ts';
 import type { DatabaseSync } from 'node:sqlite';
 import type { Platform } from '#agent/platform/feature.ts';
 import { DATABASE_NAME } from '#agent/platform/state/state.ts';
@@ -9,9 +10,6 @@ import { contract, type UsageReport, type UsageRow } from './contract.ts';
 import { errors } from './public/errors.ts';
 import { FORGE_LIMITS as LIMITS } from './public/limits.ts';
 
-const MIGRATIONS = [
-  'CREATE TABLE usage (day INTEGER, user TEXT, node TEXT, requests INTEGER, promptTokens INTEGER, completionTokens INTEGER, joules REAL, PRIMARY KEY (day, user, node))',
-];
 const FIGURES = ['requests', 'promptTokens', 'completionTokens', 'joules'] as const;
 
 export class Usage {

@@ -2,6 +2,7 @@
  * This node's private records of what an admin has allowed: a saved workflow's triggers, or one run. Any member that
  * may start work can write to the store, so a step gets an admin's rights only on the node that holds such a record.
  */
+import { earlierPermit } from './migrations.ts';
 import type { DatabaseSync } from 'node:sqlite';
 import { isDeepStrictEqual } from 'node:util';
 import type { Author } from '#agent/platform/authority/author.ts';
@@ -75,7 +76,7 @@ export class Authorizations {
       for (const id of active.keys()) {
         const run = runs.get(id);
         if (run?.origin !== this.#platform.members.self().aid || this.#get(`run ${id}`) !== undefined) continue;
-        const permit = this.#get(run.version) ?? this.#legacy(run.version);
+        const permit: Permit | undefined = this.#get(run.version) ?? earlierPermit(this.#database, run.version);
         if (permit === undefined) continue;
         const isTriggered =
           run.trigger.kind !== 'manual' &&
@@ -137,12 +138,6 @@ export class Authorizations {
   #get(id: string): Permit | undefined {
     const row = this.#database.prepare('SELECT permit FROM permits WHERE id = ?').get(id);
     return row && (JSON.parse(String(row['permit'])) as Permit);
-  }
-
-  #legacy(version: string): Permit | undefined {
-    const row = this.#database.prepare('SELECT definition FROM authorizations WHERE version = ?').get(version);
-    const workflow = row && (JSON.parse(String(row['definition'])) as Workflow);
-    return workflow && { workflow, inputs: defaultsOf(workflow) };
   }
 
   #put(id: string, permit: Permit): void {

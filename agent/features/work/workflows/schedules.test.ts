@@ -1,14 +1,16 @@
 /** Real agents whose workflows run on a clock that the tests put forward. Nodes' answers are staged. */
 import { execFileSync } from 'node:child_process';
-import { readFileSync, statSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import * as z from 'zod';
 import { createClock } from '#agent/platform/time/clock.ts';
 import { features as builtIn } from '#agent/features.ts';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
-import { stateIn } from '#test/kit/state.ts';
-import { ScheduleFile } from './schedule-file.ts';
+import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
+import { createNodeCrypto } from '#core/node/crypto.ts';
+import { openJournal } from '#core/node/journal-file.ts';
 import { start } from './service.ts';
 
 const FIXTURE = join(import.meta.dirname, '../../../../test/fixtures/state-b7fa499');
@@ -205,17 +207,13 @@ describe('the schedules of release 0.1', { timeout: 60_000 }, () => {
   const released = execFileSync('tar', ['-xzOf', join(FIXTURE, 'laptop.tar.gz'), 'var/lib/robonet/schedules']);
   const path = () => join(mesh.agents[0].directory, 'state/schedules');
 
-  it('stay on their node, in their format, while they belong to another mesh', async () => {
+  it('stay on their node while they belong to another mesh', async () => {
     await restart(() => writeFileSync(path(), released));
     expect(await api().call('schedules', {})).toMatchObject([expected]);
     await api().call('schedule-run', { schedule: expected.id });
     await eventually(async () => expect((await view(expected.id)).last?.text).toContain('another mesh'));
-    await restart(() => {
-      const file = new ScheduleFile(stateIn(dirname(path())).file({ name: 'copy', path: path() }));
-      expect([...file.entries.values()]).toMatchObject([{ ...expected, last: { state: 'failed' } }]);
-      expect(file.entries.get(expected.id)).not.toHaveProperty('zone');
-      file.close();
-    });
+    await restart(() => expect(existsSync(path())).toBe(false));
+    expect(await api().call('schedules', {})).toMatchObject([{ ...expected, last: { state: 'failed' } }]);
     await eventually(async () => expect([await api(1).call('schedules', {}), asked]).toEqual([[], 0]));
   });
 
@@ -224,12 +222,15 @@ describe('the schedules of release 0.1', { timeout: 60_000 }, () => {
     const told = { since: 1, text: 'shed is hot' };
     await restart(() => {
       writeFileSync(path(), released);
-      const file = new ScheduleFile(stateIn(dirname(path())).file({ name: 'copy', path: path() }));
-      file.put({ ...file.entries.get(expected.id), meant: { mesh: id, nodes: [] }, served: Date.now() + offset, told });
-      file.close();
+      const { journal, records } = openJournal(path(), createNodeCrypto());
+      const { kept } = decodeMessage(z.any(), records.at(-1));
+      journal.append(
+        encodeMessage({ kept: { ...kept, meant: { mesh: id, nodes: [] }, served: Date.now() + offset, told } }),
+      );
+      journal.sync();
+      journal.close();
     });
     await eventually(async () => expect(await api(1).call('schedules', {})).toMatchObject([{ ...expected, told }]));
-    await eventually(() => expect(statSync(path()).size).toBe(0));
     expect((await nextRun(expected.id)).last.state).toBe('well');
   });
 

@@ -74,8 +74,8 @@ export class Schedules {
         meant: { mesh, nodes: [...nodes] },
         zone: systemTimeZone(),
       };
-      await this.#local.add({ ...entry, addedAt: now, served: now, ordering: null, last: null, told: null }, caller);
-      await this.#local.migrate().catch((error: unknown) => {
+      await this.#local.put({ ...entry, addedAt: now, served: now, last: null, told: null }, caller);
+      await this.#local.replicate().catch((error: unknown) => {
         if (!isFault(error)) throw error;
       });
     }
@@ -129,7 +129,6 @@ export class Schedules {
         await repository.commit(
           repository === local ? repository.remove(located.name) : this.#history.removal(located.name, caller),
         );
-    this.#local.updateFile();
     return view;
   }
 

@@ -1,3 +1,4 @@
+import { importScheduleJournal, MIGRATIONS } from './migrations.ts';
 import { Readable } from 'node:stream';
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
@@ -34,15 +35,9 @@ import { type Located, Schedules } from './schedules.ts';
 import { StepGrants } from './step-grants.ts';
 import { dependantItems } from '#agent/platform/inventory/item.ts';
 
-const MIGRATIONS = [
-  `CREATE TABLE attempts (id TEXT PRIMARY KEY, run TEXT NOT NULL, handle TEXT, outcome TEXT NOT NULL);
-   CREATE TABLE authorizations (version TEXT PRIMARY KEY, definition TEXT NOT NULL);
-   CREATE TABLE local_store (key TEXT PRIMARY KEY, value TEXT NOT NULL)`,
-  'CREATE TABLE permits (id TEXT PRIMARY KEY, permit TEXT NOT NULL)',
-];
 /** How long a node stays coordinator after its last work, to prune the history and to start a next run at once. */
 const LINGER_MS = 30_000;
-const MIGRATION_MS = 5_000;
+const REPLICATION_MS = 5_000;
 const ANSWERS_MS_MAX = 5_000;
 
 export async function start(platform: Platform): Promise<Service<'workflows'>> {
@@ -74,7 +69,7 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
   let privileged = await registry.privilegedVersions();
   let bound = await registry.boundToOrigin();
 
-  await localSchedules.restore();
+  await importScheduleJournal(platform, localSchedules);
   const noting = platform.health.loop('authorizing triggered workflow runs');
   const ending = platform.health.loop('ending the grants of workflows');
   const endGrants = (): void => void ending.run(() => grants.reconcile());
@@ -98,10 +93,10 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
     ),
     whileBusy(local, () => {
       const ended = new AbortController();
-      const migration = systemClock.every(MIGRATION_MS, () => void localSchedules.migrate().catch(logFailure));
+      const replication = systemClock.every(REPLICATION_MS, () => void localSchedules.replicate().catch(logFailure));
       const leading = localCoordinator.lead(AbortSignal.any([ended.signal, platform.signal]), []).catch(logFailure);
       return () => {
-        clearInterval(migration);
+        clearInterval(replication);
         ended.abort();
         return leading;
       };
@@ -214,7 +209,6 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
     metrics: () => samples(replicated, runs.approvals().length),
     stop: async () => {
       await Promise.all(cleanUps.map(async (cleanUp) => cleanUp()));
-      localSchedules.close();
     },
   };
 }

@@ -21,7 +21,7 @@ set_next() {
 
 has_loader_packages() { [ -e "$SHIM" ] && [ -e /usr/lib/grub/i386-pc/loadenv.mod ]; }
 
-# Images up to release 0.4 lack them, and 0.5 lacks efibootmgr. Without them, only a BIOS loses its fallback kernel.
+# Updates do not rewrite a card, so it may lack them, or efibootmgr. Without them, only a BIOS loses its fallback kernel.
 install_loader_packages() {
   missing=$LOADER_PACKAGES
   if has_loader_packages; then
@@ -132,7 +132,7 @@ keep_kernel() {
     echo "$config has no line that starts /vmlinuz" >&2
     exit 1
   }
-  # Cards up to release 0.4 share a label.
+  # A card may name its root by a label that other cards share.
   system=$(echo " $parameters" | sed -En 's/.* root=UUID=(\S+).*/--fs-uuid \1/p; s/.* root=LABEL=(\S+).*/--label \1/p')
   put "$config" <<END
 set card=\$root

@@ -39,7 +39,7 @@ append_archive() {
   rm "$KEPT/initrd"
 }
 
-# add_restart_driver FOLDER: adds the watchdog's driver to the initramfs of a card from release 0.5 or earlier.
+# add_restart_driver FOLDER: adds the watchdog's driver to the initramfs of a card that lacks it.
 # A Pi 3 or 4 restarts only through its watchdog, so without the driver a reboot or a panic halts the board.
 add_restart_driver() {
   ! grep -qs $RESTART_DRIVER "$root/etc/initramfs-tools/hooks/robonet" || return 0

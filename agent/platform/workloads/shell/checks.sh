@@ -14,7 +14,7 @@ run_directly() {
   exec timeout -k 1 "$1" "$2" exec --process="$4" "$3" < <(:) &> >(exec cat)
 }
 
-# silently COMMAND...: a script of release 0.3 passes on the container's output, which has no limit.
+# silently COMMAND...: a running service's script may pass on the container's output, which has no limit.
 silently() { exec "$@" &>/dev/null; }
 
 # resolve SECONDS SERVER QUERY...: sends each DNS query, which is base64, and prints each response in 1,500 bytes.

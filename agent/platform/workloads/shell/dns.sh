@@ -36,7 +36,8 @@ write_records() (
   reload_dns
 )
 
-# follow_node FOLDER: the server reads the node's resolv.conf only on a signal. The scripts of release 0.4 lack `on_resolv`.
+# follow_node FOLDER: the server reads the node's resolv.conf only on a signal.
+# A running service's scripts may lack `on_resolv`.
 follow_node() {
   reload_dns
   for script in "$1"/*/*.sh; do

@@ -20,7 +20,7 @@ sandbox_chain() {
   }"
 }
 
-# For a service that release 0.2 started, and that still runs.
+# For a running service whose table lacks the chain.
 add_sandbox_chain() {
   nft "list table $TABLE" || return 0
   nft "list chain $TABLE sandboxes" && return 0

@@ -23,7 +23,7 @@ export const assignment = z.object({
   options: watchOptions,
   publicKey: z.string().max(200),
   /**
-   * Whether the machines that the role provisions get the apps' secrets. Absent from a role that release 0.3 approved.
+   * Whether the machines that the role provisions get the apps' secrets. Absent means no.
    */
   confirms: z.boolean().optional(),
   netboot: netbootSettings.optional(),

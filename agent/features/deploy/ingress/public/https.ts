@@ -12,8 +12,8 @@ export const DNS_SECRET = 'https.dns';
 /** The private IPv4 networks of RFC 1918. */
 export const PRIVATE_NETWORKS = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16'] as const;
 /**
- * The domains and networks for which the local authority can sign. An authority from release 0.4 or earlier lacks the
- * networks.
+ * The domains and networks for which the local authority can sign. An existing authority may
+ * lack the networks.
  */
 export const LOCAL_SCOPE = ['local', 'internal', ...PRIVATE_NETWORKS] as const;
 export const DNS_PROVIDERS = ['cloudflare', 'porkbun', 'duckdns', 'rfc2136', 'script'] as const;

@@ -127,8 +127,8 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
 }
 
 /**
- * Returns the definition, without `mode: global` if the app cannot be global. Release 0.3 ignored `deploy.mode`, so its
- * files and apps must run as before.
+ * Returns the definition, without `mode: global` if the app cannot be global. That is so if it already runs on
+ * one node, or fills a volume from a folder.
  */
 function withUsableMode(draft: Draft, { app }: Translation): Translation['app']['spec'] {
   const { name, current, parts, effects } = draft;

@@ -1,5 +1,5 @@
 /** Completes and checks the containers of a definition before it is stored. */
-import { isDeepStrictEqual } from 'node:util';
+import { keepsUnapprovedUlimits } from '../public/migrations.ts';
 import {
   isBoundToNode,
   startOrder,
@@ -41,9 +41,8 @@ export function completeContainers(
   for (const [key, each] of Object.entries(spec.containers)) {
     const earlier = before?.containers?.[key];
     assert(each.pin !== undefined, 'the planner has pinned each image');
-    // A definition from release 0.2 keeps its version until its limits change.
-    const isFromRelease = earlier?.hasGrantedUlimits === undefined && isDeepStrictEqual(earlier?.ulimits, each.ulimits);
-    const granted = !isFromRelease && ulimitGrants(each).size > 0 && { hasGrantedUlimits: true };
+    const granted = !keepsUnapprovedUlimits(earlier, each) &&
+      ulimitGrants(each).size > 0 && { hasGrantedUlimits: true };
     containers[key] = { ...each, ...granted };
   }
   const pinned = { ...spec, containers };

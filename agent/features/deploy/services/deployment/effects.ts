@@ -63,7 +63,7 @@ async function whyAllRestart({ name, restore, parts }: Draft, node: string): Pro
   const report = await parts.nodes.reports()(node);
   if (report === undefined) return undefined;
   const isAdopted = report.replicas.some((each) => each.name === name && each.restartsTogether === true);
-  return isAdopted ? 'release 0.2 started them' : undefined;
+  return isAdopted ? 'they were started as one unit' : undefined;
 }
 
 /** The nodes that lose their replica of a global app, or their pin, which ends with the approval of its version. */

@@ -39,7 +39,10 @@ const replicaStatus = z.object({
     .optional()
     .describe('what it waits for; `detail` has the words'),
   postponed: z.string().optional().describe('the change that waits for a hold or the weekly window of its node'),
-  restartsTogether: z.boolean().optional().describe('release 0.2 started it, so a change restarts all its containers'),
+  restartsTogether: z
+    .boolean()
+    .optional()
+    .describe('its containers were started as one unit, so a change restarts them all'),
   isStable: z.boolean().optional().describe('it has been up for a minute'),
   healthyMs: z.int().optional().describe('how long its agent has seen it healthy without interruption'),
   isOnTrial: z.boolean().optional().describe('it has not yet been up for 10 s, or has just failed'),

@@ -6,14 +6,12 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import * as z from 'zod';
 import { formatBytes } from '#core/terminal/size.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import { unwrapSpec, wrapSpec } from './migrations.ts';
 import { serviceSpec, type ServiceSpec } from './spec.ts';
 
-/**
- * Encodes a definition for the store, compressed if it is large. A definition with `mode` is wrapped in a list, which
- * release 0.3 skips; that release would otherwise drop `mode` and move the service to one node.
- */
+/** Encodes a definition for the store, compressed if it is large. */
 export function packSpec(spec: ServiceSpec | null): ServiceSpec | ServiceSpec[] | Uint8Array | null {
-  const stored = spec?.mode === undefined ? spec : [spec];
+  const stored = wrapSpec(spec);
   const json = Buffer.from(JSON.stringify(stored));
   return json.length <= LIMITS.storedSpecBytesMax ? stored : deflateRawSync(json);
 }
@@ -29,7 +27,7 @@ function unpackSpec(stored: unknown): unknown {
 }
 
 /** Reads what `packSpec` returns, and ignores the fields of newer agents. */
-export const storedSpec = z.preprocess((stored) => [unpackSpec(stored)].flat()[0], z.object(serviceSpec.shape));
+export const storedSpec = z.preprocess((stored) => unwrapSpec(unpackSpec(stored)), z.object(serviceSpec.shape));
 
 /** Returns a message about the size limit that the definition exceeds, or undefined if it fits. */
 export function sizeProblemOf(spec: ServiceSpec): string | undefined {

@@ -42,8 +42,7 @@ export function coversImage(given: Delegation | undefined, approved: string | un
 }
 
 /**
- * The approved version's pins, by container. `image` is present only if it differs from the new version's, because
- * release 0.3 cannot read that field.
+ * The approved version's pins, by container. `image` is present only if it differs from the new version's.
  */
 const pins = z.record(z.string(), imagePin.extend({ image: z.string().optional() }));
 const versionKeys = (node: string, name: string): string => `nodes/${node}/updates/${name}/`;

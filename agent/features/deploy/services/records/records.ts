@@ -24,7 +24,7 @@ export const KEYS = {
 } as const;
 
 /**
- * The prefix of the reason for undoing an update whose version was not at fault. Release 0.3 has no other field for
+ * The prefix of the reason for undoing an update whose version was not at fault. No other field records
  * that.
  */
 export const INTERRUPTED_UPDATE = 'the update was interrupted';

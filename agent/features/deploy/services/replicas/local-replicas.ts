@@ -236,7 +236,7 @@ export class LocalReplicas {
       } else if (await devices.hasReturned(name)) {
         await replica.expectRestart(Promise.resolve());
       } else if (replica.status.state === 'healthy' && !devices.isRecorded(name)) {
-        // Release 0.3 started this replica, and recorded no devices.
+        // The replica was adopted without a record of its devices.
         await devices.record(replica.assignment);
       }
     }

@@ -125,7 +125,7 @@ export const volumeSet = z.object({
   isPinned: z.boolean(),
   /**
    * The service's hardware devices that exist only once. If the record is pinned, they renew the holder's lease, and a
-   * standby may take over once another node has them. Agents up to release 0.5 see only the pin.
+   * standby may take over once another node has them.
    */
   devices: z.array(z.string()).readonly().optional(),
   /** The service's device names that two nodes have had at the same time. */

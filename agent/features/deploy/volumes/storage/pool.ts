@@ -106,8 +106,8 @@ export class Pool {
   }
 
   /**
-   * Returns the node's folder for volumes, and throws if its disk is missing. That may be an earlier folder: up to
-   * release 0.3, volumes stayed in place when the node got another data disk.
+   * Returns the node's folder for volumes, and throws if its disk is missing. That may be an earlier folder, if
+   * the node's data disk was chosen without its volumes.
    */
   folder(): string {
     const { dataDisk } = this.#platform;

@@ -2,6 +2,7 @@
  * A series of generations whose entries are restic snapshots, or the ordered chunks of streams. Equal chunks share a
  * file.
  */
+import { volumesAmong } from '../public/migrations.ts';
 import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -13,7 +14,7 @@ import type { BackupFolder } from './backup-folder.ts';
 import { errors } from '../storage/errors.ts';
 import type { Failure } from '../model/schemas.ts';
 import { type Entry, type Generation, snapshotOf, totalBytes } from '../model/generations.ts';
-import { type HistoryPolicy, keepForOlderVersions, promotionOf, stampOf } from '../model/history.ts';
+import { type HistoryPolicy, storedKeep, promotionOf, stampOf } from '../model/history.ts';
 import { heldGenerations } from '../model/holds.ts';
 import { type Head, Inventory } from './inventory.ts';
 import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
@@ -204,7 +205,7 @@ export class ChunkSeries {
     const { hasFailures, isPartial = hasFailures, isRunComplete = !isPartial, details } = outcome;
     const { newest } = inventory;
     const run = { time, isDue, isComplete: isRunComplete };
-    const keep = keepForOlderVersions(policy);
+    const keep = storedKeep(policy);
     const hasChanged =
       JSON.stringify(entries) !== JSON.stringify([...this.earlier.values()].flat()) ||
       !isDeepStrictEqual(details?.holds ?? [], newest?.holds ?? []);
@@ -296,10 +297,7 @@ export class ChunkSeries {
 
   #pinned(): Set<number> {
     const heads = this.heads();
-    // Version 0.4 names the generation of volumes only inside the manifest, so it is found by its date.
-    const byDate = ({ run, time }: Head): number | undefined =>
-      run === undefined ? heads.findLast((head) => (head.time ?? 0) <= (time ?? 0))?.number : undefined;
-    const referred = this.#options.referrers?.().flatMap((referrer) => referrer.volumes ?? byDate(referrer) ?? []);
+    const referred = this.#options.referrers?.().flatMap((referrer) => volumesAmong(referrer, heads) ?? []);
     return new Set([...(referred ?? []), ...heldGenerations(this.newest?.holds)]);
   }
 

@@ -2,7 +2,8 @@
 import type { BackupFolder } from './backup-folder.ts';
 import type { Head } from './inventory.ts';
 import { intactManifestOf } from './saved-state.ts';
-import { restorableApps } from '../state/manifest.ts';
+import { appsOf } from '../public/migrations.ts';
+import type { Manifest } from '../state/manifest.ts';
 
 /**
  * Returns, for each app, the date of the oldest generation of the folder `mesh` that contains it. Stops once all
@@ -14,16 +15,17 @@ export async function reachOf(
   wanted?: readonly string[],
 ): Promise<Record<string, number>> {
   const reach = new Map<string, number>();
-  for (const { number, time, apps } of oldestFirst) {
+  for (const head of oldestFirst) {
     if (wanted?.every((app) => reach.has(app)) === true) break;
-    for (const app of apps ?? (await appsInManifest(mesh, number))) if (!reach.has(app)) reach.set(app, time ?? 0);
+    const apps = await appsOf(head, () => manifestIn(mesh, head.number));
+    for (const app of apps) if (!reach.has(app)) reach.set(app, head.time ?? 0);
   }
   return Object.fromEntries([...reach].filter(([app]) => wanted?.includes(app) ?? true));
 }
 
 /**
  * Returns, for each app that is not among the `present` ones, the date of the newest generation that contains it. Omits
- * the generations of version 0.4, because each run would have to read all of their manifests.
+ * the generations that do not list their apps, because each run would have to read all of their manifests.
  */
 export function removedAppsOf(oldestFirst: readonly Head[], present: readonly string[]): Record<string, number> {
   const newest = new Map<string, number>();
@@ -32,9 +34,7 @@ export function removedAppsOf(oldestFirst: readonly Head[], present: readonly st
   return Object.fromEntries(newest);
 }
 
-/** Returns the apps in a generation's manifest, which is the only place where version 0.4 lists them. */
-async function appsInManifest(mesh: BackupFolder, number: number): Promise<string[]> {
+async function manifestIn(mesh: BackupFolder, number: number): Promise<Manifest | undefined> {
   const { generation } = await mesh.readGeneration(number);
-  const manifest = generation && (await intactManifestOf(mesh, generation));
-  return manifest === undefined ? [] : restorableApps(manifest);
+  return generation && intactManifestOf(mesh, generation);
 }

@@ -1,4 +1,5 @@
 /** Reads one generation of the features' state. */
+import { recoveryKeysOf } from '../public/migrations.ts';
 import { json } from 'node:stream/consumers';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
 import { publicKeyOf, unseal } from '#agent/lib/secrets/envelope.ts';
@@ -145,13 +146,7 @@ export class SavedState {
    */
   recoveryKeyOf(keys: readonly string[]): string | null {
     const given = keys.map((key) => publicKeyOf(privateKeyOf(key)));
-    // A manifest of version 0.3 lacks the key, but it is the ETag of each private blob.
-    const known = this.manifest.items
-      .flatMap(({ kind, blobs }) =>
-        blobs.filter(({ access }) => access === 'private').map(({ id }) => blobName(kind, id)),
-      )
-      .flatMap((name) => this.#streams.get(name)?.[0]?.etag ?? [])
-      .concat(this.manifest.recoveryKey ?? []);
+    const known = recoveryKeysOf(this.manifest, (name) => this.#streams.get(name)?.[0]?.etag);
     return given.findLast((key) => known.length === 0 || known.includes(key)) ?? null;
   }
 

@@ -1,4 +1,5 @@
 /** Creates, verifies and prunes the restic snapshots of one series during one run. */
+import { mayLackChanges } from '../public/migrations.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -137,8 +138,7 @@ export class Snapshots {
     const tree = earlier && snapshotOf(earlier)?.tree;
     if (earlier === undefined || tree === undefined) return this.#runRestic(files, earlier, undefined);
     const isWhole = async (): Promise<boolean> => (await repository.measure(tree)) !== undefined;
-    // Up to release 0.4, a run after a move missed the files that had kept their size and time.
-    if (this.#options.verifiesAll || earlier.metadata['read-at'] === undefined) {
+    if (this.#options.verifiesAll || mayLackChanges(earlier)) {
       if (await isWhole()) return this.#runRestic(files, earlier, undefined);
     } else {
       const isSameSnapshot = 'snapshot' in source && etag === earlier.etag;

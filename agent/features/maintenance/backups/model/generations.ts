@@ -43,7 +43,7 @@ export const generationRecord = z.object({
   number: z.int().min(1),
   /** The time of the run. Null for the index of a format 1 backup, which recorded no time. */
   time: z.number().nullable(),
-  /** The number of generations to keep, which is the only part of the retention policy that version 0.4 reads. */
+  /** The most generations that the retention policy keeps, as `storedKeep` gives it. */
   keep: z.int().min(1),
   /** The retention policy that a later run uses if it has neither a schedule nor `--keep`. */
   policy: historyPolicy.optional(),

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
-import { DEFAULT_PERIODS, describePolicy, expired, keepForOlderVersions, promotionOf, stampOf } from './history.ts';
+import { DEFAULT_PERIODS, describePolicy, expired, storedKeep, promotionOf, stampOf } from './history.ts';
 
 const START = Date.UTC(2027, 0, 10, 3);
 const DAILY = { keep: 30, everyMs: DAY, periods: DEFAULT_PERIODS };
@@ -23,7 +23,7 @@ class Backup {
       number: (this.heads.at(-1)?.number ?? 0) + 1,
       time,
       isFinished: true,
-      keep: keepForOlderVersions(this.policy),
+      keep: storedKeep(this.policy),
       run,
     });
     const numbers = expired(this.heads, this.policy);

@@ -49,11 +49,10 @@ export interface GenerationHead {
   readonly number: number;
   readonly time: Millis | null;
   readonly isFinished: boolean;
-  /** The count that `keepForOlderVersions` returned when the generation was written. */
+  /** The count that `storedKeep` returned when the generation was written. */
   readonly keep: number;
   /**
-   * The kind and age of the generation's run. Undefined if version 0.4 or earlier wrote the generation, which then
-   * counts as `manual`.
+   * The kind and age of the generation's run. A generation without one counts as `manual`.
    */
   readonly run?: RunStamp | undefined;
 }
@@ -103,7 +102,7 @@ export function stampOf(oldestFirst: readonly GenerationHead[], policy: HistoryP
   const before = finished.findLast((head) => head.run !== undefined)?.run?.elapsedMs ?? 0;
   // The owner has shortened the retention to free space now, so this run counts as a whole interval, however soon it
   // follows.
-  const isShortened = keepForOlderVersions(policy) < (finished.at(-1)?.keep ?? 0);
+  const isShortened = storedKeep(policy) < (finished.at(-1)?.keep ?? 0);
   if (isShortened && run.isDue && run.isComplete && policy.everyMs !== undefined)
     return { kind: 'scheduled', elapsedMs: before + policy.everyMs };
   const step = credibleStep(finished.at(-1)?.time ?? run.time, run.time, policy);
@@ -237,10 +236,9 @@ function isWithin({ count, lengthMs }: Tier, { ageMs }: AgedGeneration): boolean
 }
 
 /**
- * Returns the `keep` to store for version 0.4. With periods it is the maximum, because that version reads only `keep`
- * and would delete the weekly and monthly generations.
+ * Returns the `keep` that generations and schedules store: a count that covers all that the policy keeps.
  */
-export function keepForOlderVersions(policy: HistoryPolicy): number {
+export function storedKeep(policy: HistoryPolicy): number {
   return policy.periods === undefined ? policy.keep : LIMITS.keepMax;
 }
 

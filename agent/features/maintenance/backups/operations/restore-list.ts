@@ -1,18 +1,19 @@
-/** The restores that run or have stopped: operations, and those that an agent of release 0.4 runs by itself. */
+/** The restores that run or have stopped: operations, and those that have only a record. */
 import type { Operations } from '#agent/features/cluster/operations/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isOpen, type OperationView } from '#agent/platform/operations/view.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
-import { type RestoreOperation, restoreOperation, restoreOrder } from '../public/restore.ts';
+import { type RestoreOperation, restoreOrder } from '../public/restore.ts';
+import { restoreRecordsIn } from '../public/migrations.ts';
 import { restoreKind } from '../public/restore-kind.ts';
 
 export interface OpenRestore extends RestoreOperation {
-  /** The operation that runs the restore. Undefined for a restore that release 0.4 started. */
+  /** The operation that runs the restore. Undefined for a restore that has only a record. */
   readonly operation?: OperationView;
 }
 
 export class RestoreList {
-  /** The restore records of release 0.4, keyed by app. A whole restore has the key `*`. */
+  /** The records of the restores that have no operation. */
   readonly earlier: FeatureStore<RestoreOperation>;
   readonly #platform: Platform;
   readonly #operations: Operations;
@@ -20,7 +21,7 @@ export class RestoreList {
   constructor(platform: Platform, operations: Operations) {
     this.#platform = platform;
     this.#operations = operations;
-    this.earlier = platform.store.at('trusted/operations/', restoreOperation);
+    this.earlier = restoreRecordsIn(platform);
   }
 
   /** Returns the running and stopped restores, from this node's copy of the key-value store. */

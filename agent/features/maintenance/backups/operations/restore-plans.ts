@@ -36,7 +36,7 @@ export interface StoredPlan {
   confirmedAt?: Millis;
   /** The operation's `startedAt` at its last step. Resuming the operation changes that time. */
   startedAt?: Millis;
-  /** Why the restore had stopped before the agent was updated from release 0.4. */
+  /** Why the restore had stopped before it had an operation. */
   failure?: string | undefined;
 }
 

@@ -19,8 +19,8 @@ import {
   scheduleSettings,
   type UnrecordedRun,
 } from '../model/schemas.ts';
-import { daysOfRuns } from '../model/generations.ts';
-import { describePolicy, keepForOlderVersions } from '../model/history.ts';
+import { fromStored, hasFormerDefault } from '../public/migrations.ts';
+import { describePolicy, storedKeep } from '../model/history.ts';
 import { ANY_NODE, NODE_GONE, RECOVERY_KEY, SCHEDULES, SERVICE_DEFINITIONS } from '../model/keys.ts';
 import { errors } from '../storage/errors.ts';
 import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
@@ -34,29 +34,23 @@ const TEXT_CHARACTERS_MAX = 500;
 export const schedule = z.object({
   ...location.shape,
   ...scheduleSettings.shape,
-  /**
-   * The schedule's real `keep`. The stored `keep` may be higher, so that a node of version 0.4 deletes no history.
-   * Absent if that version wrote the schedule.
-   */
+  /** The schedule's own count of runs. The stored `keep` is that of `storedKeep`, which its author has signed. */
   keepRuns: scheduleSettings.shape.keep.optional(),
   author: authorSchema,
 });
 export type Schedule = z.infer<typeof schedule>;
-export const fromStored = (stored: Schedule): Schedule => ({ ...stored, keep: stored.keepRuns ?? stored.keep });
 export const toStored = <Own extends Omit<Schedule, 'author'>>(own: Own): Own => ({
   ...own,
-  keep: keepForOlderVersions(own),
+  keep: storedKeep(own),
   keepRuns: own.keep,
 });
-const hasFormerDefault = ({ keep, keepRuns, everyMs }: Schedule): boolean =>
-  keepRuns === undefined && keep === daysOfRuns(everyMs);
 const restore = lastRestore.extend({ isByAdmin: z.boolean().optional() });
 
 /** Returns the key of a backup's schedule and result. A remote target has the same key from every node. */
 export const keyOf = ({ host, path }: Pick<Location, 'host' | 'path'>): string =>
   hash('sha256', `${isRemoteAddress(path, true) ? ANY_NODE : host}\n${path}`, 'hex').slice(0, 24);
 const subjectOf = (planned: Omit<Schedule, 'author'>): string =>
-  `backup ${keyOf(planned)} ${planned.everyMs} ${keepForOlderVersions(planned)}`;
+  `backup ${keyOf(planned)} ${planned.everyMs} ${storedKeep(planned)}`;
 const deletionOf = (key: string): Write<unknown>[] =>
   [SCHEDULES, RESULTS].map((prefix) => ({ kind: 'delete', key: prefix + key }));
 
@@ -331,7 +325,7 @@ export class Registry {
     const rotatedKeyId = rotatedKeyIdOf(this.#platform);
     if (rotatedKeyId !== undefined && keyId !== rotatedKeyId) return true;
     const revision = this.results.stored.local.get(keyOf(where))?.revision ?? Infinity;
-    // Release 0.3 does not record the key of a run.
+    // The result does not record the key of its run.
     if (sealedTo === undefined) return lacksSecrets === false && revision < key.revision;
     return sealedTo !== null && sealedTo !== key.value;
   }

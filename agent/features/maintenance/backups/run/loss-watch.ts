@@ -1,4 +1,5 @@
 /** Compares a run's volumes and host paths with those of the run before, and updates the holds. */
+import { volumesOf } from '../public/migrations.ts';
 import type { BackupFolder } from '../format/backup-folder.ts';
 import { type Entry, type Generation, totalBytes } from '../model/generations.ts';
 import { hasExpired, type Hold, withHold } from '../model/holds.ts';
@@ -84,15 +85,7 @@ function compare(
 
 /** Returns the copies in a generation of the folder `mesh`, and in its generation of volumes. */
 async function copiesIn(backup: BackupFolder, generation: Generation): Promise<Copies> {
-  const number = generation.run === undefined ? await volumesInManifest(backup, generation) : generation.volumes;
+  const number = await volumesOf(generation, () => intactManifestOf(backup.mesh(), generation));
   const volumes = number === undefined ? undefined : (await backup.volumes().readGeneration(number)).generation;
   return copiesOf(volumes?.entries ?? [], generation.entries);
-}
-
-/**
- * Returns the number of the generation of volumes from the manifest, which is the only place where version 0.4 names
- * it.
- */
-async function volumesInManifest(backup: BackupFolder, generation: Generation): Promise<number | undefined> {
-  return (await intactManifestOf(backup.mesh(), generation))?.volumes;
 }

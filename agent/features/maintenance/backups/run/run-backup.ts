@@ -27,7 +27,7 @@ import {
   resolve,
   totalBytes,
 } from '../model/generations.ts';
-import { expired, type HistoryPolicy, keepForOlderVersions, promotionOf, stampOf } from '../model/history.ts';
+import { expired, type HistoryPolicy, storedKeep, promotionOf, stampOf } from '../model/history.ts';
 import { heldGenerations, type Hold } from '../model/holds.ts';
 import { storedHoldsAfter } from '../model/stored-losses.ts';
 import { Inventory } from '../format/inventory.ts';
@@ -214,7 +214,7 @@ export class BackupRun {
     const buckets = [...new Map(allBuckets.map((bucket) => [bucket.name, bucket])).values()];
     const planned = { ...plan(earlier, listed, carried), buckets };
     const policy = this.#options.policy ?? policyOf(newest ?? { keep: LIMITS.keepDefault });
-    const keep = keepForOlderVersions(policy);
+    const keep = storedKeep(policy);
     const retention = await retentionOf(this.#client, this.#context);
     // This computer's clock may be behind, and `--as-of` must not choose a generation with later content.
     const now = systemClock.wall();

@@ -3,7 +3,7 @@
 
 is_connected() { grep -qsx up /sys/class/net/wlan0/operstate; }
 
-# Power saving delays and drops multicast. Cards from release 0.4 have no iw, so `doctor` reads the mark.
+# Power saving delays and drops multicast. A card may have no iw, so `doctor` reads the mark.
 turn_off_power_saving() {
   if command -v iw >/dev/null; then
     iw dev wlan0 get power_save | grep -q off || iw dev wlan0 set power_save off

@@ -3,7 +3,8 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { stub } from '#test/kit/stub.ts';
-import { Database, MIGRATIONS } from './database.ts';
+import { Database } from './database.ts';
+import { MIGRATIONS } from './migrations.ts';
 import { FreeLists } from './free-lists.ts';
 import { Holder } from './holder.ts';
 

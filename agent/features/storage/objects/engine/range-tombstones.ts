@@ -1,7 +1,6 @@
 /**
  * Queries on range tombstones. A range tombstone is a row of the record log that stands for the tombstones of
  * consecutive records. It names exactly those records, so it never expires and needs no agreement between the nodes.
- * Releases up to 0.5 store and relay it as the tombstone of a record that they do not know.
  */
 import type { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
 import type { Database } from './database.ts';

@@ -8,7 +8,7 @@
  * | an upload or a part | `00`, series, number, `UPLOAD_ID_SUFFIX` |
  * | a range tombstone | `ffffff`, series, first number, last number |
  *
- * Conflict copies, and the records of releases up to 0.5, have random digits in place of the serial. Each of them is
+ * A record may have random digits in place of the serial, as a conflict copy has. Such a record is
  * therefore alone in its series, and is never merged.
  */
 import { isUploadId, recordId, UPLOAD_ID_SUFFIX } from '#agent/features/storage/objects/public/version.ts';

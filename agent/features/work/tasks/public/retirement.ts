@@ -14,7 +14,7 @@ import { DAY } from '#core/time/time.ts';
 const input = z.object({
   node: identity,
   name: z.string().max(100),
-  /** The subjects of the consequences that the confirmed plan called lost. Absent if release 0.5 started it. */
+  /** The subjects of the consequences that the confirmed plan called lost. Absent if the plan did not record them. */
   announced: z.array(z.string()).optional(),
 });
 export type Retirement = z.output<typeof input>;

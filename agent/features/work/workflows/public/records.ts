@@ -130,3 +130,12 @@ export const COMPENSATION = ':compensate';
 export function itemKey(step: string, index: number): string {
   return `${step}[${String(index)}]`;
 }
+
+/** A schedule that only one node holds, with its progress. */
+export interface LocalSchedule
+  extends z.output<typeof scheduleRecord>, Pick<z.output<typeof statusRecord>, 'last' | 'told'> {
+  readonly zone: string;
+  readonly addedAt: number;
+  /** The time up to which all scheduled times have been handled. */
+  readonly served: number;
+}

@@ -118,7 +118,7 @@ mount_new() {
   mount -t "$3" -o "loop,offset=$offset,sizelimit=$size" "$1" "$WORK/new"
 }
 
-# add_boot_entry DEVICE: images up to release 0.5 lack the script. A test's disk is a file, which gets no entry.
+# add_boot_entry DEVICE: an image may lack the script. A test's disk is a file, which gets no entry.
 add_boot_entry() {
   [ -b "$1" ] && [ -d "$SYS/../firmware/efi" ] || return 0
   bash /usr/lib/robonet/boot-entry "$1"

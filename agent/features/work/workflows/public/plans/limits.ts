@@ -16,6 +16,4 @@ export const SCHEDULE_LIMITS = {
   sentenceCharactersMax: 500,
   /** The most characters kept of the result of a schedule's run. */
   textCharactersMax: 500,
-  /** The size of the obsolete records in a node's schedule file at which the file is rewritten. */
-  wasteBytesMax: 64 * 1024,
 } as const;
