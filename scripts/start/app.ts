@@ -16,12 +16,12 @@ import { note, seconds, show, showEnd, strong } from './screen.ts';
 const EXAMPLE = join(import.meta.dirname, '../../docs/examples/feeds/compose.yaml');
 const PASSWORD = 'demonstration';
 const CURL = ['curl', '-fsS', '-u', `admin:${PASSWORD}`, 'http://feeds.local/v1/categories'];
-const RECORD = 'Written before the power cut';
+const RECORD = 'Written at the start';
+const LAST_RECORD = 'Written just before the power cut';
 const BAD_UPDATE = `services:
   db:
     command: [sh, -c, 'rm -r /var/lib/postgresql/data/*; echo the migration failed; exit 1']
 `;
-const STANDBY_AGE_MS_MAX = 60_000;
 
 export interface Surroundings {
   /** The host that stands for a phone. It has curl and avahi, but no roboNet. */
@@ -33,7 +33,7 @@ export interface Surroundings {
 
 interface Volume {
   readonly holder: string;
-  readonly copies: readonly { readonly ageMs: number | null }[];
+  readonly copies: readonly { readonly isComplete?: boolean }[];
 }
 
 /**
@@ -74,29 +74,23 @@ export function missingForFailover(): string | undefined {
  * Returns that Pi, which is still off.
  */
 export async function cutPowerOfApp(laptop: Host, pis: readonly Host[], { phone, nas }: Surroundings): Promise<Host> {
-  const writtenAt = performance.now();
-  const { value: holder, elapsedMs } = await waitFor(
-    'a standby has the record',
+  await nas.powerCut();
+  const { value: holder } = await waitFor(
+    'the standbys are complete',
     { withinMs: 180_000, everyMs: 1_000 },
     async () => {
-      const waitedMs = Math.min(performance.now() - writtenAt, STANDBY_AGE_MS_MAX);
       const [volume] = (await robonetOk<{ volumes: readonly Volume[] }>(laptop, ['volume', 'show', 'feeds'])).volumes;
-      const isCopied =
-        volume !== undefined &&
-        volume.copies.length > 0 &&
-        volume.copies.every(({ ageMs }) => (ageMs ?? Infinity) < waitedMs);
-      return isCopied && pis.find(({ name }) => name === volume.holder);
+      const hasCompleteStandby = volume?.copies.some(({ isComplete }) => isComplete === true) === true;
+      return hasCompleteStandby && pis.find(({ name }) => name === volume.holder);
     },
   );
-  note(
-    `Replication is asynchronous: after ${seconds(elapsedMs)}, another Pi has the record. The registry and ${holder.name} now lose power.`,
-  );
-  await nas.powerCut();
+  note(`The registry is off. ${holder.name} loses power as soon as the app has confirmed one more record.`);
+  await show(phone, ...CURL, '-w', '\\n', '-d', JSON.stringify({ title: LAST_RECORD }));
   const cutAt = performance.now();
   await holder.powerCut();
   await served(phone);
   note(strong(`http://feeds.local answers again ${seconds(performance.now() - cutAt)} after the power cut.`));
-  await readRecord(phone);
+  await readRecord(phone, LAST_RECORD);
   return holder;
 }
 
@@ -110,10 +104,10 @@ export async function failUpdate(laptop: Host, phone: Host): Promise<void> {
 }
 
 /** Ends the demonstration with an error if the app answers without the record. */
-export async function readRecord(phone: Host): Promise<void> {
+export async function readRecord(phone: Host, record = RECORD): Promise<void> {
   const answer = await served(phone);
   await show(phone, ...CURL, '-w', '\\n');
-  if (!answer.includes(RECORD)) throw new Error(`the app has lost the record "${RECORD}"`);
+  if (!answer.includes(record)) throw new Error(`the app has lost the record "${record}"`);
 }
 
 async function served(phone: Host): Promise<string> {

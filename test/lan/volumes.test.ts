@@ -81,7 +81,10 @@ const lan = useLan(
     await sh('robonet node verify laptop', 'keeper');
     await waitForMembers(lan.host('laptop'), ['laptop', 'keeper', 'a', 'b']);
     await lan.host('laptop').writeFile('/tmp/client.sh', CLIENT);
-    await eventually('robonet service run db --on a --on b --volume data -- sh -c "$(cat /tmp/client.sh)"');
+    // The client syncs more often than a standby can follow.
+    await eventually(
+      'robonet service run db --on a --on b --failover always --volume data -- sh -c "$(cat /tmp/client.sh)"',
+    );
   },
 );
 

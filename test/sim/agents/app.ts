@@ -14,6 +14,8 @@ export interface Write {
   readonly machine: SimMachine;
   /** By that machine's clock. */
   readonly wall: number;
+  /** Why no automatic failover may lose it. */
+  durability?: 'synced' | 'older than 30 s';
 }
 
 /** The owner has asked for older data. */
@@ -38,6 +40,11 @@ export class App {
   wanted: 'absent' | 'running' | 'stopped' | 'unknown' = 'absent';
   /** Of the clients' writes. */
   intervalMs = 500;
+  /** The least time between the writes that it syncs. A sync covers all earlier writes. */
+  syncIntervalMs = Infinity;
+  /** Each sync that has returned. */
+  readonly syncs: { readonly at: number; readonly tookMs: number }[] = [];
+  lastSyncAt = -Infinity;
   /** Of the web container, from the next release on. */
   image = IMAGE;
   /** Further lines of its Compose file. */

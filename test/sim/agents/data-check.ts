@@ -10,6 +10,8 @@ import { type AppProgram, SPOILT_FILE } from './program.ts';
 /** A snapshot's name has its time in whole seconds. */
 const SLACK_MS = 1_000;
 const FIRST_COPY_MS = 10_000;
+/** Linux writes back what an app has not synced after this time. */
+const WRITEBACK_MS = 30_000;
 
 interface Surroundings {
   readonly machines: readonly SimMachine[];
@@ -45,13 +47,21 @@ export class DataCheck {
     }
   }
 
-  /** Every lost write must be within a loss that `volume list` states on that machine. */
+  /**
+   * Every lost write must be within a loss that `volume list` states on that machine. Only the owner may give up a write
+   * that a power cut would have spared.
+   */
   async checkStated(app: App, machine: SimMachine, lost: readonly Write[]): Promise<void> {
     const [view] = (await machine.api('volumes.list', { volume: app.name }).catch(() => undefined)) ?? [];
     if (view === undefined) return;
     const losses: LostWrites[] = [...view.earlierLosses, view.loss].filter(Boolean);
     const covers = ({ since, maxMs, until = since + maxMs }: LostWrites, { wall }: Write): boolean =>
       this.#world.faults.hasClockJumped || (wall >= since - SLACK_MS && wall <= (until ?? Infinity) + SLACK_MS);
+    const isChosen = (write: Write): boolean =>
+      app.extras.includes('failover: always') || losses.some((loss) => loss.isAccepted && covers(loss, write));
+    const durable = lost.filter((write) => write.durability !== undefined && !isChosen(write));
+    if (durable.length > 0)
+      this.#world.history.fail('saved-stays-saved', `${app.name} lost ${describe(durable)}: ${durable[0]!.durability}`);
     const unstated = lost.filter((write) => !losses.some((loss) => covers(loss, write)));
     if (unstated.length === 0) return;
     const stated = losses.map(({ since, maxMs }) => `${maxMs} ms from ${(since - wallNow() + now()) / 1_000} s`);
@@ -90,6 +100,19 @@ export class DataCheck {
     for (const volume of volumes) volume.write(HEAD_FILE, String(id));
     app.head = { id, parent: app.head, at: now(), machine, wall: wallNow() + machine.wallOffsetMs };
     app.writes.push(app.head);
+    if (app.syncIntervalMs < Infinity && now() - app.lastSyncAt >= app.syncIntervalMs)
+      this.#sync(app, machine, app.head);
+  }
+
+  #sync(app: App, machine: SimMachine, newest: Write): void {
+    app.lastSyncAt = now();
+    machine.workloads.gates.sync(app.name, () => {
+      app.syncs.push({ at: newest.at, tookMs: now() - newest.at });
+      for (let write: Write | undefined = newest; write && write.durability !== 'synced'; write = write.parent)
+        write.durability = 'synced';
+      // A sync that returns after a failover confirms a write that is already lost.
+      if (app.lost.includes(newest)) void this.checkStated(app, app.holder!, [newest]);
+    });
   }
 
   #compare(app: App, machine: SimMachine, found: Write | undefined): void {
@@ -113,6 +136,7 @@ export class DataCheck {
     if (rewind !== undefined) return;
     if (this.isLossStatedLater) return;
     app.lost.push(...lost);
+    for (const write of lost) if (app.servedAt - write.at > WRITEBACK_MS) write.durability ??= 'older than 30 s';
     // A fault in an app's first moments can lose all its writes.
     if (found === undefined && !faults.wasActiveBy(lost.at(-1)!.at + FIRST_COPY_MS))
       history.fail('never-empty', `${app.name} starts empty`);

@@ -19,6 +19,8 @@ const LONE_FAULT_SHARE = 0.25;
 const RUNAWAY_SHARE = 0.06;
 /** Of the owner's steps. It is drawn apart from the others, so that most seeds with known results keep their plan. */
 const DISK_CHANGE_SHARE = 0.06;
+/** Of the busy app. With 0 it syncs more often than any disk's budget allows. */
+const SYNC_INTERVALS_MS = [0, 1_000, 5_000, 5_000, Infinity];
 const NODE_COUNTS = [1, 1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 4];
 /** Of the steps. A run without faults shows that every command works. */
 const FAULT_SHARES = [0, 0.4, 0.5, 0.5, 0.5, 0.5, 0.6, 0.6, 0.6, 0.7, 1, 1];
@@ -92,7 +94,8 @@ export async function playPlan(world: World, only: readonly number[] | undefined
   const diskRng = world.rng.fork('disks');
   world.hasCard = () => pick(diskRng, [true, false]);
   const owner = await Owner.setUp(world, nodes, 2);
-  world.apps[1]!.intervalMs = 15_000;
+  world.apps[0]!.syncIntervalMs = pick(world.rng.fork('syncs'), SYNC_INTERVALS_MS);
+  Object.assign(world.apps[1]!, { intervalMs: 15_000, syncIntervalMs: 0 });
   void watchStatus(world);
   void watchAvailability(world);
   const afterwards: Choice['afterwards'] = [];

@@ -3,6 +3,7 @@ import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { accountedTo } from '#agent/platform/contract/activity.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { SYNC_GATES } from '#agent/platform/workloads/sync-gate/port.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { canMove } from './holder/holder.ts';
 import { PartReader } from '#agent/platform/codec/parts-stream.ts';
@@ -62,6 +63,7 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
     platform,
     sets,
     leases: new NodeLeases(platform, sets),
+    gates: platform.machine.use(SYNC_GATES),
     pool,
     attachedDevices: () => hardware.watch.devices(),
     copyAges: new Map(),
@@ -89,6 +91,7 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
     store.onChange(KEYS.sets, () => replan?.()),
     store.onChange(KEYS.sets, onChange),
     members.onChange(onChange),
+    parts.gates.onChange((service) => local.serveSyncs(service)),
   ];
   platform.loop('starting the work on volumes', { every: LIMITS.roundMs }, round);
   platform.loop('watching the disk of volumes', { every: LIMITS.roundMs }, () => pool.watchProgress());

@@ -92,6 +92,7 @@ export async function showVolume(invocation: Invocation, { output, signal }: Ver
       ['snapshots', snapshots],
     ];
     if (each.windowMs !== undefined) pairs.push(['window', describeWindow(each.windowMs)]);
+    if (each.waitReason !== undefined) pairs.push(['would wait', each.waitReason]);
     for (const loss of lossesOf(each)) pairs.push(['failover', describeLoss(loss)]);
     output.line(`${each.service}/${each.name}`, ...renderPairs(pairs, '  ').map((line) => printable(line)));
   }

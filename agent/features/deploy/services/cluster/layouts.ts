@@ -33,7 +33,7 @@ export interface Placed {
 
 type Wanted = Pick<
   VolumePlan,
-  'use' | 'volumes' | 'isManual' | 'on' | 'candidates' | 'awaitingDevice' | 'devices' | 'allowed'
+  'use' | 'volumes' | 'isManual' | 'acceptsLoss' | 'on' | 'candidates' | 'awaitingDevice' | 'devices' | 'allowed'
 > &
   Pick<AppVolumes, 'receivers'>;
 
@@ -175,6 +175,7 @@ export class Layouts {
       volumes: spec.volumes ?? {},
       on: spec.on,
       isManual: spec.failover === 'manual',
+      acceptsLoss: spec.failover === 'always',
       candidates,
       awaitingDevice,
       devices: followedDevicesOf(spec),

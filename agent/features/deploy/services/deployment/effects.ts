@@ -27,6 +27,7 @@ export async function effectsOf(draft: Draft, change: PlannedChange): Promise<re
     ...(await restarts(draft, change)),
     ...singleNodes(draft, change),
     ...ports(draft, change),
+    ...floatingAddress(draft, change),
     ...fallback(draft, change),
     ...outsideFiles(change),
     ...shellVariables(change),
@@ -107,6 +108,14 @@ function excessMemory({ name, parts, newSecret }: Draft, { spec }: PlannedChange
 function ports({ name, parts }: Draft, { spec, isUnchanged }: PlannedChange): readonly Effect[] {
   const clauses = isUnchanged ? [] : parts.publisher.effectsOf(name, spec);
   return clauses.map((text) => ({ kind: 'port', level: 'notice', subject: name, text }));
+}
+
+/** An app gets a floating address for its uptime, which waiting for its node would defeat. */
+function floatingAddress({ name, current }: Draft, { spec }: PlannedChange): readonly Effect[] {
+  const isNew = spec.publish?.address !== undefined && current?.publish?.address === undefined;
+  if (!isNew || spec.volumes === undefined || spec.failover !== undefined) return [];
+  const text = `If its node fails, ${name} waits for it unless another node has everything that it has saved. If uptime matters more, as for a DNS filter, set \`failover: always\` under \`x-robonet\`, or choose Failover on its page.`;
+  return [{ kind: 'source', level: 'notice', subject: name, text }];
 }
 
 function fallback({ name, current }: Draft, { spec }: PlannedChange): readonly Effect[] {

@@ -19,6 +19,7 @@ import type { ServiceSpec } from '../public/spec.ts';
 import { errors, refused } from '../public/errors.ts';
 import { type Change, keptSources, withChange } from '../records/history.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import { requireReadable } from '../cluster/spec-format.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { subjectOf } from '../cluster/permissions.ts';
 import { withoutSecret } from '../cluster/rank-nodes.ts';
@@ -145,6 +146,7 @@ export class Registry {
     if (isNewVersion) this.#check(name, spec);
     platform.policy.check(by, this.#parts.publisher.touchesOf(name, spec));
     await this.#parts.publisher.check(name, spec);
+    await requireReadable(this.#parts, name, spec);
     // Reverting an unprotected service must not make it protected, as an admin's giving it volumes would.
     const staysPlain = action === 'undone' && !permissions.isProtected(name) && !isPrivileged(spec);
     const hasUntrustedImage = !staysPlain && (await checkPushers(this.#parts, name, spec, by));

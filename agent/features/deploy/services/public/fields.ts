@@ -95,8 +95,8 @@ export const SERVICE_FIELDS: readonly ServiceField[] = [
     field: 'failover',
     name: 'failover',
     kind: 'text',
-    help: '`manual` keeps it running while its node is cut off; it then fails over only on command',
-    expected: 'automatic or manual',
+    help: '`always` fails over even if its last saved changes are lost; `manual` only on command',
+    expected: 'automatic, always or manual',
     isForApps: true,
   },
   {

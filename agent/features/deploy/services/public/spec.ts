@@ -67,7 +67,12 @@ export const serviceSpec = z.strictObject({
   publish: publishSpec.optional().describe('its name on the network; changing it restarts nothing'),
   mode: z.enum(['replicated', 'global']).optional().describe('`global`: on each matching node; `replicas` is 1 or 0'),
   nodeEnv: z.record(nodeOrLabel, z.record(variable, containerValue)).optional().describe('variables by node or label'),
-  failover: z.enum(['automatic', 'manual']).optional().describe('`manual`: it keeps running while its node is cut off'),
+  failover: z
+    .enum(['automatic', 'always', 'manual'])
+    .optional()
+    .describe(
+      '`always`: it fails over even if that loses synced writes; `manual`: it keeps running while its node is cut off',
+    ),
   canary: text.min(1).max(1_000).optional().describe('the nodes or labels that an update reaches first, with commas'),
   updateParallelism: z.int().min(0).optional().describe('nodes in one stage of an update; 0 for all'),
   updateDelayMs: stageMs.optional().describe('between stages'),
@@ -76,4 +81,6 @@ export const serviceSpec = z.strictObject({
   updateMaxFailureRatio: z.number().min(0).max(1).optional().describe('of its nodes, on which an update may fail'),
   generation: z.int().min(0).optional().describe('change it to restart the replicas'),
 });
+/** Rises with each value that an agent of the previous release cannot read; see `cluster/spec-format.ts`. */
+export const SPEC_FORMAT = 7;
 export type ServiceSpec = Readonly<z.infer<typeof serviceSpec>>;

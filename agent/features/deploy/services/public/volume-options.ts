@@ -51,8 +51,11 @@ export async function reportVolumes(
     .call('volumes.list', { volume: service }, { signal })
     .catch((error: unknown) => (isFault(error, ERROR_CODE.volumeNotFound) ? [] : Promise.reject(error)));
   for (const each of views.filter((view) => view.service === service)) {
-    const where =
-      each.pinned === null ? `; copies: ${describeCopies(each)}` : `, and ${service} is pinned there: ${each.pinned}`;
+    // Just after a start no standby is complete yet. `status` tells if that lasts.
+    const hasStandbys = each.pinned === null || each.waitReason !== undefined;
+    const where = hasStandbys
+      ? `; copies: ${describeCopies(each)}`
+      : `, and ${service} is pinned there: ${each.pinned}`;
     output.note(printable(`The volume ${each.name} is on ${each.holder}${where}.`));
   }
 }

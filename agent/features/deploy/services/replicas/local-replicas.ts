@@ -8,6 +8,7 @@ import { resolverOf } from '#agent/platform/workloads/container-arguments.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { secretValuesOf } from '../public/containers.ts';
+import { SPEC_FORMAT } from '../public/spec.ts';
 import type { NodeReport } from '../public/schemas.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import { devicesOf } from '../placement/devices.ts';
@@ -170,7 +171,7 @@ export class LocalReplicas {
       refusal: workloads.refusal(),
       // The previous release deploys only to nodes that report these two fields.
       supportsVolumes: true,
-      specFormat: 6,
+      specFormat: SPEC_FORMAT,
       replicas: [...this.#replicas].map(([name, replica]) => {
         const current = replica.currentStatus();
         const status = this.#choices.get(replica)?.report(current) ?? current;

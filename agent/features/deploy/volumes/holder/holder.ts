@@ -15,6 +15,9 @@ import { classOf } from '#agent/platform/peers/node-class.ts';
 import { refused, unavailable } from '../public/errors.ts';
 import { fetchSnapshot } from '../replication/fetch.ts';
 import { packFolder } from '../storage/folders.ts';
+import { acceptsLoss, withCompleteStandbys } from '../lease/completeness.ts';
+import { isNodeSet } from '../public/node-sets.ts';
+import { HeldSyncs } from './held-syncs.ts';
 import { handedOver, needsNoLease } from '../lease/lease.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LocalSet } from '../sets/local-set.ts';
@@ -44,6 +47,7 @@ export class Holder {
   readonly replicator: Replicator;
   readonly renewal: LeaseRenewal;
   readonly deviceTerms: DeviceTerms;
+  readonly syncs: HeldSyncs;
   /** A move, restore or import in progress. */
   activity: string | null = null;
   /** Why the last round failed. */
@@ -64,6 +68,20 @@ export class Holder {
     this.deviceTerms = new DeviceTerms(set);
     this.replicator = new Replicator(set, this.epoch, (node) => this.renewal.ask(node));
     this.renewal = new LeaseRenewal(set, this.replicator, (record) => this.#wanted(record));
+    this.syncs = new HeldSyncs(set, this.replicator, {
+      isListWanted: () => this.#isListWanted(this.#wantedWithoutList(set.record)),
+      updateRecord: () => this.renewal.step(),
+    });
+  }
+
+  async reviewStandbys(): Promise<void> {
+    if (this.#isGated) await this.syncs.review();
+  }
+
+  /** Volumes that may ever get a standby are gated from their first start, so that a standby needs no restart. */
+  get #isGated(): boolean {
+    const { record, service } = this.#set;
+    return isReplicated(record) && !isNodeSet(service);
   }
 
   async replicate(): Promise<void> {
@@ -168,6 +186,7 @@ export class Holder {
         this.#mayHaveFence = true;
         this.#isSyncedSinceStop = false;
         this.#set.finalSnapshot = undefined;
+        if (this.#isGated) await this.syncs.attach();
         await this.#set.fence.start(POOL);
         return this.#obstacle() ?? { paths, fence: this.#set.fence.unit };
       })
@@ -379,13 +398,14 @@ export class Holder {
 
   /**
    * Marks the record as paused when the agent shuts down cleanly. The service keeps running under the longer lease, and
-   * no standby takes over by itself.
+   * no standby takes over by itself, so its syncs need not wait for the next agent.
    */
   async pause(): Promise<void> {
     // The longer lease would only delay the takeover after a shutdown, when the owner moves the devices.
     const awaitsDevices = this.#followsDevices() && !this.#mayHaveFence;
     if (needsNoLease(this.#set.record) || awaitsDevices) return;
-    await this.#set.write((record) => ({ ...record, isPaused: true }));
+    await this.#set.write((record) => ({ ...withCompleteStandbys(record, []), isPaused: true }));
+    this.syncs.applyGate();
   }
 
   #obstacle(): Wait | null {
@@ -467,6 +487,20 @@ export class Holder {
   }
 
   #wanted(record: VolumeSet): VolumeSet {
+    const next = this.#wantedWithoutList(record);
+    const complete = this.#isListWanted(next) ? this.syncs.standbys.wanted(record, next.standbys) : [];
+    // Nobody would take over, so a lease could only stop the service. The owner may still replace a failed disk's data.
+    const isPinned = next.isPinned || (complete.length === 0 && !acceptsLoss(next) && !this.renewal.hasDiskFailed);
+    const isDegraded = this.renewal.isDegraded(record, next.standbys) && !isPinned;
+    return { ...withCompleteStandbys(next, complete), isPinned, isDegraded };
+  }
+
+  #isListWanted(next: VolumeSet): boolean {
+    return !next.isPinned && !next.isPaused && !acceptsLoss(next);
+  }
+
+  /** Returns the wanted record, pinned only for reasons other than the lack of a complete standby. */
+  #wantedWithoutList(record: VolumeSet): VolumeSet {
     const { parts, service, self } = this.#set;
     const plan = parts.plans.get(service);
     const copies = copiesWanted(record.volumes, plan?.volumes ?? {});
@@ -483,14 +517,14 @@ export class Holder {
     const isManual = (plan ?? record.policy)?.isManual === true || isEdgeWithSharedNames;
     const staysHere = isManual || standbys.length === 0 || !canMove(record);
     const devices = staysHere && terms.unawareHolders.length === 0 ? [] : terms.devices;
+    const failover = { ...(isManual && { isManual }), ...(plan?.acceptsLoss === true && { acceptsLoss: true }) };
     const isPinned = staysHere || devices.length > 0 || !mayFailOver;
     return {
       ...withTerms(record, { ...terms, devices }),
-      ...(plan !== undefined && copies > 1 && { policy: { on: plan.on, copies, ...(isManual && { isManual }) } }),
+      ...(plan !== undefined && copies > 1 && { policy: { on: plan.on, copies, ...failover } }),
       standbys,
       waitMs: 0,
       isPinned,
-      isDegraded: this.renewal.isDegraded(record, standbys) && !isPinned,
       isPaused: parts.platform.signal.aborted,
     };
   }

@@ -22,6 +22,12 @@ test.each([
   ['another misses a degraded holder', { record: degraded, survey: { isMissedByOther: true } }, 'take-over'],
   ['a degraded holder has just been found down', { record: degraded, holder: 'down' }, 'prepare'],
   ['a degraded holder stays down', { record: degraded, holder: 'down', now: 3_000 }, 'take-over'],
+  ['it is not complete', { eligible: ['c'], survey: { copies: [copy('b')] } }, 'none'],
+  [
+    'a newer copy is not complete',
+    { eligible: ['b'], survey: { copies: [copy('c', '1-6-0'), copy('b')] } },
+    'take-over',
+  ],
   ['another copy is newer', { survey: { copies: [copy('b'), copy('c', '1-6-0')] } }, 'none'],
   ['a newer copy has no age', { survey: { copies: [copy('c', '1-6-0', null), copy('b')] } }, 'take-over'],
   ['its copy is too old', { survey: { copies: [copy('b', '1-5-0', 61_000)] } }, 'none'],
@@ -29,7 +35,8 @@ test.each([
   ['that one does not act', { now: 4_000, silenceMs: 14_000, survey: { copies: [copy('c'), copy('b')] } }, 'take-over'],
 ])("a standby's step if %s", (_, { record, survey, ...facts }, kind) => {
   const step = decideStandby({
-    ...{ self: 'b', now: 0, revision: 7, isCurrent: true, isWanted: true, holder: 'up', silenceMs: 10_000, ...facts },
+    ...{ self: 'b', now: 0, revision: 7, isCurrent: true, isWanted: true, holder: 'up', silenceMs: 10_000 },
+    ...{ eligible: ['b', 'c'], ...facts },
     record: { standbys: ['b', 'c'], ...record },
     survey: { revision: 7, at: 0, copies: [copy('b'), copy('c')], ...survey },
   });

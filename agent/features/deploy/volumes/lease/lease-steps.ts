@@ -71,6 +71,8 @@ export interface StandbyFacts {
   readonly isCurrent: boolean;
   /** The service is meant to run, or its holder's disk has failed and this copy lacks nothing. */
   readonly isWanted: boolean;
+  /** The standbys whose takeover would lose no more than the service allows. */
+  readonly eligible: readonly string[];
   /** The facts about the service's hardware devices. Undefined for a service that follows no device. */
   readonly devices?: DeviceFacts | undefined;
   /**
@@ -94,12 +96,13 @@ export function decideStandby(facts: StandbyFacts): StandbyStep {
   const { self, record, revision, survey } = facts;
   if (!record.standbys.includes(self)) return { kind: 'none' };
   if (!facts.isCurrent) return { kind: 'read' };
-  if (!facts.isWanted || !mayReplaceHolder(facts)) return { kind: 'none' };
+  if (!facts.isWanted || !facts.eligible.includes(self) || !mayReplaceHolder(facts)) return { kind: 'none' };
   // The fence of a holder whose agent waits for its disk still renews the lease, whatever the failure detector says.
   const isSilent = facts.silenceMs >= LIMITS.silenceMsMin && !facts.isReconnecting;
   if (facts.holder !== 'failed' && !isSilent) return { kind: 'none' };
   if (survey?.revision !== revision) return { kind: 'survey' };
-  const rank = successorsAmong(survey.copies, facts.devices?.waitedMs).indexOf(self);
+  const copies = survey.copies.filter(({ node }) => facts.eligible.includes(node));
+  const rank = successorsAmong(copies, facts.devices?.waitedMs).indexOf(self);
   const dueAt = lostAt(facts, survey);
   if (rank < 0 || dueAt === undefined) return { kind: 'none' };
   // Standbys can disagree about the order, so the others follow the preferred one after a while.

@@ -1,5 +1,6 @@
 /** When a node may write the volumes of a service. Pure; docs/internals/volumes.md gives the argument. Times are on the node's own clock. */
 import { assert } from '#core/errors/assert.ts';
+import { completeStandbysOf, withCompleteStandbys } from './completeness.ts';
 import { bindingDuringWrite, bindingOf, type DeviceBinding, DeviceLease, isBoundToDevices } from './device-lease.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LostWrites, VolumeSet } from '../public/records.ts';
@@ -29,7 +30,7 @@ export const termsOf = ({ id, epoch, holder, standbys }: VolumeSet): string => [
 export function handedOver(set: VolumeSet, to: string, base: string | null): VolumeSet {
   const standbys = to === set.holder ? set.standbys : [set.holder, ...set.standbys.filter((node) => node !== to)];
   return {
-    ...set,
+    ...withCompleteStandbys(set, []),
     epoch: set.epoch + 1,
     holder: to,
     base,
@@ -81,6 +82,8 @@ export class Lease {
   #contact: { readonly revision: number; readonly at: number } | undefined;
   /** The epoch that this node's takeover would begin, if its wait may count from `#contact`. */
   #takenEpoch: number | undefined;
+  /** The complete standbys of the last write that this agent saw succeed, and of all that it has sent since. */
+  #completeStandbys: readonly string[] | undefined;
 
   constructor(self: string, isPinned: boolean, binding?: DeviceBinding) {
     this.#self = self;
@@ -99,6 +102,15 @@ export class Lease {
   /** The lease is bound to devices, and they do not renew it now. */
   get lacksDevices(): boolean {
     return this.#binding !== undefined && !this.#byDevices.isAttached;
+  }
+
+  /**
+   * The standbys that the stored record may list as complete, now or once a write in flight takes effect. Undefined
+   * while an earlier agent's write could be among those.
+   */
+  get completeStandbys(): readonly string[] | undefined {
+    const isStoredPinned = this.#isPinned || this.#binding !== undefined;
+    return this.#completeStandbys ?? (isStoredPinned ? [] : undefined);
   }
 
   get isCurrent(): boolean {
@@ -211,6 +223,8 @@ export class Lease {
     assert(next.holder === set.holder || next.epoch > set.epoch, 'an epoch has one holder');
     assert(!next.standbys.includes(next.holder), 'the holder is not its own standby');
     if (next.epoch !== set.epoch) return this.#release();
+    const listed = this.completeStandbys;
+    this.#completeStandbys = listed && [...new Set([...listed, ...completeStandbysOf(next)])];
     if (!next.isPaused && this.deadline !== undefined) this.#until = Math.min(this.#until ?? 0, now + LIMITS.leaseMs);
     // While the earlier record is pinned, no standby takes over, so the new terms are safe whichever record holds.
     this.#binding = this.#isPinned ? bindingOf(next) : bindingDuringWrite(this.#binding, bindingOf(next));
@@ -222,6 +236,7 @@ export class Lease {
   onWritten({ value, revision }: Versioned, askedAt: number): void {
     if (value.holder !== this.#self || value.waitMs > 0) return;
     this.#written = { epoch: value.epoch, revision };
+    this.#completeStandbys = completeStandbysOf(value);
     this.#isPinned = needsNoLease(value);
     this.#binding = bindingOf(value);
     this.#extend(askedAt + leaseOf(value));
@@ -237,5 +252,6 @@ export class Lease {
     this.#byDevices.release();
     this.#until = 0;
     this.#written = undefined;
+    this.#completeStandbys = undefined;
   }
 }

@@ -104,8 +104,19 @@ export class LocalVolumes {
         this.#start(set, activities.formerHolders, async () => holder?.deviceTerms.askFormerHolders());
       this.#start(set, activities.takeover, () => (holder === undefined ? standby.step() : set.adoptFence()));
       this.#start(set, activities.copy, () => holder?.replicate() ?? standby.receiver.round());
+      this.#start(set, activities.list, async () => {
+        await holder?.reviewStandbys();
+        this.serveSyncs(set.service);
+      });
       this.#start(set, activities.move, async () => holder?.follow());
     }
+  }
+
+  /** Starts the rounds for the syncs that wait at the service's gate. */
+  serveSyncs(service: string): void {
+    const { set, holder } = this.find(service) ?? {};
+    if (set === undefined || holder === undefined || holder.syncs.isServing) return;
+    this.#run(set, activitiesOf(service).syncs, () => holder.syncs.serve());
   }
 
   states(): ReadonlyMap<string, VolumeState> {
@@ -133,6 +144,7 @@ export class LocalVolumes {
       failure: holder?.failure?.text ?? null,
       standbyAges: Object.fromEntries(ages),
       ...(isDiskHung(this.#parts) && { ageMs: null, failure: 'the disk that holds volumes does not respond' }),
+      waitCause: holder?.syncs.standbys.waitCause(),
       standbyWindows: holder?.replicator.windows(),
     };
   }
@@ -188,6 +200,10 @@ export class LocalVolumes {
   #start(set: LocalSet, activity: string, step: () => Promise<unknown>): void {
     if (this.#running.has(activity)) return;
     this.#running.add(activity);
+    this.#run(set, activity, step, () => this.#running.delete(activity));
+  }
+
+  #run(set: LocalSet, activity: string, step: () => Promise<unknown>, onEnd?: () => void): void {
     // Once the volumes are removed, no later round would clear a failure.
     const onFailure = (error: unknown): void =>
       this.#sides.get(set.service)?.set === set ? ignoreLostQuorum(error) : undefined;
@@ -198,7 +214,7 @@ export class LocalVolumes {
         shared: { service: set.service, summary: 'work on the volumes keeps failing' },
       })
       .run(() => step().catch(onFailure))
-      .finally(() => this.#running.delete(activity));
+      .finally(onEnd);
   }
 }
 
@@ -215,7 +231,7 @@ function stateOf(sides: Sides): VolumeState {
   return { epoch, holder, standbys, policy, kinds, canMove: canMove(record), formerHolder, copies };
 }
 
-type Activity = 'copy' | 'formerHolders' | 'lease' | 'move' | 'record' | 'takeover';
+type Activity = 'copy' | 'formerHolders' | 'lease' | 'list' | 'move' | 'record' | 'syncs' | 'takeover';
 
 function activitiesOf(service: string): Readonly<Record<Activity, string>> {
   const volumes = `the volumes of ${service}`;
@@ -225,6 +241,8 @@ function activitiesOf(service: string): Readonly<Record<Activity, string>> {
     formerHolders: `asking the former holders of ${volumes}`,
     takeover: `taking over ${volumes}`,
     copy: `replicating ${volumes}`,
+    list: `reviewing the standbys of ${volumes}`,
+    syncs: `replicating the syncs of ${volumes}`,
     move: `moving ${volumes}`,
   };
 }

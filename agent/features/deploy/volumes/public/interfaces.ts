@@ -41,6 +41,8 @@ export interface VolumePlan {
   readonly use: 'running' | 'stopped' | 'removed';
   /** True if a standby takes over only on the owner's command. */
   readonly isManual?: boolean | undefined;
+  /** True if a standby takes over by itself even though it lacks changes that the service has synced. */
+  readonly acceptsLoss?: boolean | undefined;
   /** The identities of the only nodes that may run the service. Empty if all nodes may. */
   readonly on: readonly string[];
   /**

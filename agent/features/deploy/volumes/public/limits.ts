@@ -77,10 +77,30 @@ export const VOLUME_LIMITS = {
   /** The time that is added to a reported loss, because the holder's report of a copy's age takes time to arrive. */
   transitMs: SECOND,
   /**
-   * The greatest age of a copy with which a standby takes over by itself, plus any delay from the write budget of an SD
-   * card.
+   * The greatest age of a copy with which a standby takes over by itself, even with `failover: always`, plus any delay
+   * from the write budget of an SD card.
    */
   takeoverAgeMsMax: MINUTE,
+  /** The age from which a failover keeps the changes that an app has not synced. Linux writes them back after as long. */
+  unsyncedMsMax: 30 * SECOND,
+  /** The age at which a change that was not synced is sent to the complete standbys, whatever their window. */
+  unsyncedRoundMs: 12 * SECOND,
+  /** How long a sync waits for its snapshot before the holder goes on without complete standbys. */
+  syncSnapshotMsMax: 8 * SECOND,
+  /** How long a sync waits for a standby to receive its snapshot. That standby then stops being complete. */
+  syncTransferMsMax: 3 * SECOND,
+  /** How long a sync waits while the holder's own disk hangs or fails, so that a complete standby can take over. */
+  failingDiskSyncMsMax: 90 * SECOND,
+  /** The lasting time between the syncs of one app that can wait for a standby. Faster syncs leave it incomplete. */
+  syncIntervalMs: 800,
+  /** The number of syncs in a row that can wait for a standby after a quiet time. */
+  syncBurst: 16,
+  /** The same as `syncIntervalMs` for a copy from or to an SD card, unless its replication window is longer. */
+  cardSyncIntervalMs: 30 * SECOND,
+  /** The number of syncs by which an app may exceed `cardSyncIntervalMs` after a quiet time. */
+  cardSyncBurst: 60,
+  /** How long a standby must be steady, and the app's syncs within their budget, before it becomes complete again. */
+  rejoinQuietMs: MINUTE,
   /** The timeout of a call to another node. */
   responseMsMax: 3 * SECOND,
   /** How long a transfer of a snapshot may make no progress before it fails. */

@@ -59,6 +59,7 @@ export const loss = z.object({
   maxMs: z.number(),
   snapshot: snapshotId.optional().describe('the snapshot from which the service went on'),
   isAccepted: z.boolean().optional().describe('the owner asked for this takeover'),
+  isUnsynced: z.boolean().optional().describe('the service had synced none of these changes'),
   until: z
     .number()
     .nullable()
@@ -114,6 +115,11 @@ export const volumeSet = z.object({
   /** The nodes that keep a copy. Only the holder adds to this list, and only these nodes may take over. */
   standbys: z.array(z.string()).readonly(),
   /**
+   * The standbys that have everything that the service has synced, and everything older than `unsyncedMsMax`. Only they
+   * take over by themselves, unless the policy accepts a loss. Absent if there is none, as in every pinned record.
+   */
+  completeStandbys: z.array(z.string()).readonly().optional(),
+  /**
    * How long an earlier holder may still write, counted from when the new holder learns of this record. The holder then
    * sets it to 0.
    */
@@ -143,7 +149,12 @@ export const volumeSet = z.object({
    * nodes.
    */
   policy: z
-    .object({ on: z.array(z.string()).readonly(), copies: z.int().min(1), isManual: z.boolean().optional() })
+    .object({
+      on: z.array(z.string()).readonly(),
+      copies: z.int().min(1),
+      isManual: z.boolean().optional(),
+      acceptsLoss: z.boolean().optional(),
+    })
     .optional(),
   /**
    * The changes that the last takeover lost, until they are dismissed. `earlierLosses` has the same for earlier

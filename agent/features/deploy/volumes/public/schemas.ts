@@ -1,5 +1,6 @@
 /** The schemas of the volumes API and of the calls between holders and standbys. */
 import * as z from 'zod';
+import { GAP_CAUSES } from '#agent/platform/workloads/sync-gate/calls.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { loss, mark, serviceName, snapshotId, volumeKind, volumeName } from './records.ts';
 
@@ -26,6 +27,7 @@ export const volumeView = z.object({
   state: z.enum(['ready', 'moving', 'waiting', 'damaged']),
   detail: z.string().nullable(),
   pinned: z.string().nullable().describe('why the service cannot fail over'),
+  waitReason: z.string().optional().describe('why no standby is complete, now or usually, and what would change that'),
   copies: z
     .array(
       z.object({
@@ -34,6 +36,7 @@ export const volumeView = z.object({
         ageMs,
         snapshotAt: z.number().nullable(),
         isDamaged: z.boolean().optional(),
+        isComplete: z.boolean().optional().describe('it has everything that the service has synced'),
         windowMs,
       }),
     )
@@ -85,6 +88,18 @@ export const imported = z.object({
   undo: z.string().nullable().describe('the snapshot or folder with the earlier contents'),
 });
 
+/** Why no standby is complete, so that the app would wait for its holder. */
+const waitCause = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('catching-up') }),
+  z.object({ kind: z.enum(['busy', 'busy-card']), isUsual: z.boolean() }),
+  z.object({ kind: z.literal('older-agent'), node: z.string() }),
+  z.object({
+    kind: z.literal('gap'),
+    gap: z.object({ cause: z.enum(GAP_CAUSES), container: z.string().max(100).optional() }),
+  }),
+]);
+export type WaitCause = z.infer<typeof waitCause>;
+
 export const report = z.object({
   snapshots,
   ageMs,
@@ -99,6 +114,7 @@ export const report = z.object({
   activity: z.string().nullable(),
   failure: z.string().nullable(),
   standbyAges: z.record(z.string(), ageMs),
+  waitCause: waitCause.optional(),
   standbyWindows: z.record(z.string(), windowMs).optional(),
 });
 export type Report = z.infer<typeof report>;
@@ -118,6 +134,8 @@ export type RenewalRequest = z.infer<typeof renewalRequest>;
 
 export const renewal = z.object({
   isPromised: z.boolean(),
+  /** True if the standby takes over by itself only while the record lists it as complete. */
+  heedsList: z.boolean().optional(),
   /** Always true. A holder of the previous release sends batches only after it has seen this. */
   acceptsBatches: z.boolean().optional(),
   /** True if the standby knows of a later holder. */

@@ -5,6 +5,7 @@ import { handOver } from '#core/node/block-pool.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
+import { completeStandbysOf } from '../lease/completeness.ts';
 import { lossesOf } from '../model/describe.ts';
 import type { Renewal, Report } from '../public/schemas.ts';
 import { packFolder } from '../storage/folders.ts';
@@ -133,7 +134,11 @@ export class Receiver {
     const confirm = (): void => {
       const { holder, epoch, standbys } = this.#set.record;
       const snapshot = parseSnapshot(request.snapshot);
+      // The holder would let a sync return, which the takeover's base lacks.
+      const mayStillTakeOver =
+        completeStandbysOf(this.#set.record).includes(self) && this.#set.replacedRevision === this.#set.entry.revision;
       if (
+        mayStillTakeOver ||
         holder !== from ||
         epoch !== request.epoch ||
         !standbys.includes(self) ||

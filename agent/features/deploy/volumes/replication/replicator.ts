@@ -13,7 +13,7 @@ import type { LocalSet } from '../sets/local-set.ts';
 import { isOnline, nameOf } from '../sets/parts.ts';
 import { volumesOfKind } from '../public/records.ts';
 import { type Label, parseSnapshot } from '../public/snapshot-id.ts';
-import { isAhead, newestOf } from '../model/snapshots.ts';
+import { compareSnapshots, isAhead, newestOf } from '../model/snapshots.ts';
 import type { Renewal, RenewalRequest } from '../public/schemas.ts';
 import { refused } from '../public/errors.ts';
 import { checkpointWindowMs, SnapshotPacer, snapshotWindowMs, TokenBucket } from '../model/pacing.ts';
@@ -40,6 +40,8 @@ interface Peer {
   clockBase?: number | undefined;
   /** Why the standby cannot use its copy, or null. */
   diskFailure?: string | null;
+  /** Whether it takes over only while the record lists it as complete. Undefined until it has responded. */
+  heedsList?: boolean;
 }
 
 interface Announcement {
@@ -72,6 +74,8 @@ export class Replicator {
   readonly #reading: string[] = [];
   /** Since when this node's disk has been unavailable. */
   brokenSince: number | undefined;
+  /** When the volumes were last found to have changed. */
+  changedAt = -Infinity;
   readonly #set: LocalSet;
   readonly #epoch: number;
   readonly #renew: (node: string) => Promise<unknown>;
@@ -119,6 +123,37 @@ export class Replicator {
     return this.#requested;
   }
 
+  /**
+   * Returns a snapshot with every change until now, whatever the write budget's pacing. Call this on the disk queue.
+   */
+  async snapshotForSync(): Promise<string> {
+    const { copy, parts, service } = this.#set;
+    const earlier = this.#newest?.id;
+    // Only a change is certain. A write through `mmap` may not show until the sync that is waiting.
+    const isChanged = (await copy.wasWritten(this.#epoch)) === true;
+    const id = await this.#take(undefined, isChanged);
+    if (id === earlier) return id;
+    this.#pacer.onTaken(sinceBoot());
+    parts.pool.budget.charge(service, 'snapshot');
+    return id;
+  }
+
+  /** Whether the standby has applied or logged this snapshot of this epoch, or a later one that this node took. */
+  has(node: string, snapshot: string): boolean {
+    const { snapshots, logged } = this.#peer(node);
+    const newest = newestOf([...(snapshots ?? []), ...logged]);
+    if (newest === undefined || newest.epoch !== this.#epoch || this.#isAhead(node)) return false;
+    return compareSnapshots(newest, parseSnapshot(snapshot)) >= 0;
+  }
+
+  hasDiskFailed(node: string): boolean {
+    return typeof this.#peer(node).diskFailure === 'string';
+  }
+
+  heedsList(node: string): boolean | undefined {
+    return this.#peer(node).heedsList;
+  }
+
   async #take(label: Label | undefined, isChanged: boolean): Promise<string> {
     const { copy, parts, record } = this.#set;
     const at = sinceBoot();
@@ -136,6 +171,7 @@ export class Replicator {
     const needed = [record.base, ...this.needed()];
     const id = await copy.snapshot({ epoch: this.#epoch, wall, volumes, needed, label, isChanged });
     if (id === undefined) throw missing(this.#set.service, 'one of its volumes');
+    if (id !== this.#newest?.id) this.changedAt = at;
     this.#newest = { id, at };
     return id;
   }
@@ -164,6 +200,7 @@ export class Replicator {
       this.#pacer.onUnchanged(at);
       return;
     }
+    if (isChanged === true) this.changedAt = at;
     const payer = this.#pacer.onChanged(at, this.#windowOf());
     const isDue = payer === 'token' || (payer === 'reserve' && parts.pool.budget.takeReserve());
     // A full disk is about to fail over.
@@ -219,7 +256,8 @@ export class Replicator {
     const newest = this.#newest;
     const peer = this.#peer(node);
     const before = { ...peer };
-    const onResponse = ({ snapshots, logged = [], windowMs, failure, wall }: Renewal): void => {
+    const onResponse = ({ snapshots, logged = [], windowMs, failure, wall, heedsList = false }: Renewal): void => {
+      peer.heedsList = heedsList;
       peer.windowMs = windowMs;
       peer.diskFailure = failure;
       peer.clockBase = wall === undefined ? undefined : wall - sinceBoot();
@@ -238,16 +276,24 @@ export class Replicator {
 
   /** Starts the transfers that are due. Their failures show in `statusOf`. */
   sendAll(): void {
-    const plan = this.#set.parts.plans.get(this.#set.service);
     const { standbys } = this.#set.record;
     for (const [node, { transfer }] of this.#peers)
       if (!standbys.includes(node) && transfer === undefined) this.#peers.delete(node);
-    for (const node of standbys.filter((each) => plan?.allowed.includes(each) !== false)) {
-      const { transfer, failure, snapshots, diskFailure = null } = this.#peer(node);
-      const isDue = diskFailure === null && sinceBoot() >= (failure?.retryAt ?? 0);
-      if (transfer === undefined && snapshots !== null && isDue && isOnline(this.#set.parts, node))
-        void this.#start(node);
-    }
+    for (const node of standbys) if (this.#maySend(node)) void this.#start(node);
+  }
+
+  /** Sends the newest snapshot by the quickest way, whatever the window. Returns the transfer that is under way, if any. */
+  sendNow(node: string): Promise<void> | undefined {
+    if (this.#maySend(node)) void this.#start(node, true);
+    return this.#peer(node).transfer?.done;
+  }
+
+  #maySend(node: string): boolean {
+    const { parts, service } = this.#set;
+    const { transfer, failure, snapshots, diskFailure = null } = this.#peer(node);
+    const isAllowed = parts.plans.get(service)?.allowed.includes(node) !== false;
+    const isDue = diskFailure === null && sinceBoot() >= (failure?.retryAt ?? 0);
+    return isAllowed && isDue && transfer === undefined && snapshots !== null && isOnline(parts, node);
   }
 
   /** Resolves when the standby has the newest snapshot. */
@@ -285,7 +331,7 @@ export class Replicator {
     return () => void systemClock.after(LIMITS.holdMs, () => reading.splice(reading.indexOf(snapshot), 1)).unref();
   }
 
-  #start(node: string): Promise<void> {
+  #start(node: string, isUrgent = false): Promise<void> {
     const newest = this.#newest;
     const peer = this.#peer(node);
     if (newest === undefined || peer.snapshots?.includes(newest.id) === true || this.#isAhead(node))
@@ -295,7 +341,7 @@ export class Replicator {
     const startedAt = sinceBoot();
     const parent =
       failures % (INCREMENTAL_FAILURES_MAX + 1) === INCREMENTAL_FAILURES_MAX ? undefined : this.#parentFor(peer);
-    const kind = this.#dueTransfer(node, newest.id, parent);
+    const kind = this.#dueTransfer(node, newest.id, parent, isUrgent);
     if (kind === undefined) return Promise.resolve();
     const logAfter = kind === 'log' ? (peer.logged.at(-1) ?? parent) : undefined;
     const done = this.#send(node, newest, parent, logAfter)
@@ -321,7 +367,7 @@ export class Replicator {
    * Returns whether a snapshot that the standby has not applied should now be sent to apply or to log, or undefined if
    * neither is due. Takes the tokens for that transfer.
    */
-  #dueTransfer(node: string, id: string, parent: string | undefined): 'apply' | 'log' | undefined {
+  #dueTransfer(node: string, id: string, parent: string | undefined, isUrgent: boolean): 'apply' | 'log' | undefined {
     const peer = this.#peer(node);
     if (parent === undefined || id === this.#requested || peer.failure !== undefined) return 'apply';
     // Thinning keeps the first snapshot of each hour, so all nodes have those in common.
@@ -329,12 +375,14 @@ export class Replicator {
     if (applied.epoch !== this.#epoch || !isSamePeriod(applied.at, parseSnapshot(id).at, HOUR)) return 'apply';
     const now = sinceBoot();
     const windowMs = this.#windowOf(node);
-    if (peer.checkpoints.hasToken(now, checkpointWindowMs(windowMs))) {
+    // A checkpoint takes longer than an entry in the log, so it is left to a regular round.
+    if (!isUrgent && peer.checkpoints.hasToken(now, checkpointWindowMs(windowMs))) {
       peer.checkpoints.take();
       return 'apply';
     }
     const isPacedBySnapshots = windowMs === this.#windowOf();
-    if (peer.logged.includes(id) || !(isPacedBySnapshots || peer.transfers.hasToken(now, windowMs))) return undefined;
+    const isDue = isUrgent || isPacedBySnapshots || peer.transfers.hasToken(now, windowMs);
+    if (peer.logged.includes(id) || !isDue) return undefined;
     peer.transfers.take();
     const hasRoom = peer.logged.length < LIMITS.loggedStreamsMax;
     const canContinue = this.#set.copy.snapshots.includes(peer.logged.at(-1) ?? parent);

@@ -99,7 +99,12 @@ test.each([
     };
     const value = { id: '1', holder: 'b', standbys: ['a'], epoch: 1_001, base: '1-5-100', waitMs: 12_000, loss: null };
     const set = new LocalSet(
-      { platform, leases: { read: vi.fn() }, sets: { local: new Map([['db', { value, revision: 2 }]]) } },
+      {
+        platform,
+        gates: { open: vi.fn() },
+        leases: { read: vi.fn() },
+        sets: { local: new Map([['db', { value, revision: 2 }]]) },
+      },
       'db',
       '1',
     );

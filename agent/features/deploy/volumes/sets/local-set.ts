@@ -12,6 +12,7 @@ import { Copy } from '../storage/copy.ts';
 import { describeDamage } from '../model/describe.ts';
 import { DeviceWatch } from './device-watch.ts';
 import { refused } from '../public/errors.ts';
+import { withValidList } from '../lease/completeness.ts';
 import { Lease, termsOf, type Versioned } from '../lease/lease.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import { memberOf, nameOf, type Parts } from './parts.ts';
@@ -75,6 +76,8 @@ export class LocalSet {
    * before a start.
    */
   finalSnapshot: string | undefined;
+  /** The revision that this agent's last takeover replaces. That write can take effect while the record has it. */
+  replacedRevision: number | undefined;
   /** This agent's last automatic takeover. */
   succession: Succession | undefined;
   /** The last snapshot that was added to the copy, and a time on this node's wall clock by which it was complete. */
@@ -244,7 +247,8 @@ export class LocalSet {
       // After a quorum repair its own quorum would let it begin an epoch, or hand over to a second writer.
       if (this.guard.supersededBy(value) !== undefined) throw refused(`the volumes of ${this.service} were taken over`);
       const followsTakeover = value.waitMs > 0;
-      const next = { ...change(followsTakeover ? afterWait(value, this.succession) : value), waitMs: 0 };
+      const changed = change(followsTakeover ? afterWait(value, this.succession) : value);
+      const next = withValidList(value, { ...changed, waitMs: 0 });
       const askedAt = sinceBoot();
       if (termsOf(next) !== termsOf(value)) this.delegate(new Map());
       this.lease.beforeWrite(value, next, askedAt);
@@ -292,6 +296,8 @@ export class LocalSet {
     await this.fence.revoke().finally(() => {
       this.#isRevoking = false;
     });
+    // Only now, because the syncs that wait would otherwise return.
+    if (this.record.holder !== this.self) this.parts.gates.open(this.workload);
   }
 
   /**

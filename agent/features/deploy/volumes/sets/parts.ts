@@ -2,6 +2,7 @@
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Spare } from '#agent/platform/health/health.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
+import type { SyncGates } from '#agent/platform/workloads/sync-gate/calls.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Device, NodeView } from '#mesh/node/state/views.ts';
 import type { VolumePlan } from '../public/interfaces.ts';
@@ -21,6 +22,7 @@ export interface Parts {
   readonly pool: Pool;
   readonly promises: PromiseServer;
   readonly leases: NodeLeases;
+  readonly gates: SyncGates;
   /** This node's devices, read at the time of the call. */
   readonly attachedDevices: () => readonly Device[];
   /** The age that was last given for the copy that could replace each service's volumes (`spare.ts`). */

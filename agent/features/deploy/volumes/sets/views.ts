@@ -1,11 +1,12 @@
 /** Finds and describes volumes. It reads the local copy of the store, so it needs no quorum. */
 import { isFault } from '#core/errors/fault.ts';
-import type { Inventory, SnapshotView, Usage, VolumeView } from '../public/schemas.ts';
+import type { Inventory, Report, SnapshotView, Usage, VolumeView } from '../public/schemas.ts';
 import { isBoundToDevices } from '../lease/device-lease.ts';
 import { notFound } from '../public/errors.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import {
   canReplicate,
+  isAbsent,
   isOnline,
   memberOf,
   nameOf,
@@ -17,7 +18,9 @@ import {
 import { isEmpty, KEYS, type LostWrites, removal, type VolumeSet, volumesOfKind } from '../public/records.ts';
 import { parseSnapshot } from '../public/snapshot-id.ts';
 import { compareSnapshots, isAbandoned, newestOf } from '../model/snapshots.ts';
-import { hasVotersForFailover, usableCopies } from './placement.ts';
+import { hasVotersForFailover, type UsableCopy, usableCopies } from './placement.ts';
+import { acceptsLoss, completeStandbysOf } from '../lease/completeness.ts';
+import { describeWaitCause, NO_COMPLETE_STANDBY } from '../model/describe-wait.ts';
 import { isRecent } from '../lease/choices.ts';
 import { snapshotWindowMs } from '../model/pacing.ts';
 import { isNodeSet } from '../public/node-sets.ts';
@@ -85,17 +88,37 @@ export function findAll(parts: Parts, reference: string | undefined): readonly F
   return sets.length > 0 ? sets : [find(parts, reference)];
 }
 
-/** Returns why no standby can take over, or null if one can. */
+/** Whether no standby would take over by itself, because none is known to have everything that the app has synced. */
+export const lacksCompleteStandby = (record: VolumeSet): boolean =>
+  completeStandbysOf(record).length === 0 && !acceptsLoss(record);
+
+/**
+ * Returns why no standby can take over, or null if one can. The lack of a complete standby does not count, because it
+ * prevents no orderly move.
+ */
 export function whyPinned(parts: Parts, service: string, record: VolumeSet): string | null {
   const [local] = volumesOfKind(record, 'local');
-  const cause = record.policy?.isManual === true ? MANUAL : TOO_FEW_VOTERS;
   if (isBoundToDevices(record)) return `it moves only with ${(record.devices ?? []).join(' and ')}`;
-  if (local === undefined && record.standbys.length > 0) return record.isPinned ? cause : null;
+  if (local === undefined && record.standbys.length > 0) return record.isPinned ? whyStandbysWait(parts, record) : null;
   if (local === undefined) return whyNoStandby(parts, service, record);
   if (servicePlanOf(parts, service)?.volumes[local]?.copies === 1) return `${local} has opted out of copies`;
   return canReplicate(parts, record.holder)
     ? `${local} is local until the service restarts and btrfs can be mounted`
     : `${local} is local, because ${nameOf(parts, record.holder)} lacks btrfs-progs or systemd`;
+}
+
+function whyStandbysWait(parts: Parts, record: VolumeSet): string | null {
+  if (record.policy?.isManual === true) return MANUAL;
+  // The holder counts as it did when it pinned the record.
+  const hadVoters = hasVotersForFailover(parts, record, ({ aid }) => aid === record.holder || !isAbsent(parts, aid));
+  return hadVoters && lacksCompleteStandby(record) ? null : TOO_FEW_VOTERS;
+}
+
+/** Returns why the app would wait for its holder, now or usually, and what would change that. `own` is the holder's report. */
+function whyWaits(parts: Parts, service: string, record: VolumeSet, own: Report | undefined): string | null {
+  if (acceptsLoss(record)) return null;
+  if (own?.waitCause !== undefined) return describeWaitCause(service, own.waitCause, (node) => nameOf(parts, node));
+  return lacksCompleteStandby(record) ? NO_COMPLETE_STANDBY : null;
 }
 
 function whyNoStandby(parts: Parts, service: string, { holder }: VolumeSet): string {
@@ -114,12 +137,22 @@ export async function whyNoFailover(parts: Parts, service: string): Promise<stri
   if (record === undefined) return 'its volumes do not exist yet';
   const pinned = whyPinned(parts, service, record);
   if (pinned !== null && pinned !== TOO_FEW_VOTERS && pinned !== MANUAL) return pinned;
-  const copy = (await usableCopies(parts, service, record)).find(isRecent);
+  const [copies, own] = await Promise.all([
+    usableCopies(parts, service, record),
+    reportOf(parts, record.holder, service),
+  ]);
+  const copy = copies.find(isRecent);
   if (copy === undefined) return 'no reachable node that can run it has a recent copy';
   // A suspected voter does not pin the record yet, but must not count when the owner is told that a failover would
   // work.
   const hasVoters = hasVotersForFailover(parts, record, ({ self, liveness }) => self || liveness === 'up');
-  if (pinned === null && hasVoters) return null;
+  if (pinned === null && hasVoters) {
+    const isEligible = ({ node }: UsableCopy): boolean =>
+      acceptsLoss(record) || completeStandbysOf(record).includes(node);
+    return (
+      whyWaits(parts, service, record, own) ?? (copies.filter(isRecent).some(isEligible) ? null : NO_COMPLETE_STANDBY)
+    );
+  }
   return `${pinned ?? TOO_FEW_VOTERS}; ${nameOf(parts, copy.node)} has a copy, and takes over on your command`;
 }
 
@@ -175,6 +208,7 @@ async function viewsOf(parts: Parts, { service, record, names }: Found): Promise
     isOnline: isOnline(parts, node),
     ageMs: reports[index]?.ageMs ?? own?.standbyAges[node] ?? null,
     snapshotAt: newestOf(reports[index]?.snapshots ?? [])?.at ?? null,
+    isComplete: completeStandbysOf(record).includes(node),
     isDamaged: reports[index]?.damage !== undefined,
     windowMs: own === undefined ? reports[index]?.windowMs : (own.standbyWindows?.[node] ?? LIMITS.roundMs),
   }));
@@ -187,6 +221,7 @@ async function viewsOf(parts: Parts, { service, record, names }: Found): Promise
   const trouble = own === undefined ? `${holder} ${absence}` : own.failure;
   const activity = record.waitMs > 0 ? "the former holder's lease is ending" : (own?.activity ?? null);
   const named = (loss: LostWrites): LostWrites => ({ ...loss, node: nameOf(parts, loss.node) });
+  const pinned = whyPinned(parts, service, record);
   return names.map((name) => ({
     service,
     name,
@@ -195,7 +230,8 @@ async function viewsOf(parts: Parts, { service, record, names }: Found): Promise
     state:
       trouble !== null ? 'waiting' : activity !== null ? 'moving' : own?.damage === undefined ? 'ready' : 'damaged',
     detail: trouble ?? activity ?? own?.damage ?? null,
-    pinned: whyPinned(parts, service, record),
+    pinned: pinned ?? (lacksCompleteStandby(record) ? NO_COMPLETE_STANDBY : null),
+    waitReason: (pinned === null ? whyWaits(parts, service, record, own) : null) ?? undefined,
     copies: record.volumes[name] === 'local' ? [] : copies.toSorted((a, b) => a.node.localeCompare(b.node)),
     windowMs: record.volumes[name] === 'local' ? undefined : windowMs,
     loss: record.loss && named(record.loss),

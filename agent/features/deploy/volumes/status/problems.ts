@@ -20,6 +20,8 @@ import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { describeDamage, describeLoss, lossesOf } from '../model/describe.ts';
 import { canMove } from '../holder/holder.ts';
+import { acceptsLoss } from '../lease/completeness.ts';
+import { NO_COMPLETE_STANDBY } from '../model/describe-wait.ts';
 import { needsNoLease } from '../lease/lease.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LocalVolumes } from '../node/local-volumes.ts';
@@ -221,11 +223,7 @@ export class Problems {
         { ...problem, isOutage: false, severity: 'warning', text, summary: `not running, with volumes on ${holder}` },
       ];
     }
-    const why =
-      (isBoundToDevices(record) ? null : whyPinned(parts, service, record)) ??
-      (record.isPaused
-        ? 'its agent stopped without handing them over'
-        : 'no reachable copy is known to be recent enough');
+    const why = (isBoundToDevices(record) ? null : whyPinned(parts, service, record)) ?? whyNoTakeover(record);
     const mayStillRun = needsNoLease(record) && memberOf(parts, record.holder)?.liveness === 'down';
     const doubt = mayStillRun ? `. If ${holder} has only lost its network, the service still runs there` : '';
     const text = `service ${service} waits for ${holder}, which holds its volumes: ${why}${doubt}`;
@@ -503,6 +501,13 @@ export class Problems {
       { ...problem, explains: problem.severity === 'critical' ? [fact('disk', platform.members.self().aid)] : [] },
     ];
   }
+}
+
+/** Returns why no standby has taken over, although the voters and the app's settings allow it. */
+function whyNoTakeover(record: VolumeSet): string {
+  if (record.isPaused) return 'its agent stopped without handing them over';
+  const isOldOnly = acceptsLoss(record) || isBoundToDevices(record);
+  return isOldOnly ? 'no reachable copy is known to be recent enough' : NO_COMPLETE_STANDBY;
 }
 
 function waitingFor(service: string, node: string): Omit<Problem, 'text' | 'next'> {

@@ -141,7 +141,7 @@ test.each([
   ['its disk recovers', ({ standby }) => standby.renew('a', { epoch: 2, revision: 7, isBroken: false }), 0],
   ['the copy turns out to be damaged', ({ set }) => set.damage.push('./file'), 0],
 ])('an automatic takeover is decided again after loading the copy, while %s', async (_, change, swaps) => {
-  const staged = standbyOf({ standbys: ['b'] });
+  const staged = standbyOf({ standbys: ['b'], completeStandbys: ['b'] });
   const { standby, set, swap } = staged;
   const nodes = ['a', 'b'].map((aid) => ({ aid, name: aid }));
   Object.assign(set.parts.platform.members, { list: () => nodes, online: () => nodes });
@@ -150,6 +150,32 @@ test.each([
   Object.assign(set.lease, { isCurrent: true, silenceMs: () => 0 });
   set.copy.load.mockImplementation(() => change(staged));
   standby.renew('a', { epoch: 2, revision: 7, newest: '2-1-10', ageMs: 0, isBroken: true });
+  await standby.step();
+  expect(swap).toHaveBeenCalledTimes(swaps);
+});
+
+test('a complete standby whose takeover may still take effect confirms no further snapshot', async () => {
+  const { standby, swap, entry } = standbyOf({ completeStandbys: ['b'] });
+  swap.mockRejectedValueOnce(new Error('timed out'));
+  await expect(standby.takeOver(2)).rejects.toThrow('timed out');
+  await expect(standby.receiver.receive('a', next, upload())).rejects.toThrow('takes no snapshots');
+  entry.revision += 1;
+  await standby.receiver.receive('a', next, upload());
+});
+
+test.each([
+  ['it is complete', { completeStandbys: ['b'] }, 19_000, 1],
+  ['the holder went on writing for too long', { completeStandbys: ['b'] }, 21_000, 0],
+  ['the record has no list', {}, 0, 0],
+  ['the service accepts a loss', { policy: { acceptsLoss: true } }, 40_000, 1],
+])('whether a standby takes over from a silent holder if %s', async (_, changes, lagMs, swaps) => {
+  const { standby, set, swap } = standbyOf({ standbys: ['b'], ...changes });
+  const silenceMs = 12_000;
+  Object.assign(set.parts.platform.members, { online: () => [{ aid: 'b' }] });
+  Object.assign(set.parts.platform, { signal: {}, rpc: { call: async () => standby.receiver.report() } });
+  Object.assign(set.parts, { leases: {}, plans: new Map([['db', { use: 'running', layout: { successors: ['b'] } }]]) });
+  Object.assign(set.lease, { isCurrent: true, silenceMs: () => silenceMs });
+  standby.renew('a', { epoch: 2, revision: 7, newest: '2-1-10', ageMs: lagMs + silenceMs, isBroken: false });
   await standby.step();
   expect(swap).toHaveBeenCalledTimes(swaps);
 });

@@ -6,6 +6,7 @@ import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
 import { type StandbyCopy, wasRecent } from '../lease/choices.ts';
+import { acceptsLoss, COMPLETE_LAG_MS_MAX, completeStandbysOf } from '../lease/completeness.ts';
 import { isBoundToDevices, withUnawareHolder } from '../lease/device-lease.ts';
 import { decideStandby, type DeviceFacts, type StandbyFacts, type Survey } from '../lease/lease-steps.ts';
 import { refused } from '../public/errors.ts';
@@ -50,13 +51,18 @@ export class Standby {
     const terms = termsOf(entry.value);
     const promiseToFence = (): boolean => {
       const own = parts.sets.local.get(service);
-      return own !== undefined && lease.promiseToFence(own, terms, sinceBoot());
+      if (own === undefined) return false;
+      // The holder's agent does not run, and so can neither send the changes nor take this node off the list.
+      const wouldFallBehind = (this.receiver.ageMs ?? 0) > COMPLETE_LAG_MS_MAX - LIMITS.transitMs;
+      if (wouldFallBehind && completeStandbysOf(own.value).includes(this.#set.self)) return false;
+      return lease.promiseToFence(own, terms, sinceBoot());
     };
     const isPromised = lease.promise(entry, from, request.revision, sinceBoot());
     assert(!isPromised || (lease.deadline ?? 0) === 0, 'a node that promises has no lease');
     if (isFromHolder) guard.confirm();
     return {
       isPromised,
+      heedsList: true,
       isSuperseded: entry.value.holder !== from && entry.value.epoch >= request.epoch,
       ticket: isPromised && !entry.value.isPinned ? parts.promises.issue(service, terms, promiseToFence) : undefined,
       ...this.receiver.onRenewal(request, isFromHolder),
@@ -108,20 +114,30 @@ export class Standby {
     const now = sinceBoot();
     const hasFailed = this.#brokenEpoch === record.epoch || memberOf(parts, record.holder) === undefined;
     const liveness = parts.platform.members.hasFailed(record.holder) ? 'down' : 'up';
-    const isComplete = hasFailed && this.receiver.report().snapshots.some((id) => id === this.#finalSnapshot);
+    const hasFinalSnapshot = hasFailed && this.receiver.report().snapshots.some((id) => id === this.#finalSnapshot);
     return {
       self,
       now,
       record,
       revision,
       isCurrent: lease.isCurrent,
-      isWanted: parts.plans.get(this.#set.service)?.use === 'running' || isComplete,
+      isWanted: parts.plans.get(this.#set.service)?.use === 'running' || hasFinalSnapshot,
+      eligible: hasFinalSnapshot ? record.standbys : this.#eligible(now),
       devices: this.#observeDevices(),
       holder: hasFailed ? 'failed' : liveness,
       silenceMs: lease.silenceMs(now),
       isReconnecting: parts.leases.isReconnecting,
       survey,
     };
+  }
+
+  #eligible(now: number): readonly string[] {
+    const { record, lease, self } = this.#set;
+    if (acceptsLoss(record) || isBoundToDevices(record)) return record.standbys;
+    // A holder without a quorum cannot take this node off the list. A failed disk has accepted no writes meanwhile.
+    const lagMs = (this.receiver.ageMs ?? Infinity) - lease.silenceMs(now);
+    const hasKeptUp = lagMs <= COMPLETE_LAG_MS_MAX || this.#brokenEpoch === record.epoch;
+    return completeStandbysOf(record).filter((node) => node !== self || hasKeptUp);
   }
 
   #observeDevices(): DeviceFacts | undefined {
@@ -201,10 +217,12 @@ export class Standby {
       snapshot: newest.id,
       ...(value.isPinned && { until: null }),
       ...(!isAutomatic && { isAccepted: true }),
+      ...(isAutomatic && completeStandbysOf(value).includes(self) && { isUnsynced: true }),
     };
     // An owner who asks for this copy may not want the holder's. A holder with devices reports its own loss.
     const mayFetch = isAutomatic && !isLossless && !isBoundToDevices(value);
     this.#set.succession = mayFetch ? { epoch: next.epoch, loss } : undefined;
+    this.#set.replacedRevision = revision;
     await this.#set.swap(revision, isLossless ? next : withLoss(next, loss));
     const cause = this.#brokenEpoch === value.epoch ? ', whose disk has failed' : '';
     parts.platform.node.record({

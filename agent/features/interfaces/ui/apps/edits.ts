@@ -8,6 +8,7 @@ import type { Action, Field, Values } from '#agent/platform/contract/panel.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { checkFiles } from './changes.ts';
+import { failoverField, setsFailover, withFailover } from './failover.ts';
 import { type InlineVariable, inlineVariables, withVariables } from './variables.ts';
 
 const DEFAULT_FILES = /^(?:docker-)?compose(?:\.override)?\.ya?ml$/;
@@ -53,6 +54,15 @@ export function editActions(
   };
   const ofFiles = async (values: Values): Promise<DeployRequest> =>
     change(await read(), (path, text) => values[path] ?? text, parseAdded(values[ADDED] ?? ''));
+  const ofFailover = async (values: Values): Promise<DeployRequest> => {
+    const editable = await read();
+    const setting = editable.files.filter(([, text]) => setsFailover(text));
+    const chosen = (setting.length > 0 ? setting : editable.files.slice(0, 1)).map(([path]) => path);
+    const value = values['failover'] ?? 'automatic';
+    return change(editable, (path, text) => (chosen.includes(path) ? withFailover(text, value) : text), {});
+  };
+  const failover = { ...shared, label: 'Failover', fields: [failoverField(spec.failover)] };
+  const canFailOver = spec.volumes !== undefined && spec.mode !== 'global';
   return [
     changeAction(api, deployService, ofVariables, {
       ...shared,
@@ -64,6 +74,7 @@ export function editActions(
       label: 'Compose file',
       form: () => read().then(fileFields),
     }),
+    ...(canFailOver ? [changeAction(api, deployService, ofFailover, failover)] : []),
   ];
 }
 
@@ -74,9 +85,11 @@ async function readEditable(api: ApiCaller, name: string): Promise<Editable> {
       next: 'Run `robonet app up` in its folder once.',
     });
   const { files, composeFiles } = view.source;
-  const composed = Object.entries(files).filter(
-    ([path]) => composeFiles?.includes(path) === true || DEFAULT_FILES.test(path),
-  );
+  const composed = Object.entries(files).filter(([path, file]) => {
+    // `app up FOLDER` names the folder among the Compose files.
+    const isFolder = typeof file !== 'string' && file.content === null;
+    return !isFolder && (composeFiles?.includes(path) === true || DEFAULT_FILES.test(path));
+  });
   return {
     files: composed.map(([path, file]) => [
       path,

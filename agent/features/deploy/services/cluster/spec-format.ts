@@ -1,0 +1,24 @@
+/** Refuses a definition that an agent of the previous release cannot read. That agent would stop the service. */
+import { refused } from '../public/errors.ts';
+import { type ServiceSpec, SPEC_FORMAT } from '../public/spec.ts';
+import { isSelected } from './nodes.ts';
+import type { Parts } from './parts.ts';
+
+/** Returns the first option of the definition that needs `SPEC_FORMAT`. */
+const newOptionOf = (spec: ServiceSpec): string | undefined =>
+  spec.failover === 'always' ? '`failover: always`' : undefined;
+
+export async function requireReadable({ platform, nodes }: Parts, name: string, spec: ServiceSpec): Promise<void> {
+  const option = newOptionOf(spec);
+  if (option === undefined) return;
+  // A voter can become the scheduler.
+  const readers = platform.members.online().filter((node) => !node.self && (node.voter || isSelected(node, spec)));
+  const reportOf = nodes.reports();
+  const formats = await Promise.all(readers.map(async ({ aid }) => (await reportOf(aid))?.specFormat));
+  const older = readers.filter((_node, index) => (formats[index] ?? SPEC_FORMAT) < SPEC_FORMAT);
+  if (older.length === 0) return;
+  throw refused(
+    `${name} has ${option}, for which the agent on ${older.map((node) => node.name).join(', ')} is too old`,
+    'Finish the upgrade with `provision --upgrade HOST` or `robonet update --everywhere`, and try again.',
+  );
+}

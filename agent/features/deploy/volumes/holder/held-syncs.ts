@@ -1,0 +1,212 @@
+/**
+ * Keeps the complete standbys complete. A sync that waits at the gate returns once each of them has a later snapshot,
+ * or has left the record's list. Calls that wait together share a round.
+ */
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
+import { CompleteStandbys } from '../replication/complete-standbys.ts';
+import type { Replicator } from '../replication/replicator.ts';
+import { openLive } from '../sets/contents.ts';
+import type { LocalSet } from '../sets/local-set.ts';
+
+/** How often a round that waits checks its time limits. */
+const POLL_MS = 250;
+
+interface HolderCalls {
+  /** Whether the record should list complete standbys: nothing else pins it, and the app accepts no loss. */
+  readonly isListWanted: () => boolean;
+  /** Writes the record if it differs from the wanted one. */
+  readonly updateRecord: () => Promise<void>;
+}
+
+/**
+ * Runs one attempt at a time at something that a round needs. A failure only delays the next attempt: the holder's
+ * regular rounds do the same work, and report it.
+ */
+class Attempts {
+  #running: Promise<void> | undefined;
+  #retryAt = -Infinity;
+
+  /** Starts an attempt if one is due. Returns the attempt that is under way, if any. */
+  start(work: () => Promise<unknown>): readonly Promise<void>[] {
+    const end = (delayMs: number): void => {
+      this.#running = undefined;
+      this.#retryAt = sinceBoot() + delayMs;
+    };
+    if (sinceBoot() >= this.#retryAt)
+      this.#running ??= work().then(
+        () => end(POLL_MS),
+        () => end(LIMITS.roundMs / 2),
+      );
+    return this.#running === undefined ? [] : [this.#running];
+  }
+}
+
+export class HeldSyncs {
+  readonly standbys: CompleteStandbys;
+  readonly #set: LocalSet;
+  readonly #epoch: number;
+  readonly #replicator: Replicator;
+  readonly #holder: HolderCalls;
+  #isAttached = false;
+  #isServing = false;
+  /** The newest ticket that this agent has released. */
+  #released: number | undefined;
+
+  constructor(set: LocalSet, replicator: Replicator, holder: HolderCalls) {
+    this.#set = set;
+    this.#epoch = set.record.epoch;
+    this.#replicator = replicator;
+    this.#holder = holder;
+    this.standbys = new CompleteStandbys(set, replicator);
+  }
+
+  get isServing(): boolean {
+    return this.#isServing;
+  }
+
+  /** Connects to the gate, and applies the list to it. Call this before the service starts. */
+  async attach(): Promise<void> {
+    if (!this.#isAttached) await this.#set.parts.gates.attach(this.#set.workload);
+    this.#isAttached = true;
+    this.applyGate();
+  }
+
+  /** Reviews the list. Call this in every round, and then `serve`. */
+  async review(): Promise<void> {
+    await this.attach();
+    if (this.#hasEnded) return;
+    const { parts, workload } = this.#set;
+    this.standbys.review(parts.gates.state(workload), this.#holder.isListWanted());
+    this.applyGate();
+  }
+
+  /**
+   * Makes the gate hold exactly while a standby is awaited. Until that is known, the gate stays as an earlier agent has
+   * left it.
+   */
+  applyGate(): void {
+    const { parts, workload, record, self } = this.#set;
+    const { awaited } = this.standbys;
+    if (awaited === undefined || record.holder !== self || record.epoch !== this.#epoch) return;
+    const { isHolding } = parts.gates.state(workload);
+    if (awaited.length > 0 && !isHolding) parts.gates.hold(workload);
+    if (awaited.length === 0 && isHolding) parts.gates.open(workload);
+  }
+
+  /** Runs rounds for as long as a call waits, a standby joins, or a change grows too old. Returns at once if they run. */
+  async serve(): Promise<void> {
+    if (this.#isServing || !this.#isAttached) return;
+    this.#isServing = true;
+    try {
+      for (let isFirst = true; !this.#hasEnded; isFirst = false) {
+        const { waiting, gap, isHolding } = this.#set.parts.gates.state(this.#set.workload);
+        if (!isHolding) return;
+        if (gap !== undefined) return await this.#openForGap();
+        const ticket = waiting === this.#released ? undefined : waiting;
+        const isDue = isFirst && (this.standbys.hasNewJoiner || this.#hasOldChange());
+        if (ticket === undefined && !isDue) return;
+        await this.#round(ticket);
+      }
+    } finally {
+      this.#isServing = false;
+    }
+  }
+
+  get #hasEnded(): boolean {
+    const { record, parts, self } = this.#set;
+    return record.holder !== self || record.epoch !== this.#epoch || record.waitMs > 0 || parts.platform.signal.aborted;
+  }
+
+  get #awaited(): readonly string[] {
+    return this.standbys.awaited ?? this.#set.record.standbys;
+  }
+
+  /** Whether the app's own sync would hang or fail too. The list then stays, so that a standby can take over. */
+  get #isDiskFailing(): boolean {
+    const { pool } = this.#set.parts;
+    return this.#replicator.brokenSince !== undefined || pool.stalledMs > 0 || pool.isDiskFull;
+  }
+
+  #hasOldChange(): boolean {
+    const isBehind = (node: string): boolean => (this.#replicator.statusOf(node).ageMs ?? 0) >= LIMITS.unsyncedRoundMs;
+    return !this.#isDiskFailing && this.#awaited.some(isBehind);
+  }
+
+  /** The call that makes a gap waits until the gate opens. */
+  async #openForGap(): Promise<void> {
+    this.standbys.cancelJoins();
+    await this.#holder.updateRecord();
+    this.applyGate();
+  }
+
+  /** Brings a snapshot from after this call to every awaited standby, and then releases the syncs up to `ticket`. */
+  async #round(ticket: number | undefined): Promise<void> {
+    const { parts, workload } = this.#set;
+    this.standbys.beginRound();
+    const snapshot = await this.#snapshot();
+    if (snapshot !== undefined) await this.#deliver(snapshot);
+    if (this.#hasEnded) return;
+    if (snapshot === undefined || snapshot === this.#set.record.trial?.snapshot) this.standbys.cancelJoins();
+    this.standbys.endRound();
+    if (ticket !== undefined) parts.gates.release(workload, ticket);
+    this.#released = ticket ?? this.#released;
+    this.applyGate();
+  }
+
+  /** Returns a snapshot with every change until now, or undefined if no standby is awaited any more. */
+  async #snapshot(): Promise<string | undefined> {
+    const set = this.#set;
+    const attempts = new Attempts();
+    let snapshot: string | undefined;
+    const take = async (): Promise<void> => {
+      if (this.#hasEnded) return;
+      await openLive(set);
+      snapshot = await this.#replicator.snapshotForSync();
+    };
+    await this.#untilNoneLacks({
+      lacking: () => (snapshot === undefined ? this.#awaited : []),
+      work: () => attempts.start(() => set.disk.run(take)),
+      limitMs: () => (this.#isDiskFailing ? LIMITS.failingDiskSyncMsMax : LIMITS.syncSnapshotMsMax),
+    });
+    return snapshot;
+  }
+
+  async #deliver(snapshot: string): Promise<void> {
+    const lacking = (): readonly string[] => this.#awaited.filter((node) => !this.#replicator.has(node, snapshot));
+    for (const node of lacking()) this.standbys.charge(node);
+    await this.#untilNoneLacks({
+      lacking,
+      work: () => lacking().flatMap((node) => this.#replicator.sendNow(node) ?? []),
+      limitMs: () => (this.#isDiskFailing ? LIMITS.failingDiskSyncMsMax : LIMITS.syncTransferMsMax),
+    });
+  }
+
+  /**
+   * Repeats `work` while a standby lacks something, and drops the standbys that still do after the limit. Without a
+   * quorum they stay awaited, and so this goes on.
+   */
+  async #untilNoneLacks({ lacking, work, limitMs }: Stage): Promise<void> {
+    const writes = new Attempts();
+    let waitedMs = 0;
+    while (!this.#hasEnded) {
+      if (waitedMs >= limitMs()) for (const node of lacking()) this.standbys.drop(node);
+      if (lacking().length === 0) return;
+      const needsWrite = lacking().some((node) => this.standbys.isDropped(node));
+      const pending = [...work(), ...(needsWrite ? writes.start(this.#holder.updateRecord) : [])];
+      const startedAt = sinceBoot();
+      await Promise.race([...pending, systemClock.sleep(POLL_MS)]);
+      // A stall of this agent does not count against a standby.
+      waitedMs += Math.min(sinceBoot() - startedAt, 2 * POLL_MS);
+    }
+  }
+}
+
+interface Stage {
+  /** The awaited standbys that lack what this stage provides. */
+  readonly lacking: () => readonly string[];
+  /** Starts what is due, and returns all that is under way. */
+  readonly work: () => readonly Promise<unknown>[];
+  readonly limitMs: () => number;
+}
