@@ -247,7 +247,10 @@ export class Attempt {
     }
     if (view?.phase === 'done' && checkpoint !== undefined) await this.#save(JSON.parse(checkpoint));
     await this.#write({ request: null });
-    if (view !== undefined && view.phase !== 'done') throw failureOf(view);
+    if (view === undefined || view.phase === 'done') return;
+    // Whoever cancels the request does not want the operation to be continued.
+    if (view.cancelledBy != null && !this.#endsOnFailure) await this.#end('cancelled', {});
+    throw failureOf(view);
   }
 
   async #waitFor(what: string, isBlocked: boolean): Promise<void> {

@@ -15,6 +15,7 @@ import {
   troubleIn,
   unknownFor,
   withLead,
+  mentions,
 } from '#agent/platform/contract/answers.ts';
 import type { Api, InputOf, OutputOf } from '#agent/platform/contract/contract.ts';
 import {
@@ -1095,9 +1096,7 @@ export const vocabulary: Vocabulary = {
       input: ({ name }) => ({ name }),
       answer: async (all, { node }, { api }) => {
         const consequences = await consequencesOf(api, await findMember(api, node), 'stop');
-        const unaffected = all.filter(
-          ({ name }) => !consequences.some((each) => each.kind === 'app' && each.name === name),
-        );
+        const unaffected = all.filter(({ name }) => !consequences.some((each) => mentions(each.text, name)));
         const lead =
           unaffected.length === 0 ? [] : [`${node} does not run ${listOf(unaffected.map(({ name }) => name))}.`];
         const sentences = [...warningsOf({ steps: [], consequences }), ...lead];

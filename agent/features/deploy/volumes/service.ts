@@ -53,6 +53,7 @@ import { runsBackups } from '#agent/platform/definitions/backup-runners.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { lostChangesOf } from './model/lost-changes.ts';
 import { volumeInventory } from './status/consequences.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 
 export async function start(platform: Platform): Promise<Service<'volumes'>> {
   const { store, members, health } = platform;
@@ -118,6 +119,10 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
   );
   round();
   const localSets = (): readonly LocalSet[] => local.all().map(({ set }) => set);
+  /** The node that runs the backups imports for whoever asked it, and Sentinel has counted that request. */
+  const recordImport = async (from: string, principal: Principal): Promise<void> => {
+    if (!(await runsBackups(platform, from))) platform.activity.record(from, 'services', accountedTo(principal));
+  };
 
   return {
     touches: touchesOf(parts),
@@ -266,11 +271,13 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
         const undo = await local.holder(service).restore(snapshot);
         if (undo !== null) yield undo;
       },
-      async *'volumes.unpack'({ service, name, isLocal }, { upload }) {
+      async *'volumes.unpack'({ service, name, isLocal }, { upload, from, principal }) {
+        await recordImport(from, principal);
         const [undo = null] = await importVolumes(local, service, [{ name, isLocal, open: () => upload }], false);
         yield { undo };
       },
-      async *'volumes.unpack-all'({ service, volumes, takesOver }, { upload }) {
+      async *'volumes.unpack-all'({ service, volumes, takesOver }, { upload, from, principal }) {
+        await recordImport(from, principal);
         const reader = new PartReader(upload);
         const archives = volumes.map((volume) => ({ ...volume, open: () => reader.next() }));
         yield await importVolumes(local, service, archives, takesOver);

@@ -87,6 +87,7 @@ export const contract = {
     ...restoreContract.streams,
     'backups.restore-here': {
       summary: "Import an app's volumes from a scheduled backup of this node.",
+      activity: 'services',
       access: 'work',
       touches: 'computed',
       forManagers: true,

@@ -17,6 +17,8 @@ import { BACKUP, Owner } from '../owner.ts';
 import { preview } from '../page.ts';
 import { inFeature } from '../remote-device.ts';
 import type { Scenario } from '../world.ts';
+import { contradictionsIn, unannouncedIn } from '../announcements.ts';
+import { inject } from '../faults.ts';
 
 const OFF = ['stop', 'drain', 'remove', 'ban'];
 const FOR_GOOD = ['remove', 'ban'];
@@ -94,38 +96,38 @@ const addressButton = async (api) => (await networkPanels[0].load({ api, item: '
 /** The page has no button for retiring or banning, and removes only an offline node. */
 const WAYS = {
   retire: { change: 'remove', line: 'node retire c' },
-  reboot: { change: 'stop', line: 'reboot --on c', button: (api) => nodeButton(api, /^Re(?:boot|start)/) },
-  shutdown: { change: 'stop', line: 'shutdown --on c', button: (api) => nodeButton(api, /^Shut/) },
-  drain: { change: 'drain', line: 'node drain c', button: (api) => nodeButton(api, /^Drain/) },
+  reboot: {
+    change: 'stop',
+    line: 'reboot --on c',
+    sentence: 'reboot the node c',
+    button: (api) => nodeButton(api, /^Re(?:boot|start)/),
+  },
+  shutdown: {
+    change: 'stop',
+    line: 'shutdown --on c',
+    sentence: 'shut down the node c',
+    button: (api) => nodeButton(api, /^Shut/),
+  },
+  drain: {
+    change: 'drain',
+    line: 'node drain c',
+    sentence: 'drain the node c',
+    button: (api) => nodeButton(api, /^Drain/),
+  },
   readdress: {
     change: 'readdress',
     line: 'node network address 10.77.0.50 --on c',
     button: addressButton,
     values: { mode: 'fixed-other', address: '10.77.0.50' },
   },
-  forget: { change: 'remove', line: 'node forget c', button: (api) => nodeButton(api, /^Remove c/) },
+  forget: {
+    change: 'remove',
+    line: 'node forget c',
+    sentence: 'forget the node c',
+    button: (api) => nodeButton(api, /^Remove c/),
+  },
   close: { change: 'remove', line: 'node close c' },
   bar: { change: 'ban', line: 'node bar c --reason stolen' },
-};
-
-/** By a problem's code, what its plan must have said. A new problem with another code was not announced. */
-const ANNOUNCEMENTS = {
-  NODE_DOWN: ({ node }) => (node === 'c' ? /\bc\b/ : new RegExp(`${node} connects through c`)),
-  DRAINED: () => /stop scheduling on c/,
-  SERVICE_DEGRADED: ({ service }) => new RegExp(`${service} does not run`),
-  SERVICE_FAILING: ({ service }) => new RegExp(`${service} does not run`),
-  VOLUME_WAITING: ({ service }) => new RegExp(`${service} does not run`),
-  VOLUME_CHANGES_LOST: ({ service }) => new RegExp(`\\b${service}\\b`),
-  VOLUME_LAGGING: ({ service }) => new RegExp(`\\b${service}\\b`),
-  // A hint that follows from any app's change of place.
-  SERVICES_UNEVEN: () => /does not run|moves from c/,
-  OBJECT_REDUNDANCY: () => /stored files/,
-  NAME_UNSERVED: () => /printer\.local/,
-  BACKUP_FAILED: () => /the backup to \S+ on c ends/,
-  BACKUP_UNREACHABLE: () => /the backup to \S+ on c (?:can neither run nor be restored|ends)/,
-  BACKUP_MISSING: () => /no other backup remains/,
-  SECRET_EXPOSED: ({ text }) => new RegExp(`${text.split('can decrypt ')[1]}, which the node can decrypt`),
-  WORKFLOW_SUSPENDED: () => /until an admin takes it over: workflow tidy/,
 };
 
 class Mesh {
@@ -147,13 +149,20 @@ class Mesh {
 
   /** Through another node than c. Returns the terminal's plan. */
   async checkPlan(way) {
-    const { change, line, button, values = {} } = WAYS[way];
+    const { change, line, sentence, button, values = {} } = WAYS[way];
     const [, b] = this.#world.machines;
     const { code, out, err } = await this.#world.robonet(`${line} --dry-run`, b);
     assert.equal(code, 0, out + err);
     const plans = { terminal: out + err, ...(button && { page: await preview(button, values, b) }) };
+    if (sentence !== undefined) {
+      const typed = await this.#world.robonet(['do', sentence, '--dry-run'], b);
+      plans['robonet do'] = typed.out + typed.err;
+      const { summary, message } = await b.api('language.plan', { sentence });
+      plans['sentence box'] = summary ?? message;
+    }
     for (const [client, plan] of Object.entries(plans)) {
       assert.doesNotMatch(plan, /Unknown:/);
+      assert.deepEqual(contradictionsIn(plan), []);
       for (const [kind, { named }] of this.#created.filter(([, { changes }]) => changes.includes(change)))
         assert(named.test(plan), `${way}, ${client}: the plan does not name the ${kind}:\n${plan}`);
     }
@@ -166,14 +175,9 @@ class Mesh {
     const before = (await statusOn(a)).problems;
     await makeChange();
     await sleep(75_000);
-    const isNew = ({ code, service, node }) =>
-      !before.some((old) => old.code === code && old.service === service && old.node === node);
-    const news = (await statusOn(a)).problems.filter(isNew);
-    assert.notDeepEqual(news, []);
-    for (const problem of news) {
-      const isAnnounced = ANNOUNCEMENTS[problem.code]?.(problem).test(plan);
-      assert(isAnnounced, `${way}: ${problem.code} (${problem.text}) was not announced:\n${plan}`);
-    }
+    const after = (await statusOn(a)).problems;
+    assert.notDeepEqual(after, before);
+    assert.deepEqual(unannouncedIn(plan, before, after), [], way);
   }
 }
 
@@ -201,6 +205,54 @@ export const scenarios: Record<string, Scenario> = {
     for (const way of ['reboot', 'drain', 'readdress', 'close', 'bar']) await mesh.checkPlan(way);
     await mesh.checkAnnounced('shutdown', () => c.shutDown());
     await mesh.checkAnnounced('forget');
+  },
+
+  async 'a class, a label and a setting announce where apps run, who votes and what fails over'(world) {
+    await Owner.setUp(world, 3, 0);
+    const [a] = world.machines;
+    await deployApp(world, 'wiki');
+    await world.must('node label a room=attic');
+    await deployApp(world, 'meter', 'needs: room=attic', 'deploy: {mode: global}');
+    if ((await a.api('volumes.list', { volume: 'wiki' }))[0].holder !== 'c')
+      await world.must('volume move wiki --to c');
+    world.faults.begin(world.machines);
+    await sleep(10_000);
+    const planOf = (line) => world.must(`${line} --dry-run`);
+    assert.match(await planOf('node label b room=attic'), /New: meter starts on b/);
+    assert.match(await planOf('node label a room-'), /Stops: meter stops on a/);
+    assert.match(await planOf('config set tasks false --node c'), /Stops: wiki does not run on c any more/);
+    assert.doesNotMatch(await planOf('config set log_level notice'), /wiki|meter|vote/);
+
+    const plan = await planOf('config set class edge --node c');
+    assert.match(plan, /without the vote of c[^]*automatic failover ends for wiki/);
+    const [, target] = /Moves: wiki moves from c to (\w)/.exec(plan);
+    await world.must('config set class edge --node c');
+    await sleep(60_000);
+    assert.equal((await a.api('volumes.list', { volume: 'wiki' }))[0].holder, target);
+    assert.match(
+      await planOf('config set class server --node c'),
+      /gives c a vote[^]*automatic failover begins for wiki/,
+    );
+  },
+
+  async 'an app and a command follow the renaming of their node, until another node takes its name'(world) {
+    await Owner.setUp(world, 3, 0);
+    const [a, , c] = world.machines;
+    await deployApp(world, 'ledger', 'on: [c]');
+    world.faults.begin(world.machines);
+    await world.must('node rename c shop');
+    await inject(world, 'reboot', c, 1_000);
+    await sleep(20_000);
+    await deployApp(world, 'ledger', 'on: [c]', 'user: "1000"');
+    assert.equal(c.programs('ledger').length, 1);
+    await world.must('node rename b c');
+    await sleep(10_000);
+    await world.must('node rename c den');
+    await sleep(5_000);
+    assert.deepEqual(
+      (await a.api('act', { action: 'reboot', on: ['c'], dryRun: true })).targets.map(({ name }) => name),
+      ['den'],
+    );
   },
 
   async 'a plan knows that the nodes of one shutdown cannot take over from each other'(world) {

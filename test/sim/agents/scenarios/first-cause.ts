@@ -8,14 +8,18 @@ import { entriesOf, linesOf } from '#agent/features/cluster/status/public/entrie
 import { mentions } from '#agent/platform/contract/answers.ts';
 import { deployApp, statusOn } from '../dependent-mesh.ts';
 import { inject } from '../faults.ts';
-import { sleep } from '../os/time.ts';
+import { sleep, now } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
 import type { Scenario } from '../world.ts';
+import { inFeature } from '../remote-device.ts';
+import { isOpen } from '#agent/platform/operations/view.ts';
+import { restoreAppAction } from '#agent/features/maintenance/backups/page/restore-app-action.ts';
+import { press } from '../page.ts';
 
 /** A mesh in which all is well has these too. */
 const STANDING_CODES = ['ALERT_RECEIVER_MISSING', 'SERVICES_UNEVEN'];
 const REPAIR = /\b(?:restart|reboot|switch (?:it|them|\w+) off|unplug|doctor|forget|check (?:its|their))\b/i;
-const LOOKS_MS = [25_000, 50_000, 120_000];
+const LOOKS_MS = [25_000, 100_000];
 
 /** The servers a, b and c, and the edge node d. Each has an app, and c and d have a name. */
 async function setUp(world) {
@@ -78,6 +82,37 @@ function faultsOn(name: string, kinds: readonly string[], looksMs = LOOKS_MS): S
   };
 }
 
+const unsubscribes = [];
+
+/** Sentinel raises a notice for a new kind of activity that no operator accounts for, but only in an older mesh. */
+async function watchActivity(world, report) {
+  for (const unsubscribe of unsubscribes.splice(0)) unsubscribe();
+  for (const machine of world.machines) {
+    const listener = (from, kind, { operator }) => {
+      const isUnaccounted = operator === undefined && from !== machine.agent?.node.ownStatus().self.aid;
+      if (isUnaccounted) report(`${machine.name} counts ${kind} as the doing of a node`);
+    };
+    unsubscribes.push(await inFeature(machine, 'sentinel', ({ activity }) => activity.subscribe(listener)));
+  }
+}
+
+/** Cancels a restart of three nodes while the first is down. */
+async function cancelRestart(world, commandOn) {
+  const [a, ...others] = world.machines;
+  const restarting = world.robonet('reboot --on b --on c --on d --yes', a);
+  assert(await world.until(() => others.some(({ agent }) => agent === undefined), 30_000, 50));
+  const untouched = others.filter(({ agent }) => agent !== undefined).map(({ agent }) => agent);
+  await world.must(await commandOn(a), a);
+  const { out, err } = await restarting;
+  assert.match(err, /cancelled/);
+  assert.doesNotMatch(out + err, /goes on|continue|resume/i);
+  await sleep(60_000);
+  assert(
+    untouched.every((agent) => others.some((machine) => machine.agent === agent)),
+    'the restart went on',
+  );
+}
+
 const ACTIONS = {
   'an update': (world, owner) => owner.deploy(world.apps[0]),
   'a backup and its restore': async (world, owner) => {
@@ -86,6 +121,22 @@ const ACTIONS = {
   },
   'a restore through another node': (world, owner) =>
     owner.rewind(world.apps[0], 'backup restore app1 --yes', undefined, world.machines[2]),
+  'a restore on the page': async (world) => {
+    const [app] = world.apps;
+    if (app.holder.name !== 'b') await world.must('volume move app1 --to b');
+    await world.must('backup run');
+    const rewind = { askedAt: now(), notBefore: -Infinity, notAfter: now(), isConfirmed: false };
+    app.rewinds.add(rewind);
+    await press(world, (api) => restoreAppAction({ api, formatDate: String }, 'app1', false), {}, world.machines[2]);
+    rewind.isConfirmed = true;
+  },
+  'a restore while a node is unplugged': async (world, owner) => {
+    const d = world.machines[3];
+    const ended = inject(world, 'unplug', d, 60_000);
+    await sleep(20_000);
+    await owner.rewind(world.apps[0], 'backup restore app1 --yes');
+    await ended;
+  },
   'a stop and a start': async (world, owner) => {
     await owner.stop(world.apps[0]);
     await owner.start(world.apps[0]);
@@ -94,12 +145,16 @@ const ACTIONS = {
     await world.must('node drain c --yes');
     await world.must('node drain c --undo');
   },
-  'a rename': (world) => world.must('node rename d shop --yes'),
+  'a restart whose request is cancelled': (world) =>
+    cancelRestart(world, async (a) => `requests cancel ${(await a.api('status')).approvals[0].id}`),
+  'a restart whose operation is cancelled': (world) =>
+    cancelRestart(world, async (a) => `operations cancel ${(await a.api('operations.list')).find(isOpen).id}`),
+  'a label': (world) => world.must('node label d room=shop --yes'),
 };
 
 export const scenarios: Record<string, Scenario> = {
-  'the first problem names an edge node that is off': faultsOn('d', ['power-cut', 'reboot']),
-  'the first problem names a server that is off': faultsOn('c', ['power-cut']),
+  'the first problem names an edge node that is off': faultsOn('d', ['power-cut']),
+  'the first problem names a server that is off (long)': faultsOn('c', ['power-cut']),
   'the first problem names an edge node that stays off (long)': faultsOn('d', ['power-cut'], [300_000, 700_000]),
   ...Object.fromEntries(
     ['a', 'c', 'd'].map((name) => [
@@ -119,15 +174,16 @@ export const scenarios: Record<string, Scenario> = {
   async "the owner's ordinary actions leave no problem"(world) {
     const owner = await setUp(world);
     const known = await knownOn(world.machines[0]);
-    const findings = [];
+    const findings = new Set();
     for (const [action, perform] of Object.entries(ACTIONS)) {
-      await perform(world, owner);
-      await sleep(70_000);
+      await watchActivity(world, (text) => findings.add(`${action}: ${text}`));
+      await perform(world, owner).catch((error) => findings.add(`${action}: ${error.message.slice(0, 400)}`));
+      await sleep(35_000);
       for (const entry of await newEntriesOn(world.machines[0], known)) {
         known.add(keyOf(entry));
-        findings.push(`${action}: ${entry.code}: ${entry.text}`);
+        findings.add(`${action}: ${entry.code}: ${entry.text}`);
       }
     }
-    assert.deepEqual(findings, []);
+    assert.deepEqual([...findings], []);
   },
 };

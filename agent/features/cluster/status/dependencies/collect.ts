@@ -20,7 +20,10 @@ import type { NodeEdit } from '#agent/platform/inventory/node-edit.ts';
 import type { Outage } from '#agent/platform/inventory/outlook.ts';
 
 const ASK_TIMEOUT_MS = 5 * SECOND;
-const COMPUTED_KINDS = ['app', 'failover', 'vote', 'voter'];
+/** The asking node computes these itself, so that a plan describes one outcome. */
+const COMPUTED_KINDS = ['app', 'failover', 'replica', 'restart', 'vote', 'voter'];
+
+const isNodesOwn = ({ kind }: Consequence): boolean => !COMPUTED_KINDS.includes(kind);
 
 type Difference = OutputOf<Api['status.difference']>;
 
@@ -40,7 +43,7 @@ export async function differenceOf(
     ...outages.map((outage) => askNode(platform, outage, outages, signal)),
   ]);
   const isForGood = outages.some(({ change }) => isPermanent(change));
-  return reconciled([...items, ...reported.flat()], adopts, isForGood);
+  return reconciled([...items, ...reported.flat().filter(isNodesOwn)], adopts, isForGood);
 }
 
 /** Returns what this node knows to depend on itself. */
@@ -50,9 +53,7 @@ export async function ownConsequences(
   alsoOff: readonly string[] = [],
 ): Promise<readonly Consequence[]> {
   const edits = [platform.members.self().aid, ...alsoOff].map((node) => ({ node, change }));
-  const consequences = mergedConsequences(consequencesIn(await localItems(platform, edits)));
-  // The asking node computes placement and votes itself.
-  return consequences.filter(({ kind, impact }) => impact !== 'starts' && !COMPUTED_KINDS.includes(kind));
+  return mergedConsequences(consequencesIn(await localItems(platform, edits))).filter(isNodesOwn);
 }
 
 function outagesOf({ members }: Platform, edits: readonly NodeEdit[]): readonly Outage[] {

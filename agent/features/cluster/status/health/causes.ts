@@ -72,7 +72,7 @@ function withoutFalseOutage(located: Located): Located {
  * back with a new system.
  */
 function withKnownStep(down: Located['problem'], problems: readonly Located[]): Located['problem'] {
-  if (down.code !== 'NODE_DOWN') return down;
+  if (down.code !== 'NODE_DOWN' || down.severity === 'notice') return down;
   const effects = problems
     .map(({ problem }) => problem)
     .filter(({ dependsOn = [] }) => dependsOn.some((fact) => down.explains?.includes(fact)));

@@ -130,8 +130,9 @@ function problemOf(obligation: Obligation, state: keyof typeof CODES): Problem {
 }
 
 function adviceFor({ kind, service }: Obligation, state: State): Advice {
-  if (service === undefined || state === 'unknown')
-    return { next: 'Run `robonet doctor`. If it finds nothing, reboot the node.' };
+  if (state === 'unknown') return { next: 'Run `robonet doctor`. If it finds nothing, reboot the node.' };
+  // The node that reports a reason works, and may only be a witness.
+  if (service === undefined) return { next: 'Remove that cause.' };
   const show =
     kind === 'storing' || kind === 'copied'
       ? remedy('reads', `volume show ${service}`, ['volumes.list', { volume: service }])

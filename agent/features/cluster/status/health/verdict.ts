@@ -113,11 +113,21 @@ export function locateProblems(
         }));
       }),
   ];
-  const sorted = all.sort((a, b) => worstFirst(a.problem, b.problem));
-  const judged = withCauses(sorted, consequences).map((each) => ({
-    ...each,
-    problem: withPossibleRemedies(each.problem, status),
-  }));
+  const expected = members
+    .filter((node) => !node.self && node.liveness !== 'up' && (isAsleep(node) || excused?.has(node.aid) === true))
+    .map((node) => ({ node, problem: expectedAbsence(node), isNamed: true as const }));
+  const sorted = [...all, ...expected].sort((a, b) => worstFirst(a.problem, b.problem));
+  const linked = withCauses(sorted, consequences);
+  // An expected absence is listed only as the cause of another problem.
+  const isIdle = ({ problem }: Located): boolean =>
+    expected.some((each) => each.problem === problem) &&
+    !linked.some(({ causes = [] }) => causes.some((cause) => cause.problem === problem));
+  const judged = linked
+    .filter((each) => !isIdle(each))
+    .map((each) => ({
+      ...each,
+      problem: withPossibleRemedies(each.problem, status),
+    }));
   return withPlainWords(judged, knowledge);
 }
 
@@ -218,6 +228,18 @@ function unknownHealth(node: NodeView, check: Check | undefined): readonly Probl
       dependsOn: [fact('online', node.aid)],
     },
   ];
+}
+
+function expectedAbsence({ aid, name }: NodeView): Problem {
+  const step = 'If you need it now, check its power and network.';
+  return {
+    code: 'NODE_DOWN',
+    severity: 'notice',
+    text: `${name} is offline, as is expected at times`,
+    next: step,
+    explains: [fact('online', aid)],
+    plain: { step },
+  };
 }
 
 function omission(count: number): Problem {

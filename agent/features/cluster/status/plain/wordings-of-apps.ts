@@ -39,7 +39,7 @@ export const APP_WORDINGS: Wordings = {
   SERVICE_ULIMITS_UNAPPROVED: ['{apps} {runs|run} with lower system limits than {it asks|they ask} for', UNKNOWN],
   SERVICES_UNEVEN: ['{text}', UNAFFECTED],
   OBLIGATION_PENDING: ['{text}', UNKNOWN, 'Wait a few minutes.'],
-  OBLIGATION_OVERDUE: ['{text}', UNKNOWN, RESTART],
+  OBLIGATION_OVERDUE: ['{text}', UNKNOWN, 'If this lasts, remove that cause.'],
   OBLIGATION_UNKNOWN: ['{text}', UNKNOWN, RESTART],
 
   BACKEND_UNREACHABLE: ['{title}.local does not open through {nodes}', UNKNOWN],

@@ -114,8 +114,14 @@ function departureItem(outlook: Outlook, app: App, departure: Departure, after: 
   if (to !== undefined)
     return { ...item, impact: 'moves', text: `${name} moves from ${from.name} to ${to.name}, and restarts there` };
   if (obstacle === undefined || spec.mode === 'global') {
-    const nodes = after.departures.map((each) => each.from.name);
-    return { ...item, impact: 'stops', text: `${name} stops on ${listOf(nodes)}, and goes on wherever else it runs` };
+    const nodes = listOf(after.departures.map((each) => each.from.name));
+    return {
+      ...item,
+      kind: 'replica',
+      name: `${name} on ${nodes}`,
+      impact: 'stops',
+      text: `${name} stops on ${nodes}`,
+    };
   }
   if (after.hosts.some((node) => isOnlineIn(outlook, node)))
     return { ...item, impact: 'degrades', text: `${name} goes on with one replica fewer: ${obstacle.text}` };

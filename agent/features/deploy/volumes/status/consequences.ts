@@ -11,6 +11,7 @@ import { whyPinned } from '../sets/views.ts';
 import { holdingItem, type Item } from '#agent/platform/inventory/item.ts';
 import type { Outlook } from '#agent/platform/inventory/outlook.ts';
 import { holdingsOn } from './problems.ts';
+import { isNodeSet } from '../public/node-sets.ts';
 
 export function volumeInventory(parts: Parts, { outages }: Outlook): readonly Item[] {
   const off = outages.filter(({ change }) => change !== 'readdress');
@@ -42,6 +43,8 @@ function holderConsequences(
   change: NodeChange,
   alsoOff: readonly string[],
 ): readonly Consequence[] {
+  // A global app's volumes stop with its replica, which the services feature lists.
+  if (isNodeSet(name) && !isPermanent(change)) return [];
   const holder = nameOf(parts, record.holder);
   const volume = { kind: 'volume', name };
   const online = canMove(record) ? record.standbys.filter((node) => isOnline(parts, node)) : [];

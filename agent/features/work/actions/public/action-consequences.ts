@@ -26,5 +26,7 @@ export async function consequencesOfAction(
   const [{ consequences }, { nodes }] = await Promise.all([effectsOf(api, stops), api.call('status', {})]);
   const online = nodes.filter(({ self, liveness }) => self || liveness === 'up');
   const isMeshLeft = online.some(({ aid }) => !stops.some(({ node }) => node === aid));
-  return isMeshLeft ? consequences : [WHOLE_MESH_OFF, ...consequences.filter(({ kind }) => kind === 'app')];
+  return isMeshLeft
+    ? consequences
+    : [WHOLE_MESH_OFF, ...consequences.filter(({ kind }) => kind === 'app' || kind === 'replica')];
 }
