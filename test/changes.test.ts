@@ -22,6 +22,27 @@ test('only the listed files read the option --dry-run, and no more often than li
   expect(found.toSorted(), advice).toEqual(listed.toSorted());
 });
 
+test('only the listed commands run without a declared change', () => {
+  const listed = readFileSync(resolve(import.meta.dirname, 'local-changes.txt'), 'utf8')
+    .split('\n')
+    .filter((line) => line !== '' && !line.startsWith('#'))
+    .map((line) => line.replace(/:.*/, ''));
+  const found = sources.flatMap(([path, text]) => {
+    const count = countIn(text, /(?<!function )\brunLocalChange\(/g);
+    return count === 0 ? [] : [`${path.replace('agent/features/', '')} ${count}`];
+  });
+  const advice = "Declare a change, unless the command works on the caller's own files or terminal.";
+  expect(found.toSorted(), advice).toEqual(listed.toSorted());
+});
+
+test('no button has a run of its own', () => {
+  const casting = sources.filter(([, text]) => /\bChangeRun\b/.test(text)).map(([path]) => path);
+  expect(casting.toSorted()).toEqual([
+    'agent/features/cluster/changes/public/action.ts',
+    'agent/platform/contract/panel.ts',
+  ]);
+});
+
 test('each change is listed by its feature, under a name of that feature', async () => {
   const names = [];
   for (const feature of features) {

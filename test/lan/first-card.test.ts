@@ -100,6 +100,7 @@ test('a laptop becomes an operator, and the card that it writes needs no other s
     .getByLabel('Key')
     .fill(await onLaptop('robonet operator key'));
   await page.keyboard.press('Enter');
+  await page.getByRole('dialog').getByRole('button', { name: 'Add a computer' }).click();
   await onLaptop(await page.getByText(/^robonet context add/).innerText());
   await page.reload();
   await onLaptop('mkdir /media/card; touch /media/card/robonet.yaml; provision image --personalise /media/card');

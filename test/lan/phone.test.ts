@@ -269,7 +269,8 @@ describe.each([
   test('the checklist gives an alert receiver and a printed code', async () => {
     await click('Add a receiver');
     await fill({ Address: `${site()}/topic` });
-    await confirm('Add and test');
+    await click('Show the plan');
+    await confirmPlan('Add and test');
     await reports('was delivered');
     expect(server.stdout()).toContain('test notification');
     await click('Print a sign-in code');
@@ -360,7 +361,7 @@ describe.each([
   test('a drill reports its result, and an app is restored from the backup', async () => {
     await visit('backups');
     await click(/^Run a drill/);
-    await confirm('Run a drill');
+    await confirmPlan('Run a drill');
     await reports('notes passed the drill');
     await read('notes.local/cgi-bin/mistake');
     await click('Restore notes');
@@ -494,7 +495,7 @@ describe.each([
     await reports('ada is revoked');
     await useDevice(manager, 'backups');
     await click(/^Back up now ./);
-    await confirm('Back up now');
+    await confirmPlan('Back up now');
     await reports('has finished');
   });
 
@@ -532,7 +533,7 @@ describe.each([
     await serves('hello');
     await useDevice(manager, 'backups');
     await click(/^Back up now ./);
-    await confirm('Back up now');
+    await confirmPlan('Back up now');
     await reports('has finished');
   });
 

@@ -1,6 +1,6 @@
 /** A feature's part of the web page, as data. It may run on an operator's laptop, so it uses only the API. */
 import type { Signer } from '#mesh/driver/operator/signer.ts';
-import type { Api, ApiCaller, CallOptions, InputOf } from './contract.ts';
+import type { Api, ApiCaller, CallOptions, InputOf, OutputOf, StreamingMethod } from './contract.ts';
 import type { Call, OperateOptions, OperationKind } from './operation.ts';
 
 export type Tone = 'good' | 'warning' | 'critical' | 'active' | 'muted';
@@ -41,8 +41,8 @@ export type Cell =
   | { readonly value: number | null; readonly unit: Unit };
 
 /**
- * An input field of the dialog that opens before an action runs. Unless the action has `run`, the field's value is
- * added to the input under `name`.
+ * An input field of the dialog that opens before an action runs. Unless the action makes its own input, the
+ * field's value is added to the input under `name`.
  */
 export interface Field {
   readonly name: string;
@@ -73,7 +73,7 @@ export interface FieldError {
 
 /** What an action would do, in sentences. Without steps, or with errors, it cannot be confirmed. */
 export interface Preview {
-  /** Identifies the previewed plan. It is passed to `run` as `plan`. */
+  /** Identifies the previewed plan. The confirmation sends it back. */
   readonly id?: string;
   readonly steps: readonly string[];
   readonly warnings?: readonly string[];
@@ -116,15 +116,6 @@ export interface ActionContext {
   readonly values: Values;
   readonly plan: string | undefined;
   readonly progress: (text: string) => void;
-  /**
-   * Signs a high-risk request, if the user is an admin. `origin` is the call that made the request, by default the
-   * action's own.
-   */
-  readonly sign: (request: string, origin?: { readonly method: string; readonly input: unknown }) => Promise<void>;
-  /** Returns a session token with which the node of this identity acts in the user's name. */
-  readonly tokenFor: (node: string) => Promise<string | undefined>;
-  /** Calls a high-risk method, signs its request, and throws unless that is done in time. An action may use it once. */
-  readonly callApproved: ApiCaller['call'];
   /** Signs the request that `origin` has returned, and throws unless it is done in time. */
   readonly approved: (request: string, origin: Call) => Promise<void>;
   /** Signs an operation once, and shows its progress. Returns its result, or throws the fault that stopped it. */
@@ -149,23 +140,39 @@ export interface ActionSteps {
   /** Loads the fields when the dialog opens. */
   readonly form?: () => Promise<readonly Field[]>;
   readonly preview?: (values: Values) => Promise<Preview>;
-  /**
-   * Runs instead of a plain call of `method`, which still decides who gets the button. Required for a streaming method.
-   */
-  readonly run?: (context: ActionContext) => Promise<ActionResult>;
-  /** The message after `method` has succeeded. */
+  /** Runs the button's change. Only `changeAction` sets it. */
+  readonly run?: ChangeRun;
+  /** Replaces the call, for a button that only opens a page or starts a download. `method` decides who gets it. */
+  readonly opens?: (values: Values) => ActionResult & ({ readonly link: Link } | { readonly download: object });
+}
+
+declare const ofChange: unique symbol;
+export type ChangeRun = ((context: ActionContext) => Promise<ActionResult>) & { readonly [ofChange]: true };
+
+type ResultOf<Name extends keyof Api> = Name extends StreamingMethod ? OutputOf<Api[Name]>[] : OutputOf<Api[Name]>;
+
+interface ActionCall<Name extends keyof Api> {
+  readonly method: Name;
+  readonly input: Partial<InputOf<Api[Name]>>;
+  /** Makes the call's input from the dialog's values. It throws for a wrong value. */
+  inputOf?(values: Values): InputOf<Api[Name]>;
+  /** Set for a streaming method, whose items are collected. */
+  readonly isStream?: true;
+  /** The message after the call has succeeded. */
   readonly done?: string;
+  /** Words the call's result, in place of `done`. */
+  describe?(result: ResultOf<Name>, values: Values): ActionResult | Promise<ActionResult>;
+  /** A sentence that is added if the call's request is refused or still waits. */
+  readonly unlessDone?: string;
 }
 
 /**
- * A button that calls an API method with the operator's rights. If the result has a `request`, it is signed and awaited
- * as in a command. The label, method and input identify it, so they must not change between loads.
+ * A button that runs a change, or calls one API method with the operator's rights. If the result has a `request`, it is
+ * signed and awaited as in a command. The label, method and input identify it, so they must not change between loads.
  */
 export type Action<Method extends keyof Api = keyof Api> = ActionLook &
   ActionSteps &
-  {
-    [Name in Method]: { readonly method: Name; readonly input: Partial<InputOf<Api[Name]>> };
-  }[Method];
+  { [Name in Method]: ActionCall<Name> }[Method];
 
 export interface Figures {
   readonly kind: 'figures';

@@ -127,7 +127,7 @@ export function upkeepSteps({ lan, nodes, site, folder, phone }) {
     await click('Shut down');
     await shows('cannot switch a node on', dialog());
     await confirmPlan('Shut down', 'shut-down', { staysOpen: true });
-    await reports(/will be off|which serves this page/);
+    await reports(/shut down|which serves this page/);
     await follow(/^Nodes/);
     expect(await lan.host(last).followDown(180_000)).toBe('off');
     await shows(/ago$/, rowOf(last));

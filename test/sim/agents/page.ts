@@ -1,8 +1,7 @@
 /** An admin's web page, without the browser. */
 import { SOCKET_PATH } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { sessionSource } from '#agent/cli/session.ts';
-import { approved, approvingCaller, signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { startOperation } from '#agent/features/cluster/operations/public/client.ts';
 import { operate, signerOf } from '#agent/features/cluster/operations/public/command.ts';
 import { Invocation } from '#core/node/command-line/invocation.ts';
@@ -25,15 +24,12 @@ export async function press(world, actionOf, values, machine = world.machines[0]
       values,
       plan,
       progress: () => undefined,
-      sign: (request) => signIfAdmin(api, request, context),
       signer: () => signerOf(api, context),
       operate: async (kind, input, options = {}) =>
         closesTab
           ? startOperation(api, kind, input, options, await signerOf(api, context))
           : operate(api, kind, input, context, options),
-      callApproved: approvingCaller(api, context),
       approved: (request) => approved(api, { request, value: null }, context),
-      tokenFor: (node) => sessionSource(env)(async () => node),
     });
     return { fields, steps: steps.join(' '), warnings, message, code, download };
   });

@@ -1,4 +1,4 @@
-import { allowAbsence } from './absence-change.ts';
+import { allowAbsence } from './public/absence-change.ts';
 import { admitMachine, admitSuccessor, denyMachine, invite, revokeInvitation } from './public/admission-changes.ts';
 import { leaveMesh } from './leave-change.ts';
 import { closeNode, forgetNode } from './public/removal-changes.ts';

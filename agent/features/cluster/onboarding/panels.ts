@@ -64,9 +64,7 @@ function onAction(base: { readonly node: string; readonly options: readonly stri
       if (isNewRole) steps.push('look for other machines on the network, and only report them');
       return Promise.resolve({ steps: steps.map((step) => `This will ${step}.`) });
     },
-    async run({ callApproved, values }) {
-      await callApproved('onboarding.set-role', { role: { ...base, netboot: settingsOf(values) } });
-      return { message: 'The mesh downloads the PC image, and then answers network boots.' };
-    },
+    inputOf: (values) => ({ role: { ...base, netboot: settingsOf(values) } }),
+    done: 'The mesh downloads the PC image, and then answers network boots.',
   };
 }

@@ -1,17 +1,18 @@
 /** Runs the action behind a button, with the same signing as the commands. */
 import { failureWords } from '#agent/features/cluster/approvals/public/command-words.ts';
-import type { UnaryMethod } from '#agent/platform/contract/contract.ts';
-import type { Action, ActionContext, ActionResult } from '#agent/platform/contract/panel.ts';
+import type { Action, ActionContext, ActionResult, Values } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { isPending } from '#mesh/approvals/state.ts';
 import type { Browser } from './jobs.ts';
 import { UI_LIMITS } from './limits.ts';
 import { operateFor } from './operate.ts';
+import { POWER_WORDS } from './panels/power-actions.ts';
 import type { Session } from './session.ts';
 
-const POLL_MS = 200;
+/** Short, so that the page gets its response before the node that serves it goes down. */
+const POLL_MS = 100;
 
 export async function perform(
   session: Session,
@@ -19,66 +20,56 @@ export async function perform(
   { values, plan }: Pick<ActionContext, 'values'> & { readonly plan?: string | undefined },
   browser: Browser,
 ): Promise<ActionResult> {
-  const { method, label, confirm } = action;
+  const { label, confirm } = action;
   const subjects = Object.values(action.input).filter((value) => typeof value === 'string' && value !== '');
   const detail = confirm === undefined ? subjects.join(', ') : `confirmed "${confirm}"`;
   session.record(detail === '' ? label : `${label} (${detail})`);
-  if (action.run !== undefined) {
-    const sign: ActionContext['sign'] = (request, origin = { method, input: action.input }) =>
-      session.confirm(request, origin, browser);
-    const callApproved = approvingCaller(session, browser);
-    const approved = approver(session, browser);
-    const tokenFor: ActionContext['tokenFor'] = (node) => session.tokenFor(node, browser);
-    const signer: ActionContext['signer'] = () => session.signer(browser);
-    const operate = operateFor(session, browser);
-    const { progress } = browser;
+  if (action.opens !== undefined) return action.opens(values);
+  if (action.run !== undefined)
     return action.run({
       api: session.client,
       values,
       plan,
-      progress,
-      sign,
-      callApproved,
-      approved,
-      tokenFor,
-      signer,
-      operate,
+      progress: browser.progress,
+      approved: approver(session, browser),
+      signer: () => session.signer(browser),
+      operate: operateFor(session, browser),
     });
-  }
   if (action.method === 'answer') {
     const { request = '', approves = false } = action.input;
     await session.answer({ request, approves, reason: values['reason'] || undefined }, browser);
     return { message: `The request is ${approves ? 'approved' : 'denied'}.` };
   }
-  const typed = (action.fields ?? []).flatMap(({ name }) => (values[name] ? [[name, values[name]] as const] : []));
-  const input = { ...action.input, ...Object.fromEntries(typed) };
-  const result: unknown = await session.client.call(method as UnaryMethod, input as never, { timeoutMs: 0 });
-  const request = (result as { readonly request?: unknown } | null)?.request;
-  if (typeof request !== 'string') return { message: action.done ?? `${label}: done.` };
-  await session.confirm(request, { method, input }, browser);
-  // An operation such as formatting a disk ends soon, and the next step needs it.
-  const runningMsMax = method === 'approvals.request' ? UI_LIMITS.stepMsMax : undefined;
-  return awaitRequest(session, request, action.done ?? `${label}: done.`, runningMsMax);
+  return callMethod(session, action as Action<'status'>, values, browser);
 }
 
-/**
- * Returns a function that makes one high-risk call, has it signed and waits for it. A second call throws, because the
- * tab may close after the first signature and leave the second request unsigned.
- */
-function approvingCaller(session: Session, browser: Browser): ActionContext['callApproved'] {
-  let isUsed = false;
-  return async (method, input) => {
-    if (isUsed) throw new Error(`${method} is the second high-risk call of one action, which must be an operation`);
-    isUsed = true;
-    const result = await session.client.call(method, input, { timeoutMs: 0 });
-    const { request } = (result ?? {}) as { request?: unknown };
-    if (typeof request !== 'string') return result;
+/** `action` may be of any method. Its type names one, so that its input and its result fit each other. */
+async function callMethod(
+  session: Session,
+  action: Action<'status'>,
+  values: Values,
+  browser: Browser,
+): Promise<ActionResult> {
+  const { client } = session;
+  const { method, label, done = `${label}: done.`, unlessDone = '' } = action;
+  const typed = (action.fields ?? []).flatMap(({ name }) => (values[name] ? [[name, values[name]] as const] : []));
+  const input = action.inputOf?.(values) ?? { ...action.input, ...Object.fromEntries(typed) };
+  const result: unknown = await (action.isStream === true
+    ? Array.fromAsync(client.stream(method as never, input as never))
+    : client.call(method, input as never, { timeoutMs: 0 }));
+  const request = (result as { readonly request?: unknown } | null)?.request;
+  if (typeof request === 'string') {
     await session.confirm(request, { method, input }, browser);
-    const { message, tone } = await awaitRequest(session, request, '', UI_LIMITS.stepMsMax);
-    const next = `${message} If the problem remains after that, use its button again.`;
-    if (tone === 'active') throw new Fault(ERROR_CODE.nodeNotBackOnline, 'a step has not finished yet', { next });
-    return result;
-  };
+    // A command such as formatting a disk ends soon, and the next step needs it.
+    const runningMsMax = (method as string) === 'approvals.request' ? UI_LIMITS.stepMsMax : undefined;
+    const { message, tone } = await awaitRequest(session, request, done, runningMsMax).catch((cause: unknown) => {
+      throw isFault(cause) && unlessDone !== ''
+        ? new Fault(cause, `${cause.message}. ${unlessDone}`, { cause })
+        : cause;
+    });
+    if (tone === 'active') return { message: `${message} ${unlessDone}`.trim(), tone };
+  }
+  return (await action.describe?.(result as never, values)) ?? { message: done };
 }
 
 /**
@@ -88,7 +79,7 @@ function approvingCaller(session: Session, browser: Browser): ActionContext['cal
 function approver(session: Session, browser: Browser): ActionContext['approved'] {
   return async (request, origin) => {
     await session.confirm(request, origin, browser);
-    const { message, tone } = await awaitRequest(session, request, '', UI_LIMITS.stepMsMax);
+    const { message, tone } = await awaitRequest(session, request, '', UI_LIMITS.stepMsMax, browser.progress);
     if (tone === 'active') throw new Fault(ERROR_CODE.nodeNotBackOnline, message);
   };
 }
@@ -102,11 +93,20 @@ export async function awaitRequest(
   request: string,
   done: string,
   runningMsMax: number = UI_LIMITS.requestMsMax,
+  progress?: Browser['progress'],
 ): Promise<ActionResult> {
+  let self: string | undefined;
   for (let waitedMs = 0; ; waitedMs += POLL_MS) {
     const view = await client.call('request', { request });
     if (view.phase === 'done') return { message: done };
     if (!isPending(view)) throw new Fault(ERROR_CODE.approvalNotGranted, failureWords(view));
+    const doing =
+      view.operation === 'reboot' || view.operation === 'shutdown' ? POWER_WORDS[view.operation].doing : undefined;
+    if (doing !== undefined) self ??= (await client.call('status', {})).self.aid;
+    const next = view.phase === 'certified' && doing !== undefined ? view.targets[view.outcomes.length] : undefined;
+    if (next !== undefined && next.aid === self)
+      return { message: `${doing} ${next.name}, which serves this page.`, tone: 'active' };
+    if (next !== undefined) progress?.(`${doing} ${next.name}. You can close this page.`);
     const needsPerson = view.phase === 'open' && (view.operators.length === 0 || view.asksHere !== null);
     if (waitedMs >= (needsPerson ? UI_LIMITS.requestMsMax : runningMsMax)) {
       const state = view.phase === 'open' ? 'waits for approval' : 'is running';

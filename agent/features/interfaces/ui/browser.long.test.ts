@@ -196,6 +196,7 @@ test('a running task is cancelled, and a service is inspected and stopped', asyn
     .getByRole('dialog')
     .getByLabel(/^Replicas/)
     .fill('0');
+  await click('Show the plan');
   await click('Scale', page.getByRole('dialog'));
   await isSettled({ replicas: 0 });
   await visit('nodes');

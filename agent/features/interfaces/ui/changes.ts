@@ -6,6 +6,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { reserveApp } from './apps/reservation.ts';
 import { RIGHTS } from './device-roles.ts';
+import { pairDevice } from './pairing-change.ts';
 
 const STILL_PAIRED =
   'Its browsers stay paired, and its name stays reserved. To free the name, revoke them and run this again.';
@@ -47,4 +48,4 @@ export const confirmManager = defineChange({
   },
 });
 
-export const changes = [disablePage, confirmManager, reserveApp];
+export const changes = [disablePage, confirmManager, reserveApp, pairDevice];

@@ -24,7 +24,8 @@ const buttons = async () => (await ui.post('page', route)).blocks.flatMap(({ act
 
 async function press(step, label, values = {}) {
   const { id } = (await buttons()).find((button) => button.label === label);
-  let result = await ui.post(step, { route, id, values });
+  const { id: plan } = step === 'action' ? await ui.post('preview', { route, id, values }) : {};
+  let result = await ui.post(step, { route, id, values, plan });
   while (result.job !== undefined) result = await ui.post('job', { job: result.job });
   return result;
 }
@@ -33,7 +34,7 @@ test('a recovery key takes effect only with its saved copy, and comes before the
   const label = 'Make the recovery key';
   const [{ value: earlier }] = await press('form', label);
   const [{ value: key }] = await press('form', label);
-  expect(await press('action', label, { key, copy: earlier })).toMatchObject({ tone: 'critical' });
+  expect(await press('action', label, { key, copy: earlier })).toMatchObject({ error: { changedNothing: true } });
   expect(await api.call('backups.recovery-key', {})).toMatchObject({ key: null });
   expect(JSON.stringify(await buttons())).not.toContain('Set up a backup');
   await press('action', label, { key, copy: key.toUpperCase() });

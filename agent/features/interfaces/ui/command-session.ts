@@ -1,7 +1,6 @@
 /** `robonet ui`'s connection to the mesh: the same one that the operator's commands use. */
 import type { AgentClient, SentCall } from '#agent/api/client.ts';
 import { clientFor, selectClient } from '#agent/cli/connection.ts';
-import { sessionSource } from '#agent/cli/session.ts';
 import { type Decision, planAnswer } from '#agent/features/cluster/approvals/public/answer.ts';
 import { signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
 import { signerOf } from '#agent/features/cluster/operations/public/command.ts';
@@ -114,10 +113,6 @@ export class CommandSession implements Session {
 
   signer(): Promise<Signer | undefined> {
     return signerOf(this.#client, this.context);
-  }
-
-  tokenFor(node: string): Promise<string | undefined> {
-    return sessionSource(this.context.env)(() => Promise.resolve(node));
   }
 
   /**

@@ -1,109 +1,84 @@
 /** The buttons that give and end access. */
 import { encode } from 'uqr';
 import type { OperatorView } from '#agent/features/cluster/approvals/contract.ts';
-import { dependantsOf } from '#agent/features/cluster/approvals/public/dependants.ts';
-import { adoptionId, revocation, revocationResult } from '#agent/features/cluster/operations/public/revocation.ts';
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import { revokeOperator } from '#agent/features/security/access/public/operator-changes.ts';
 import type { Dependant } from '#agent/platform/authority/dependants.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Block, PanelRequest, Values } from '#agent/platform/contract/panel.ts';
-import { systemClock } from '#agent/platform/time/clock.ts';
-import { hex } from '#core/bytes/bytes.ts';
-import { Fault } from '#core/errors/fault.ts';
-import { parsePublicKey } from '#mesh/driver/operator-key.ts';
-import { lettersOf, RECOVERY_LETTERS } from './codes.ts';
-import { DEVICE_ROLES, RIGHTS, roleNamed } from './device-roles.ts';
-import { errors } from './errors.ts';
+import { RECOVERY_LETTERS } from './codes.ts';
+import { DEVICE_ROLES, roleNamed } from './device-roles.ts';
 import * as pairing from './pairing.ts';
-import { devicePairing } from './pairing-kind.ts';
+import { pairDevice } from './pairing-change.ts';
 
 const TIMELINE_LINES = 1_000;
 const NODE_ID = /\brn1[a-z2-7]{52}\b/g;
-/**
- * The delay before a reminder to keep the page open. A browser that already has its pairing code is found within this
- * time.
- */
-const REMINDER_MS = 3_000;
+
+const nameIn = ({ name = '' }: Values): string =>
+  name
+    .trim()
+    .replace(/\s+/g, '-')
+    .replace(/^-+|[^\p{L}\p{N}_-]/gu, '')
+    .slice(0, 40) || 'phone';
 
 export function pairAction(api: ApiCaller): Action {
-  const nameIn = ({ name = '' }: Values): Promise<string> =>
-    pairing.freeName(
-      api,
-      name
-        .trim()
-        .replace(/\s+/g, '-')
-        .replace(/^-+|[^\p{L}\p{N}_-]/gu, '')
-        .slice(0, 40) || 'phone',
-    );
-  return {
-    label: 'Pair a device',
-    submit: 'Pair',
-    primary: true,
-    method: 'ui.add-device',
-    input: {},
-    fields: [
-      { name: 'name', label: 'Name', value: 'phone' },
-      { name: 'role', label: 'Role', choices: DEVICE_ROLES.map((value) => ({ value, label: value })) },
-    ],
-    async preview(values) {
-      const url = await pairing.pageAddress(api);
-      const code = pairing.newCode();
-      await pairing.openPairing(api, code);
-      const steps = [...pairing.pairingSteps(url), `Then press Pair here, to let ${await nameIn(values)} in.`];
-      const qr = encode(pairing.pairingLink(url, code), { border: 3 }).data;
-      return { id: code, code, qr, steps, warnings: [RIGHTS[roleNamed(values['role'])]] };
+  return changeAction(
+    api,
+    pairDevice,
+    (values, code) => ({ name: nameIn(values), role: roleNamed(values['role']), code }),
+    {
+      label: 'Pair a device',
+      submit: 'Pair',
+      primary: true,
+      fields: [
+        { name: 'name', label: 'Name', value: 'phone' },
+        { name: 'role', label: 'Role', choices: DEVICE_ROLES.map((value) => ({ value, label: value })) },
+      ],
+      async prepare() {
+        const code = pairing.newCode();
+        await pairing.pageAddress(api);
+        await pairing.openPairing(api, code);
+        return code;
+      },
+      async show({ steps: [step = ''] }, { code }) {
+        const url = await pairing.pageAddress(api);
+        const qr = encode(pairing.pairingLink(url, code), { border: 3 }).data;
+        return { code, qr, steps: [...pairing.pairingSteps(url), `Then press Pair here, to ${step}.`] };
+      },
     },
-    async run({ values, plan: code = '', progress, operate }) {
-      const reminder = `Keep this page open until the device has the code ${code}`;
-      const timer = systemClock.after(REMINDER_MS, () => progress(reminder));
-      const key = await pairing.receiveKey(api, code).finally(() => clearTimeout(timer));
-      const name = await nameIn(values);
-      await operate(devicePairing, { name, key, role: roleNamed(values['role']) });
-      return { message: `${name} is paired.` };
-    },
-  };
+  );
 }
 
 export function recoveryCodeAction(api: ApiCaller): Action {
-  return {
+  const device = { name: 'printed-code', role: 'admin', isRecoveryCode: true } as const;
+  return changeAction(api, pairDevice, (_, code) => ({ ...device, code }), {
     label: 'Print a sign-in code',
     submit: 'I have saved it',
-    method: 'ui.add-device',
-    input: {},
-    async preview() {
-      const code = pairing.newCode(RECOVERY_LETTERS);
-      return {
-        id: code,
-        code,
-        steps: [pairing.recoveryAdvice(await pairing.pageAddress(api)), 'It works once you confirm.'],
-      };
-    },
-    async run({ plan: code = '', operate }) {
-      if (lettersOf(code).length !== RECOVERY_LETTERS) throw new Fault(errors.pageOutOfDate, 'no code was shown');
-      const name = await pairing.freeName(api, 'printed-code');
-      await operate(devicePairing, { name, key: pairing.recoveryKeyOf(code), role: 'admin', isRecoveryCode: true });
-      return { message: `The code works until you revoke ${name}.` };
-    },
-  };
+    prepare: () => pairing.newCode(RECOVERY_LETTERS),
+    show: async (_, { code }) => ({
+      code,
+      steps: [pairing.recoveryAdvice(await pairing.pageAddress(api)), 'It works once you confirm.'],
+      warnings: [],
+    }),
+  });
 }
 
 export function revokeAction({ api, formatDate }: PanelRequest, operator: OperatorView): Action {
   const { name, key } = operator;
-  const list = (): Promise<readonly Dependant[]> => dependantsOf(api, { key: hex(parsePublicKey(key)) }, {});
   const warningOf = ({ what, ends }: Dependant): string =>
     ends ? `This stops until you take it over: ${what}.` : `You must still change ${what}.`;
   const choices = [
     { value: 'yes', label: 'Keep them running' },
     { value: 'no', label: 'Let me check them later' },
   ];
-  return {
+  return changeAction(api, revokeOperator, ({ keep }) => ({ operator: key, keep: keep === 'yes' }), {
     label: 'Revoke',
-    method: 'approvals.revoke-operator',
-    input: operator,
+    subject: name,
+    state: [key],
     danger: true,
     fields: [{ name: 'keep', label: `The apps, backups and alerts that ${name} set up`, choices }],
-    async preview({ keep }) {
-      const dependants = await list();
-      const kept = dependants.filter(({ adoption }) => keep === 'yes' && adoption !== undefined);
+    async show({ resolved: { dependants, adoptable } }, { keep }) {
+      const kept = keep === true ? adoptable : [];
       const text = `METHOD_CALLED: ${name} `;
       const { lines, unreachable } = await api.call('logs.search', { text, limit: TIMELINE_LINES });
       const changes = (await api.call('services.history', {})).filter(({ author }) => author?.split(' (')[0] === name);
@@ -114,10 +89,11 @@ export function revokeAction({ api, formatDate }: PanelRequest, operator: Operat
         line.replace(NODE_ID, (id) => nodes.find(({ aid }) => aid === id)?.name ?? 'a node that is no member');
       const check = `These keep their access: ${others.map((each) => each.name).join(', ')}. Revoke any that you do not know.`;
       return {
-        id: kept.map(adoptionId).join(),
         steps: [`${name} loses its access to the mesh.`, ...kept.map(({ what }) => `You take over ${what}.`)],
         warnings: [
-          ...dependants.filter((each) => !kept.includes(each)).map(warningOf),
+          ...dependants
+            .filter((each) => !kept.some(({ what }) => what === each.what && each.adoption !== undefined))
+            .map(warningOf),
           ...(operator.role === 'admin' && others.length > 0 ? [check] : []),
         ],
         details: [
@@ -128,22 +104,14 @@ export function revokeAction({ api, formatDate }: PanelRequest, operator: Operat
         ],
       };
     },
-    async run({ plan = '', callApproved, operate }) {
-      const revokeOnly = async (): Promise<readonly Dependant[]> => {
-        const dependants = await list();
-        await callApproved('approvals.revoke-operator', operator);
-        return dependants;
-      };
-      const left =
-        plan === ''
-          ? await revokeOnly()
-          : revocationResult.parse(await operate(revocation, { operator, adoptions: plan.split(',') }));
+    after({ result }) {
+      const left = result?.dependants ?? [];
       return {
         message: [`${name} is revoked.`, ...left.map(warningOf)].join(' '),
         tone: left.length > 0 ? 'warning' : 'good',
       };
     },
-  };
+  });
 }
 
 /**

@@ -4,7 +4,6 @@ import type { SentCall } from '#agent/api/client.ts';
 import { compareOrder } from '#agent/features/cluster/approvals/public/intent.ts';
 import { sign } from '#agent/features/cluster/approvals/public/signing.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
-import { SESSION_MS, signSession } from '#agent/platform/authority/session.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal, Role } from '#agent/platform/contract/principal.ts';
@@ -57,11 +56,6 @@ export class DeviceSession implements Session {
   signer(browser: Browser): Promise<Signer | undefined> {
     const isAdmin = this.#device().role === 'admin';
     return Promise.resolve(isAdmin ? { publicKey: parsePublicKey(this.#key), sign: browser.sign } : undefined);
-  }
-
-  tokenFor(node: string, browser: Browser): Promise<string> {
-    const signer = { publicKey: parsePublicKey(this.#key), sign: browser.sign };
-    return signSession(signer, node, Math.round(this.#platform.clock.wall()) + SESSION_MS);
   }
 
   answer({ request, approves }: Decision, browser: Browser): Promise<void> {

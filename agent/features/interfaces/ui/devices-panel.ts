@@ -1,27 +1,29 @@
 /** The Devices tab: the paired browsers, and the other operators. */
-import { checkedOperator } from '#agent/features/cluster/approvals/public/operators.ts';
-import type { Action, Row } from '#agent/platform/contract/panel.ts';
+import { checkedOperator, type Operator } from '#agent/features/cluster/approvals/public/operators.ts';
+import type { Action, Row, Values } from '#agent/platform/contract/panel.ts';
 import { pairAction, recoveryCodeAction, revokeAction } from './device-actions.ts';
 import { RIGHTS } from './device-roles.ts';
 import { type CorePanel, time } from './panels/shared.ts';
 import { stateOf } from './pairing.ts';
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import { addOperator } from '#agent/features/security/access/public/operator-changes.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 
-const addComputer: Action = {
-  label: 'Add a computer',
-  method: 'approvals.add-operator',
-  input: {},
-  confirm: 'The computer becomes an admin of this mesh.',
-  fields: [
-    { name: 'name', label: 'Name', value: 'laptop' },
-    { name: 'key', label: 'Key', hint: 'On the computer, "robonet operator key" prints it.' },
-  ],
-  async run({ api, callApproved, values: { name = '', key = '' } }) {
-    await callApproved('approvals.add-operator', checkedOperator(name.trim(), 'admin', key.trim()));
-    const { self } = await api.call('status', {});
-    const code = `robonet context add ${self.address ?? self.name} --fingerprint ${self.fingerprint}`;
-    return { message: 'Run this on the computer.', code };
-  },
-};
+function addComputerAction(api: ApiCaller): Action {
+  const operatorOf = ({ name = '', key = '' }: Values): Operator => checkedOperator(name.trim(), 'admin', key.trim());
+  return changeAction(api, addOperator, operatorOf, {
+    label: 'Add a computer',
+    fields: [
+      { name: 'name', label: 'Name', value: 'laptop' },
+      { name: 'key', label: 'Key', hint: 'On the computer, "robonet operator key" prints it.' },
+    ],
+    async after() {
+      const { self } = await api.call('status', {});
+      const code = `robonet context add ${self.address ?? self.name} --fingerprint ${self.fingerprint}`;
+      return { message: 'Run this on the computer.', code };
+    },
+  });
+}
 
 export const devicesPanel: CorePanel = {
   id: 'devices',
@@ -54,7 +56,7 @@ export const devicesPanel: CorePanel = {
       };
     });
     return [
-      { kind: 'toolbar', actions: [pairAction(api), recoveryCodeAction(api), addComputer] },
+      { kind: 'toolbar', actions: [pairAction(api), recoveryCodeAction(api), addComputerAction(api)] },
       {
         kind: 'table',
         title: 'Who has access',

@@ -6,6 +6,7 @@ import { commands } from './commands.ts';
 export const ui: Feature = {
   name: 'ui',
   requires: [
+    'access',
     'actions',
     'alerts',
     'approvals',

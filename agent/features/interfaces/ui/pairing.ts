@@ -1,7 +1,8 @@
 /** The steps of a pairing, for the command and the page (docs/internals/ui.md#devices). */
 import { createHmac, hash, randomBytes } from 'node:crypto';
 import { TRUST_PATH } from '#agent/features/deploy/ingress/public/https.ts';
-import type { ActionContext } from '#agent/platform/contract/panel.ts';
+import type { ClientOptions } from '#agent/api/client.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -12,7 +13,7 @@ import { UI_LIMITS } from './limits.ts';
 import type { DeviceView } from './contract.ts';
 import { type NewDevice, operatorOf } from './pairing-kind.ts';
 
-type Api = ActionContext['api'];
+type Api = ApiCaller<ClientOptions>;
 
 export const pairingIdOf = (code: string): string => hash('sha256', code, 'base64url');
 
@@ -66,7 +67,7 @@ export async function receiveKey(api: Api, code: string, signal?: AbortSignal): 
 }
 
 /** Pairs a browser with two approved calls instead of an operation, for a mesh that has no admin yet. */
-export async function addDevice(callApproved: ActionContext['callApproved'], device: NewDevice): Promise<void> {
+export async function addDevice(callApproved: ApiCaller['call'], device: NewDevice): Promise<void> {
   const { name: _name, ...record } = device;
   await callApproved('ui.add-device', record);
   await callApproved('approvals.add-operator', operatorOf(device));

@@ -18,7 +18,6 @@ export interface Session {
   confirm(request: string, origin: SentCall, browser: Browser): Promise<void>;
   /** Returns a signer for the person's key, or undefined unless the person is an admin whose key is available. */
   signer(browser: Browser): Promise<Signer | undefined>;
-  tokenFor(node: string, browser: Browser): Promise<string | undefined>;
   answer(decision: Decision, browser: Browser): Promise<void>;
   /** Records what was done from the page. */
   record(text: string): void;

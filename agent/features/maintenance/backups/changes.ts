@@ -1,4 +1,5 @@
-import { endBackups } from './public/changes.ts';
+import { backUpNow, dismissRestores, endBackups, restoreApp, scheduleBackup } from './public/changes.ts';
 import { replaceNode } from './public/replacement-change.ts';
+import { startRestore } from './public/restore-change.ts';
 
-export const changes = [endBackups, replaceNode];
+export const changes = [scheduleBackup, backUpNow, endBackups, restoreApp, startRestore, dismissRestores, replaceNode];

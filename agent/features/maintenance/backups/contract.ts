@@ -3,7 +3,6 @@ import { requestId } from '#agent/platform/documents/outputs.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
-import { credentialsSchema } from './storage/credentials.ts';
 import { errors } from './storage/errors.ts';
 import { setName } from '#agent/features/deploy/volumes/public/schemas.ts';
 import { bucket } from './model/generations.ts';
@@ -11,7 +10,7 @@ import { periods } from './model/history.ts';
 import { key as publicKey } from '#agent/lib/secrets/schemas.ts';
 import { exported, lineage, optionalParts, savedBlob } from './state/manifest.ts';
 import { backupJob, job } from './restic/job.ts';
-import { setUpOrder } from './public/set-up-kind.ts';
+import { setUpOrder, setUpRequest } from './public/set-up-kind.ts';
 import { restoreContract } from './restore-contract.ts';
 import {
   VERSIONS_PER_CALL,
@@ -91,7 +90,7 @@ export const contract = {
       access: 'work',
       touches: 'computed',
       forManagers: true,
-      input: z.object({ name: setName, path, dryRun, withDate: z.boolean().optional() }),
+      input: z.object({ name: setName, path, asOf: time.optional(), dryRun, withDate: z.boolean().optional() }),
       output: z.union([z.boolean(), time]).describe('with `withDate`, the date of the restored data'),
     },
     'backups.read-here': {
@@ -376,13 +375,7 @@ export const contract = {
       touches: 'unprotected',
       safeguard: 'approval',
       timeline: 'set up a backup',
-      input: z.strictObject({
-        node: nodeReference.optional(),
-        ...scheduleSettings.partial({ keep: true, systemDisk: true }).shape,
-        credentials: credentialsSchema.optional(),
-        recoveryKey: publicKey.optional().describe('for a mesh without one; the owner has saved its private half'),
-        dryRun,
-      }),
+      input: setUpRequest.extend({ dryRun }),
       output: z.object({
         keep: count,
         periods: periods.optional(),
@@ -408,7 +401,11 @@ export const contract = {
       touches: { app: 'name', action: 'restore its data' },
       safeguard: 'undo',
       timeline: 'restore {name} from its backup',
-      input: z.strictObject({ name: setName, dryRun }),
+      input: z.strictObject({
+        name: setName,
+        ifAt: time.optional().describe('the `at` of a dry run; refuses if the newest backup is now another'),
+        dryRun,
+      }),
       output: z.object({
         at: time,
         older: z

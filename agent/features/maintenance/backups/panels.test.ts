@@ -38,7 +38,10 @@ async function press(label, run) {
     return 'was killed';
   });
   const [, targets] = await panels[0].load({ api: attic.client, formatDate: String });
-  return targets.rows[0].actions.find((action) => action.label === label).run({ api: attic.client, progress() {} });
+  const button = targets.rows[0].actions.find((action) => action.label === label);
+  const { id: plan } = await button.preview({});
+  const { message, tone = 'good' } = await button.run({ api: attic.client, values: {}, plan, progress() {} });
+  return { message, tone };
 }
 
 beforeAll(async () => {

@@ -2,25 +2,14 @@
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { backupDiskActions } from '#agent/features/maintenance/disks/public/actions.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type {
-  Block,
-  Action,
-  ActionContext,
-  ActionResult,
-  Cell,
-  Entries,
-  Panel,
-  PanelRequest,
-  Row,
-} from '#agent/platform/contract/panel.ts';
+import type { Block, Action, Cell, Entries, Panel, PanelRequest, Row } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { disproofOf, problemOf } from './reports/report.ts';
 import type { AppBackup, Destination } from './model/schemas.ts';
 import { filesPanel } from './page/files-panel.ts';
 import { describePolicy } from './model/history.ts';
 import { scheduleByTime } from './reports/history-report.ts';
-import { endBackups } from './public/changes.ts';
-import { runNow } from './public/run-now.ts';
+import { backUpNow, endBackups } from './public/changes.ts';
 import { restoreAppAction } from './page/restore-app-action.ts';
 import { restoreMeshAction, resumeAction } from './page/restore-actions.ts';
 import { keyAction, scheduleAction } from './page/set-up-actions.ts';
@@ -116,13 +105,8 @@ function outcomeOf(backup: Destination): Cell {
 function targetRow(api: ApiCaller, backup: Destination): Row {
   const { host, path, schedule, lastGood, lastFailure } = backup;
   const name = backup.disk ?? path;
-  const start = (label: string, drill: boolean, confirm: string): Action => ({
-    label,
-    method: 'backups.run',
-    input: { node: host, path, drill },
-    confirm,
-    run: (context) => runBackup(context, backup, drill),
-  });
+  const start = (label: string, drill: boolean): Action =>
+    changeAction(api, backUpNow, { node: host, path, drill }, { label });
   const omitted = (lastGood?.omitted ?? []).join('; ');
   return {
     cells: [
@@ -139,12 +123,8 @@ function targetRow(api: ApiCaller, backup: Destination): Row {
       schedule === null
         ? []
         : [
-            start('Back up now', false, `Back up to ${name} now?`),
-            start(
-              'Run a drill',
-              true,
-              `Back up to ${name}, then start a copy of each app from that backup? The real apps keep running.`,
-            ),
+            start('Back up now', false),
+            start('Run a drill', true),
             ...(schedule.periods === undefined ? [keepByTimeAction(scheduleByTime(backup, schedule))] : []),
             changeAction(api, endBackups, { node: host, path }, { label: 'End', danger: true }),
           ],
@@ -159,27 +139,6 @@ function keepByTimeAction(input: ReturnType<typeof scheduleByTime>): Action {
     confirm: `Keep ${describePolicy(input)} in ${input.path}? They need more space there.`,
     done: 'The backup now keeps weekly and monthly generations too.',
   };
-}
-
-async function runBackup(
-  { api, progress }: ActionContext,
-  { host, path, disk }: Destination,
-  drill: boolean,
-): Promise<ActionResult> {
-  const show = (text: string): void => progress(`You can close this page. Now: ${text}`);
-  const result = await runNow(api, { host, path }, { drill, progress: show });
-  if (typeof result === 'string') return { message: `The backup has not finished: ${result}`, tone: 'critical' };
-  const { drills = [], omitted, lacksData, unrecorded } = result;
-  const sentences = [
-    `The backup to ${disk ?? path} has finished.`,
-    ...(unrecorded === undefined ? [] : [`However, ${unrecorded}.`]),
-    ...drills.map(({ name, ok, text }) => `${name} ${ok ? 'passed' : 'failed'} the drill: ${text}.`),
-    ...(drill && drills.length === 0 ? ['It holds no app that a drill can start.'] : []),
-    ...(omitted.length > 0 ? [`Not included: ${omitted.join('; ')}.`] : []),
-  ];
-  const message = sentences.join(' ');
-  if (drills.some(({ ok }) => !ok)) return { message, tone: 'critical' };
-  return { message, tone: lacksData || unrecorded !== undefined ? 'warning' : 'good' };
 }
 
 function appRow(

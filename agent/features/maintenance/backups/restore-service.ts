@@ -87,7 +87,7 @@ async function* asLines(events: AsyncIterable<RestoreEvent>): AsyncGenerator<Uin
 
 /**
  * Restores volumes for `backups.restore-app`, and returns the date of their data. Acts with the agent's rights, so it
- * reads only a backup that this node's schedule writes.
+ * reads only a backup that this node's schedule writes. With `confirmedAt`, it uses no run that began after that one.
  */
 export async function restoreScheduled(
   parts: Parts,
@@ -95,13 +95,24 @@ export async function restoreScheduled(
   volume: string,
   isDryRun: boolean,
   caller: AbortSignal,
+  confirmedAt?: number,
 ): Promise<number | null> {
-  parts.scheduler.ownSchedule(from);
+  const schedule = parts.scheduler.ownSchedule(from);
   const { authority, signal } = parts.platform;
   const by = authority.ofAgent('backups');
-  let events = await Array.fromAsync(
-    planRestoreHere(parts, { request: restoreRequest.parse({ from, volume }), verifies: isDryRun }, by, signal),
-  );
+  const plan = (asOf?: number): Promise<RestoreEvent[]> =>
+    Array.fromAsync(
+      planRestoreHere(parts, { request: restoreRequest.parse({ from, volume, asOf }), verifies: isDryRun }, by, signal),
+    );
+  const hasLaterRun = async (): Promise<boolean> => {
+    const { isRunning } = await parts.scheduler.runNow(from, false, true);
+    const { lastGood, lastFailure = null } = parts.registry.find(schedule) ?? {};
+    return isRunning || lastFailure !== null || lastGood?.at !== confirmedAt;
+  };
+  let events = await plan();
+  const plannedAt = events.find((event) => event.kind === 'plan')?.summary.at ?? 0;
+  // Without a later run, a later date only shows that this node's clock is ahead.
+  if (plannedAt > (confirmedAt ?? Infinity) && (await hasLaterRun())) events = await plan(confirmedAt);
   const { id, summary } = events.find((event) => event.kind === 'plan') ?? {};
   if (id !== undefined && !isDryRun) {
     await startRestoreHere(parts, id, by);

@@ -323,7 +323,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
           throw new Fault(errors.backupNotFound, `no online node has a schedule and the credentials for ${input.path}`);
         return platform.as(principal).rpc.call(runner, 'backups.run-here', input, { signal });
       },
-      'backups.restore-app': ({ name, dryRun }, { principal }) => restoreApp(shared, name, dryRun, principal),
+      'backups.restore-app': (input, { principal }) => restoreApp(shared, input, principal),
       'backups.forget': async ({ dryRun, ...place }, { principal }) => {
         const where = whereOf(place);
         const backup = registry.find(where);
@@ -342,8 +342,8 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
     },
     streams: {
       ...restoring.streams,
-      async *'backups.restore-here'({ name, path, dryRun, withDate }, { signal }) {
-        const at = await restoreScheduled(shared, path, name, dryRun, signal);
+      async *'backups.restore-here'({ name, path, asOf, dryRun, withDate }, { signal }) {
+        const at = await restoreScheduled(shared, path, name, dryRun, signal, asOf);
         yield withDate === true && at !== null ? at : true;
       },
       'backups.read-here': (file) => readDisk(platform, file),

@@ -463,6 +463,7 @@ export const vocabulary: Vocabulary = {
       also: 'from, last, latest, newest, most recent, usb, usb disk, data, volume, daily, nightly, using',
       isUnspoken: true,
       slots: { app },
+      change: ({ app }) => ({ name: 'backups.restore-app', input: { name: app } }),
       input: ({ app }) => ({ name: app }),
       answer: ({ at, older }, { app }) => ({
         text: `${app} has its data from the backup of ${momentWords(at)}${older ? `, and ${listOf(older)} from an earlier one` : ''}. Its previous data is kept.`,

@@ -1,14 +1,10 @@
 /** Alert receivers on the web page. The buttons edit the stored rules file, so its other lines stay. */
 import { isSeq, parseDocument } from 'yaml';
-import type {
-  Action,
-  ActionContext,
-  ActionResult,
-  Block,
-  Panel,
-  PanelRequest,
-} from '#agent/platform/contract/panel.ts';
-import { sendTest, settingsIn } from './operations.ts';
+import type { Action, ActionResult, Block, Panel, PanelRequest, Values } from '#agent/platform/contract/panel.ts';
+import { awaitDeliveries, sendTest, settingsIn, TEST_MESSAGE, type TestResult } from './client-actions.ts';
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import { applyRules } from './public/changes.ts';
+import type { AlertSettings } from './records.ts';
 
 const FILE = 'alerts.yaml';
 const SERVICES = ['ntfy', 'Discord', 'Slack', 'Gotify', 'Webhook'];
@@ -18,36 +14,36 @@ export const panels: readonly Panel[] = [{ id: 'receivers', title: 'Alert receiv
 async function load({ api }: PanelRequest): Promise<readonly Block[]> {
   const { receivers, suspended } = await api.call('alerts.rules', {});
   const read = async (): Promise<string> => (await api.call('alerts.source', {})).source;
-  const add: Action = {
+  const rulesIn = async (text: string): Promise<{ settings: AlertSettings }> => ({
+    settings: await settingsIn(api, FILE, text),
+  });
+  const withReceiver = async ({ kind = '', url = '' }: Values): Promise<{ settings: AlertSettings }> => {
+    const document = parseDocument(await read());
+    if (!isSeq(document.get('receivers'))) document.set('receivers', document.createNode([]));
+    document.addIn(['receivers'], { [kind]: url.trim() });
+    return rulesIn(document.toString());
+  };
+  const add = changeAction(api, applyRules, withReceiver, {
     label: 'Add a receiver',
     submit: 'Add and test',
-    method: 'alerts.apply',
-    input: {},
     fields: [
       { name: 'kind', label: 'Service', choices: SERVICES.map((label) => ({ value: label.toLowerCase(), label })) },
       { name: 'url', label: 'Address', hint: 'Such as https://ntfy.sh/a-long-topic. Every node can read it.' },
     ],
-    async run(context) {
-      const { kind = '', url = '' } = context.values;
-      const document = parseDocument(await read());
-      if (!isSeq(document.get('receivers'))) document.set('receivers', document.createNode([]));
-      document.addIn(['receivers'], { [kind]: url.trim() });
-      await context.callApproved('alerts.apply', { settings: await settingsIn(api, FILE, document.toString()) });
-      return test(context);
-    },
-  };
-  const edit: Action = {
+    after: async () => describeTest(await sendTest(api)),
+  });
+  const edit = changeAction(api, applyRules, (values) => rulesIn(values[FILE] ?? ''), {
     label: 'Edit',
     submit: 'Apply',
-    method: 'alerts.apply',
-    input: {},
     form: async () => [{ name: FILE, label: FILE, kind: 'code', value: await read() }],
-    async run({ values, callApproved }) {
-      await callApproved('alerts.apply', { settings: await settingsIn(api, FILE, values[FILE] ?? '') });
-      return { message: 'The receivers and rules are saved.' };
-    },
+    after: () => ({ message: 'The receivers and rules are saved.' }),
+  });
+  const send: Action = {
+    label: 'Send a test message',
+    method: 'alerts.notify',
+    input: TEST_MESSAGE,
+    describe: async (sent) => describeTest(await awaitDeliveries(api, sent)),
   };
-  const send: Action = { label: 'Send a test message', method: 'alerts.notify', input: {}, run: test };
   const { problems } = await api.call('status', {});
   const isFailing = problems.some(({ code }) => code === 'ALERT_UNDELIVERED');
   const fault = suspended ?? (isFailing ? `${receivers.join(', ')}: a message was not delivered` : undefined);
@@ -59,8 +55,7 @@ async function load({ api }: PanelRequest): Promise<readonly Block[]> {
   return [{ kind: 'details', title: 'Alerts', entries: [['Receivers', state]], actions }];
 }
 
-async function test({ api }: ActionContext): Promise<ActionResult> {
-  const { receivers, pending } = await sendTest(api);
+function describeTest({ receivers, pending }: TestResult): ActionResult {
   const failures = pending.map(({ receiver, error }) => `${receiver}: ${error ?? 'no answer yet'}`);
   const reached = `The test message reached ${receivers.length - pending.length} of ${receivers.length} receivers.`;
   if (receivers.length === 0)

@@ -12,7 +12,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { errors } from './errors.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
-import { sendTest, settingsIn } from './operations.ts';
+import { sendTest, settingsIn } from './client-actions.ts';
 import { adoptRules, applyRules, restoreRules } from './public/changes.ts';
 import { conditionText } from './rules.ts';
 

@@ -10,7 +10,7 @@ import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
 import { versionRefusal } from '#mesh/ledger/entry-versions.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 import { GRANTS, RIGHTS_POLICIES } from '#mesh/wire/access-names.ts';
-import { addOperator, revokeOperator } from './operator-changes.ts';
+import { addOperator, revokeOperator } from './public/operator-changes.ts';
 import { drillApproval, setAdmission, setQuorum } from './policy-changes.ts';
 
 export const verifyNode = defineChange({

@@ -9,7 +9,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { OPERATOR_ROLES } from '#mesh/approvals/operators.ts';
 import { ensureOperatorKey, formatPublicKey, loadOperatorKey } from '#mesh/driver/operator-key.ts';
-import { addOperator, revokeOperator } from './operator-changes.ts';
+import { addOperator, revokeOperator } from './public/operator-changes.ts';
 
 export function add(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const role = OPERATOR_ROLES.find((known) => known === invocation.text('role')) ?? 'admin';

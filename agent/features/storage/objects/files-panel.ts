@@ -59,7 +59,7 @@ function upLinks(name: string): readonly LabelledLink[] {
 
 function download({ name, version }: ObjectInfo): Action {
   const result = { message: `Downloading ${name}.`, download: { name, version } };
-  return { label: 'Download', method: 'objects.get', input: { name, version }, run: () => Promise.resolve(result) };
+  return { label: 'Download', method: 'objects.get', input: { name, version }, opens: () => result };
 }
 
 function newFolder(prefix: string): Action {
@@ -69,17 +69,14 @@ function newFolder(prefix: string): Action {
     method: 'objects.put',
     input: { name: prefix },
     fields: [{ name: 'name', label: 'Name' }],
-    run: ({ values: { name = '' } }) => {
+    opens: ({ name = '' }) => {
       const path = name
         .split('/')
         .map((part) => part.trim())
         .filter(Boolean)
         .map((part) => `${part}/`)
         .join('');
-      return Promise.resolve({
-        message: 'Upload a file to keep this folder.',
-        link: { panel: 'files', item: prefix + path },
-      });
+      return { message: 'Upload a file to keep this folder.', link: { panel: 'files', item: prefix + path } };
     },
   };
 }

@@ -9,6 +9,8 @@ import { archiveOf } from '../fakes/volume-archives.ts';
 import { sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
 import type { Scenario, World } from '../world.ts';
+import { restoreAppAction } from '#agent/features/maintenance/backups/page/restore-app-action.ts';
+import { press } from '../page.ts';
 
 const LOCAL_FILES = 'x-robonet: {volumes: {files: {copies: 1}}}\n';
 
@@ -63,6 +65,28 @@ async function breakEachStep(world: World, isPowerCut: boolean): Promise<void> {
 }
 
 export const scenarios: Record<string, Scenario> = {
+  async 'a backup that finishes while the dialog of Restore is open is not restored'(world) {
+    const { app } = await backedUp(world, 1);
+    const [machine] = world.machines;
+    await world.must(`backup run ${BACKUP} --on a --every 1d --system-disk`);
+    const { at } = await machine.api('backups.restore-app', { name: app.name, dryRun: true });
+    const lateButton = (api) => {
+      const button = restoreAppAction({ api, formatDate: String }, app.name, false);
+      const run = async (context) => {
+        await world.main.run(() => world.must('backup run'));
+        return button.run(context);
+      };
+      return { ...button, run };
+    };
+
+    const { steps, message } = await press(world, lateButton, {});
+
+    const newer = await machine.api('backups.restore-app', { name: app.name, dryRun: true });
+    assert(steps.includes(String(at)), steps);
+    assert.match(message, new RegExp(`Nothing was done. The new plan: .*${newer.at}`));
+    await assert.rejects(machine.api('backups.restore-app', { name: app.name, ifAt: at }), /newest backup .* is now/);
+  },
+
   async 'a backup without objects counts its volumes'(world) {
     await backedUp(world, 1);
     assert.match(await world.must(`backup run ${BACKUP} --system-disk`), /^backed up 2 volumes to /m);

@@ -9,6 +9,7 @@ import type {
   ActionLook,
   ActionResult,
   ActionSteps,
+  ChangeRun,
   Preview,
   Values,
 } from '#agent/platform/contract/panel.ts';
@@ -68,24 +69,28 @@ export function changeAction<Given, Input, Resolved, Result>(
     const own = typeof warnings === 'function' ? await warnings(values) : warnings;
     return { ...shown, id: idOf(plan) + token, warnings: [...shown.warnings, ...own, ...(found.warnings ?? [])] };
   };
-  const steps: ActionSteps = {
-    preview: async (values) => previewOf(values, (await prepare?.(values)) ?? ''),
-    async run(context) {
-      const { values, plan: confirmed = '' } = context;
-      const token = confirmed.slice(ID_CHARACTERS);
-      const given = await inputOf(values, token);
-      const plan = await planChange(context.api, change, given);
-      if (idOf(plan) + token !== confirmed) return changedPlan(await previewOf(values, token));
-      try {
-        const outcome = await applyChange(change, given, plan, (ended) => runnerOf(context, ended));
-        return { message: outcomeText(outcome), tone: toneOf(outcome), ...(await after?.(outcome, values, given)) };
-      } catch (error) {
-        if (!isFault(error, STILL_PENDING)) throw error;
-        return { message: error.message, tone: 'active' };
-      }
-    },
+  const preview = async (values: Values): Promise<Preview> => previewOf(values, (await prepare?.(values)) ?? '');
+  const run = async (context: ActionContext): Promise<ActionResult> => {
+    const { values, plan: confirmed = '' } = context;
+    const token = confirmed.slice(ID_CHARACTERS);
+    const given = await inputOf(values, token);
+    const plan = await planChange(context.api, change, given);
+    if (idOf(plan) + token !== confirmed) return changedPlan(await previewOf(values, token));
+    try {
+      const outcome = await applyChange(change, given, plan, (ended) => runnerOf(context, ended));
+      return { message: outcomeText(outcome), tone: toneOf(outcome), ...(await after?.(outcome, values, given)) };
+    } catch (error) {
+      if (!isFault(error, STILL_PENDING)) throw error;
+      return { message: error.message, tone: 'active' };
+    }
   };
-  return { ...look, method: change.method, input: isFromFields ? { subject, state } : input, ...steps } as Action;
+  return {
+    ...look,
+    method: change.method,
+    input: isFromFields ? { subject, state } : input,
+    preview,
+    run: run as ChangeRun,
+  } as Action;
 }
 
 function changedPlan(newPlan: Preview): ActionResult {

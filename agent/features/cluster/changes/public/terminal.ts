@@ -19,8 +19,11 @@ import { shortfallsOf, type ShownPlan } from './wording.ts';
 export interface TerminalOptions<Resolved, Result> {
   /** When to ask for confirmation. If this is unset, the command asks only before it loses data. */
   readonly asks?: Asking<Plan<Resolved>>;
-  /** The type of the JSON document that holds the outcome's `result`. The default is the document `change`. */
-  readonly document?: string;
+  /**
+   * The type of the JSON document that holds the outcome's `result`. The default is the document `change`. Null
+   * if the command's `run` prints one.
+   */
+  readonly document?: string | null;
   /** Returns the ID that `--confirm` takes, for a command that runs only a plan which the user has seen. */
   readonly planId?: (plan: Plan<Resolved>) => string;
   /** Replaces the usual text of the plan, for one that is printed as a difference. */
@@ -88,7 +91,7 @@ export async function runChange<Given, Input, Resolved, Result>(
   );
   const { message, details = [], hints = [], skipped = [], lost = [], result } = outcome;
   if (options.document === undefined) output.document('change', { change: change.name, message, skipped, lost });
-  else output.document(options.document, result ?? {});
+  else if (options.document !== null) output.document(options.document, result ?? {});
   output.line(...[...(message === '' ? [] : [message]), ...details].map(printable));
   options.print?.(outcome, context);
   if (!output.json) output.complain(...shortfallsOf(outcome).map(printable));

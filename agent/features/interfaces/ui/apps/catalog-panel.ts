@@ -34,11 +34,7 @@ function refreshAction({ name, source, renews }: Pick<CatalogView, 'name' | 'sou
     method: 'catalog.add',
     input: { name, source },
     fields: renews === true ? undefined : addCatalog.fields,
-    async run({ api, values, progress }) {
-      progress(`Downloading ${name}…`);
-      const { apps } = await api.call('catalog.add', { name, source: values['source'] ?? source }, { timeoutMs: 0 });
-      return { message: `${name} is up to date, with ${apps} ${apps === 1 ? 'app' : 'apps'}.` };
-    },
+    describe: ({ apps }) => ({ message: `${name} is up to date, with ${apps} ${apps === 1 ? 'app' : 'apps'}.` }),
   };
 }
 

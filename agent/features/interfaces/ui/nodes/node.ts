@@ -80,7 +80,7 @@ export async function nodePage(request: PanelRequest & Snapshot, name: string): 
     appsTable(api, fleet, node),
     details(api, node, [
       ...remoteActions(api, node),
-      ...(node.voter ? [] : [absenceAction(node, fleet.absences.get(node.aid) ?? 0)]),
+      ...(node.voter ? [] : [absenceAction(api, node, fleet.absences.get(node.aid) ?? 0)]),
       ...(isOnline(node) ? [] : [forgetAction(api, node.name)]),
     ]),
     ...charts,

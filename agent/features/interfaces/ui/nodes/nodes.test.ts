@@ -48,6 +48,12 @@ function apiOf(nodes, more) {
     status: () => ({ nodes, self: nodes[0], mesh: { quorum: 2 } }),
     act: ({ on }) => ({ request: 'r', targets: on.map((name) => ({ name, text: '' })) }),
     'services.list': () => [meter({ b: {} })],
+    'changes.plan': ({ input: { action, on } }) => {
+      const targets = on.map((aid) => ({ aid, name: aid, text: 'ready; it waits for the hold of survey' }));
+      return { steps: [`${action} ${on.join()}`], resolved: { action, targets } };
+    },
+    request: () => ({ targets: [], outcomes: [] }),
+    policy: () => ({}),
     ...more,
   };
   return { call: vi.fn(async (method, input) => results[method](input)) };
@@ -113,6 +119,7 @@ test.each([
 
 test('the plan of a shutdown names the apps, and the visit to a remote device', async () => {
   const plan = ({ input }) => ({
+    steps: [],
     consequences: [{ impact: 'stops', text: 'meter runs only on d' }],
     resolved: { targets: input.on.map((name) => ({ name })) },
   });
@@ -128,18 +135,20 @@ test.each([
   [['b'], 'c'],
 ])('a shutdown of %s without a matching plan orders nothing, instead of every node', async (chosen, plan) => {
   const api = apiOf(voters(), { request: () => ({ phase: 'done', targets: [] }) });
-  const context = { api, values: {}, plan, sign: vi.fn() };
-  await expect(powerAction(api, 'shutdown', chosen).run(context)).rejects.toThrow('names no node');
+  const context = { api, values: {}, plan };
+  expect((await powerAction(api, 'shutdown', chosen).run(context)).message).toContain('Nothing was done');
+  expect(api.call.mock.calls.map(([method]) => method)).not.toContain('act');
 });
 
-test('a system update leaves out the nodes that cannot take it, and ends with the serving one', async () => {
+test('a system update leaves out the nodes that cannot take it', async () => {
   const act = ({ on }) => (on[0] === 'd' ? Promise.reject(new Fault('RN-ACT-001', 'd: no apt')) : { targets: [] });
-  const { preview, run } = systemUpdateAction(apiOf([...voters(DOWN), node('d')], { act }), ['a', 'b', 'c', 'd']);
+  const api = apiOf([...voters(DOWN), node('d')], { act });
+  const { preview, run } = systemUpdateAction(api, ['a', 'b', 'c', 'd']);
   const { id, warnings } = await preview({});
   expect(warnings).toEqual(['Left out: d: no apt.', 'Offline, and left out: c.']);
-  const operate = vi.fn(async () => []);
-  await run({ values: {}, plan: id, operate });
-  expect(operate.mock.calls[0][1].nodes).toMatchObject([{ aid: 'b' }, { aid: 'a' }]);
+  const operate = vi.fn(async () => ['r']);
+  await run({ api, values: {}, plan: id, operate, signer: async () => ({}) });
+  expect(operate.mock.calls[0][1].nodes).toMatchObject([{ aid: 'a' }, { aid: 'b' }]);
 });
 
 test.each([
@@ -171,10 +180,10 @@ test("the class button shows the agent's plan and what follows, and saves the cl
 });
 
 test("an admin's restart of one node with a hold is a rollout, which can wait for it", async () => {
-  const targets = [{ aid: 'b', name: 'b', text: 'ready; it waits for the hold of survey' }];
-  const api = apiOf(voters(), { act: () => ({ targets }), policy: () => ({}) });
-  const operate = vi.fn();
-  await powerAction(api, 'reboot', ['b']).run({ api, values: {}, plan: 'b', operate, signer: async () => ({}) });
+  const api = apiOf(voters());
+  const operate = vi.fn(async () => ['r']);
+  const { preview, run } = powerAction(api, 'reboot', ['b']);
+  await run({ api, values: {}, plan: (await preview({})).id, operate, signer: async () => ({}) });
   expect(operate.mock.calls[0][1].nodes).toEqual([{ aid: 'b', name: 'b' }]);
 });
 

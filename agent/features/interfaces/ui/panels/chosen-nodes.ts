@@ -1,9 +1,7 @@
 /** The nodes that a button of the web page acts on. */
-import type { ActionContext, Values } from '#agent/platform/contract/panel.ts';
+import type { Values } from '#agent/platform/contract/panel.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { Fault } from '#core/errors/fault.ts';
 
 const NAMES_SHOWN = 5;
 
@@ -16,22 +14,6 @@ export function chosenReferences(chosen: Chosen, { selected = '' }: Values): rea
 
 export function chosenNodes(status: StatusView, chosen: Chosen, values: Values): readonly NodeView[] {
   return chosenReferences(chosen, values).map((reference) => findNode(status, reference));
-}
-
-/**
- * Returns the chosen nodes whose IDs the confirmed plan lists. Throws if there are none, because to `act` an empty list
- * means every node.
- */
-export function plannedNodes(
-  status: StatusView,
-  chosen: Chosen,
-  { values, plan = '' }: ActionContext,
-): readonly NodeView[] {
-  const planned = new Set(plan.split(','));
-  const nodes = chosenNodes(status, chosen, values).filter(({ aid }) => planned.has(aid));
-  if (nodes.length === 0)
-    throw new Fault(ERROR_CODE.invalidRequest, 'the plan names no node', { next: 'Choose the nodes again.' });
-  return nodes;
 }
 
 export function offlineWarnings(nodes: readonly NodeView[]): readonly string[] {

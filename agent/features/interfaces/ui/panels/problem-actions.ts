@@ -17,7 +17,7 @@ import { stopWorkers } from '#agent/features/work/pools/public/stop-change.ts';
 import { drainNode } from '#agent/features/work/tasks/public/changes.ts';
 import { adoptWorkflow, removeWorkflow } from '#agent/features/work/workflows/public/saved-changes.ts';
 import { adoptRules } from '#agent/features/monitoring/alerts/public/changes.ts';
-import { endBackups } from '#agent/features/maintenance/backups/public/changes.ts';
+import { endBackups, restoreApp } from '#agent/features/maintenance/backups/public/changes.ts';
 import { freeSpace } from '#agent/features/storage/objects/public/changes.ts';
 import { interfaceActionFor } from '#agent/features/maintenance/board/public/actions.ts';
 import { cancelUpdateAction, retryUpdateAction } from '#agent/features/maintenance/update/public/actions.ts';
@@ -40,9 +40,6 @@ import { pruneSnapshots, removeVolumes, setLimit } from '#agent/features/deploy/
 import type { Api, ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
 import type { Remedy } from '#agent/platform/health/remedy.ts';
-import { systemClock } from '#agent/platform/time/clock.ts';
-import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
-import { formatDuration } from '#core/terminal/duration.ts';
 import { confirmAction } from './add-node.ts';
 import { forgetAction, prepareAction, rejoinAction, restoreAction, takeOverAction } from './node-actions.ts';
 import { cancelRequestAction, powerAction } from './power-actions.ts';
@@ -120,19 +117,8 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     input: { from, isSuccessor: false, isFinished: true, missing: [], more: 0 },
     confirm: 'Do without what the restore has left out?',
   }),
-  'backups.restore-app': ({ name = '' }, _, api) => ({
-    label: 'Restore the backup',
-    input: { name },
-    danger: true,
-    async preview() {
-      const { at, older = [] } = await api.call('backups.restore-app', { name, dryRun: true });
-      const age = formatDuration(Math.max(0, systemClock.wall() - at));
-      return {
-        steps: [`Return the data of ${name} to its backup of ${formatTimestamp(at)} (${age} ago).`],
-        warnings: older.map((set) => `That backup missed ${set}, whose data returns to an earlier one.`),
-      };
-    },
-  }),
+  'backups.restore-app': ({ name = '' }, _, api) =>
+    changeAction(api, restoreApp, { name }, { label: 'Restore the backup', danger: true }),
   'services.restart': ({ name = '' }, _, api) => deployAction(api, name, { kind: 'restart' }, { label: 'Restart' }),
   'services.rollback': ({ name = '' }, _, api) => deployAction(api, name, { kind: 'rollback' }, { label: 'Roll back' }),
   'services.spread': (_names, _input, api) => changeAction(api, spreadApps, {}, { label: 'Spread the apps' }),
@@ -212,11 +198,13 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     const warnings = ['Do this only if you restored its card from a copy, and no second machine runs that copy.'];
     return changeAction(api, settleIdentity, { node, copy: null }, { label: 'I restored it', danger: true, warnings });
   },
-  'objects.scrub': () => ({
+  'objects.scrub': (): Action<'objects.scrub'> => ({
+    method: 'objects.scrub',
     label: 'Check the files',
     input: {},
-    async run({ api }) {
-      const report = (await Array.fromAsync(api.stream('objects.scrub', {}))).at(-1);
+    isStream: true,
+    describe(reports) {
+      const report = reports.at(-1);
       const findings = [
         ...(report?.unavailable ?? []).map((name) => `${name} has no intact copy.`),
         ...(report?.damaged ?? []).map(({ node }) => `${node} had damaged copies.`),

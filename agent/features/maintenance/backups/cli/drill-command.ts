@@ -1,8 +1,8 @@
 /** `backup drill`: has a node start an isolated copy of each app from the backup. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { type LocalChange, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { type LocalChange, runChange, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { EXIT } from '#core/errors/exit-codes.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -14,15 +14,16 @@ import { ANY_NODE } from '../model/keys.ts';
 import { errors } from '../storage/errors.ts';
 import { placeOf } from '../target/target.ts';
 import { withBackup } from './target-options.ts';
+import type { Outcome } from '#agent/platform/changes/change.ts';
+import { backUpNow } from '../public/changes.ts';
 
 export async function drill(invocation: Invocation, context: VerbContext): Promise<number> {
   const typed = invocation.argument(0);
-  const change =
-    typed === undefined ? await drillScheduled(invocation, context) : drillHere(typed, invocation, context);
-  return runLocalChange({ ...change, method: 'backups.record' }, invocation, context);
+  if (typed === undefined) return drillScheduled(invocation, context);
+  return runLocalChange({ ...drillHere(typed, invocation, context), method: 'backups.record' }, invocation, context);
 }
 
-function showResults(apps: readonly DrillResult[], { output }: VerbContext): number {
+function showResults(apps: readonly DrillResult[], { output }: VerbContext): ExitCode {
   output.document('store-drill', { apps });
   for (const { name, ok, text } of apps) output.line(printable(`${name}: ${ok ? 'ok' : 'FAILED'}: ${text}`));
   if (apps.length === 0) output.line('no app was started from the backup');
@@ -51,10 +52,10 @@ function drillHere(target: string, invocation: Invocation, context: VerbContext)
 }
 
 /**
- * Returns the change that runs a scheduled backup and then its backup drill. Prefers a backup on a disk, because a
+ * Runs a scheduled backup and then its backup drill. Prefers a backup on a disk, because a
  * provider may bill the download.
  */
-async function drillScheduled(invocation: Invocation, context: VerbContext): Promise<LocalChange> {
+async function drillScheduled(invocation: Invocation, context: VerbContext): Promise<number> {
   const client = clientFor(invocation);
   const { signal } = context;
   if ((invocation.text('app') ?? invocation.text('keyFile')) !== undefined)
@@ -65,14 +66,17 @@ async function drillScheduled(invocation: Invocation, context: VerbContext): Pro
     throw new Fault(errors.backupNotFound, 'no backup is scheduled', {
       next: 'Name one: `robonet backup drill TARGET`.',
     });
-  const run = async (): Promise<number> => {
+  let exit: ExitCode | undefined;
+  const run = async (): Promise<Outcome<undefined>> => {
     context.output.note(
       printable(`backing up to ${backup.path}, then starting each app from it; Ctrl-C leaves that going`),
     );
     const progress = (text: string): void => context.output.progress(printable(text));
     const result = await runNow(client, backup, { drill: true, progress, signal }).finally(() => progress(''));
     const failure = (text: string): DrillResult => ({ name: backup.path, ok: false, text });
-    return showResults(typeof result === 'string' ? [failure(result)] : (result.drills ?? []), context);
+    exit = showResults(typeof result === 'string' ? [failure(result)] : (result.drills ?? []), context);
+    return { message: '' };
   };
-  return { plan: { steps: [`back up to ${backup.path}, and start each app from that backup`] }, run };
+  const input = { node: backup.host, path: backup.path, drill: true };
+  return runChange({ ...backUpNow, run }, input, invocation, context, { document: null, exitCode: () => exit });
 }

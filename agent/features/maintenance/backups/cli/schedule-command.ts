@@ -1,19 +1,14 @@
 /** `backup run` for a backup that a node runs. */
-import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
-import { type LocalPlan, runChange, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
-import { operate } from '#agent/features/cluster/operations/public/command.ts';
+import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { Outcome } from '#agent/platform/changes/change.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
-import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { EXIT } from '#core/errors/exit-codes.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, ignoreFault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -24,14 +19,13 @@ import { ALWAYS_OMITTED } from '../reports/coverage.ts';
 import { excludesOf, partsOf } from './content-options.ts';
 import { describeLoss, newLosses } from '../reports/history-report.ts';
 import { handOverKey } from './key-command.ts';
-import { DEFAULT_PERIODS, describePolicy, isShorter } from '../model/history.ts';
+import { DEFAULT_PERIODS } from '../model/history.ts';
 import { checkedCredentials } from './schedule-credentials.ts';
 import { type Address, addressOf } from '../storage/address.ts';
 import { countLost, disproofOf, findingOf, problemOf } from '../reports/report.ts';
 import { placeOf } from '../target/target.ts';
 import { referenceOf, volumesOfMesh } from '../run/volume-backup.ts';
-import { endBackups } from '../public/changes.ts';
-import { backupSetUp } from '../public/set-up-kind.ts';
+import { backUpNow, endBackups, scheduleBackup } from '../public/changes.ts';
 
 /** How long a new schedule's first run is followed: long enough to see a wrong folder or a missing disk. */
 const FOLLOW_MS = 30 * SECOND;
@@ -106,25 +100,6 @@ function hasSettings(invocation: Invocation): boolean {
     invocation.text('credentials'),
   ];
   return invocation.flag('systemDisk') || values.some((value) => value !== undefined);
-}
-
-/**
- * Stores a schedule and its credentials, and returns the nodes that may read the credentials. Without credentials, this
- * takes one request instead of an operation.
- */
-async function setUp(
-  client: AgentClient,
-  input: InputOf<Api['backups.set-up']>,
-  context: VerbContext,
-): Promise<readonly string[]> {
-  const plan = input.credentials && (await client.call('backups.set-up', { ...input, dryRun: true }));
-  if (plan?.order !== undefined) {
-    await operate(client, backupSetUp, plan.order, context);
-    return plan.readers;
-  }
-  const { requests, readers } = await client.call('backups.set-up', input);
-  for (const request of requests) await approved(client, { request, value: null }, context);
-  return readers;
 }
 
 /** A backup that a node runs. Without `node`, any node may run it. */
@@ -202,11 +177,8 @@ async function runScheduled(scheduled: Scheduled): Promise<number> {
         next: 'Add --every with its interval.',
       },
     );
-  const plan = async (): Promise<LocalPlan> => {
-    await client.call('backups.run', { node, path, dryRun: true });
-    return { steps: [`start the backup to ${path} on ${runner}`] };
-  };
-  const run = async (): Promise<number | undefined> => {
+  let exit: ExitCode | undefined;
+  const run = async (): Promise<Outcome<undefined>> => {
     let before = await listBackups(scheduled);
     // A run in progress has already listed the file store, so its result does not cover files that were stored since.
     if (await isRunning(scheduled)) {
@@ -217,16 +189,19 @@ async function runScheduled(scheduled: Scheduled): Promise<number> {
       before = await listBackups(scheduled);
     }
     await client.call('backups.run', { node, path, dryRun: false });
-    return followRun(scheduled, before);
+    exit = await followRun(scheduled, before);
+    return { message: '' };
   };
-  return runLocalChange({ plan, run }, invocation, context);
+  return runChange({ ...backUpNow, run }, { node, path }, invocation, context, {
+    document: null,
+    exitCode: () => exit,
+  });
 }
 
 async function setSchedule(scheduled: Scheduled, everyMs: number, address: Address | undefined): Promise<number> {
   const { node, path, invocation, context } = scheduled;
   const { output } = context;
   const client = clientFor(invocation);
-  const host = node ?? ANY_NODE;
   const before = await client.call('backups.list', {});
   const settings = {
     node,
@@ -240,28 +215,28 @@ async function setSchedule(scheduled: Scheduled, everyMs: number, address: Addre
     bytesPerSecond: invocation.number('bandwidth'),
     drillEveryMs: invocation.number('drillEvery'),
   };
-  const { keep, periods } = await client.call('backups.set-up', { ...settings, dryRun: true });
+  // A refusal comes before the question for the credentials.
+  if (address !== undefined) await client.call('backups.set-up', { ...settings, dryRun: true });
   for (const excluded of settings.excludes?.filter((each) => !each.startsWith('/')) ?? [])
     if (!(await volumesOfMesh(client, context)).volumes.some((each) => excluded.startsWith(`${referenceOf(each)}/`)))
       output.note(printable(`--exclude ${excluded} is in no volume; see \`robonet volume list\``));
-  const former = before.find((each) => each.host === host && each.path === path)?.schedule;
-  if (former != null && isShorter({ keep, everyMs, periods }, former))
-    output.note(`it keeps ${describePolicy(former)} now; the next run deletes those beyond the new limit`);
   const credentials = address && (await checkedCredentials(address, invocation, context));
-  const what = `to ${path} on ${host} every ${formatLimit(everyMs)}, keeping ${describePolicy({ keep, everyMs, periods })}`;
-  const run = async (): Promise<number | undefined> => {
+  let exit: ExitCode | undefined;
+  const run: typeof scheduleBackup.run = async (resolved, runner) => {
     await handOverKey(client, context, credentials === undefined ? {} : { [path]: JSON.stringify(credentials) });
-    const readers = await setUp(client, { ...settings, credentials }, context);
+    const { message, result: { readers = [] } = {} } = await scheduleBackup.run(resolved, runner);
     if (readers.length > 0)
       output.note(printable(`the credentials are in the secret ${secretOf(path)}, for ${readers.join(', ')}`));
-    output.line(printable(`scheduled a backup ${what}`));
-    return followRun(scheduled, before);
+    output.line(printable(message));
+    exit = await followRun(scheduled, before);
+    return { message: '' };
   };
-  return runLocalChange({ plan: { steps: [`back up ${what}`] }, run }, invocation, context);
+  const options = { document: null, exitCode: () => exit };
+  return runChange({ ...scheduleBackup, run }, { ...settings, credentials }, invocation, context, options);
 }
 
 /** Waits for the first result of a run that is not in `before`, and prints it. */
-async function followRun(scheduled: Scheduled, before: readonly Destination[]): Promise<number | undefined> {
+async function followRun(scheduled: Scheduled, before: readonly Destination[]): Promise<ExitCode | undefined> {
   const { node, path, invocation, context } = scheduled;
   const { output } = context;
   const everyMs = invocation.number('every');

@@ -6,6 +6,9 @@ import { Fault } from '#core/errors/fault.ts';
 import { errors } from '../storage/errors.ts';
 import type { Parts } from './parts.ts';
 import { namesSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 
 /**
  * Restores the app's volumes from its newest scheduled backup, and returns the date of their data. The restore continues if
@@ -13,8 +16,7 @@ import { namesSet, serviceOfSet } from '#agent/features/deploy/volumes/public/no
  */
 export async function restoreApp(
   parts: Parts,
-  name: string,
-  dryRun: boolean,
+  { name, ifAt, dryRun }: ParsedInputOf<Api['backups.restore-app']>,
   by: Principal,
 ): Promise<{ at: number; older?: string[] }> {
   const { platform } = parts;
@@ -29,6 +31,14 @@ export async function restoreApp(
   const source = newestBackup(parts, serviceOfSet(name));
   if (source === undefined) throw new Fault(errors.backupNotFound, `no scheduled backup holds ${name}`, { next });
   const { runner, path, at, omitted } = source;
+  if ((ifAt ?? at) !== at)
+    throw new Fault(
+      ERROR_CODE.commandNotConfirmed,
+      `the newest backup of ${name} is now that of ${formatTimestamp(at)}`,
+      {
+        next: 'Read the new plan, and confirm it.',
+      },
+    );
   const feature = await platform.use('volumes');
   const sets = [...feature.states().keys()].filter((set) => namesSet(name, set));
   for (const set of sets) await checkImport(acting, set);
@@ -38,7 +48,7 @@ export async function restoreApp(
 
   for (const set of sets) await feature.keepUndoPoint(set, by);
   let dataAt = at;
-  const input = { name, path, dryRun: false, withDate: true };
+  const input = { name, path, asOf: ifAt, dryRun: false, withDate: true };
   for await (const answer of acting.streams.open(runner, 'backups.restore-here', input))
     if (typeof answer === 'number') dataAt = answer;
   // A later run that failed may still have copied this app. Data that is dated earlier was unchanged at the last good

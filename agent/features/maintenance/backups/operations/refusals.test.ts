@@ -1,8 +1,11 @@
 import { Readable } from 'node:stream';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { stub } from '#test/kit/stub.ts';
 import { restoreScheduled } from '../restore-service.ts';
 import { attempt } from './restore-attempt.ts';
+import { planRestoreHere } from './restore-requests.ts';
+
+vi.mock('./restore-requests.ts', { spy: true });
 
 const { signal } = new AbortController();
 
@@ -52,4 +55,23 @@ describe('the result of a restore worker', () => {
       await expect(checkWith(events)).rejects.toThrow(message);
     },
   );
+});
+
+test.each([
+  ['a later run has failed', { lastFailure: { at: 300 } }, false, 100],
+  ['a later run is under way', {}, true, 100],
+  ["only its node's clock is ahead", {}, false, undefined],
+])('a confirmed restore whose newest generation is dated later: %s', async (_, record, isRunning, asOf) => {
+  const planning = vi.mocked(planRestoreHere).mockImplementation(async function* () {
+    yield { kind: 'plan', id: '1', summary: { at: 200 } };
+    yield { kind: 'end' };
+  });
+  onTestFinished(() => planning.mockRestore());
+  const parts = {
+    platform: { authority: stub(), signal },
+    scheduler: stub({ runNow: async () => ({ isRunning }) }),
+    registry: { find: () => ({ lastGood: { at: 100 }, ...record }) },
+  };
+  await restoreScheduled(parts, '/backup', 'wiki', true, signal, 100);
+  expect(planning.mock.lastCall[1].request.asOf).toBe(asOf);
 });

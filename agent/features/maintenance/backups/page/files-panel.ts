@@ -4,6 +4,7 @@ import type { Action, Block, Panel, Row } from '#agent/platform/contract/panel.t
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { FileListing } from '../model/schemas.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 
 const PANEL = 'backup-files';
 const CACHE_MS = 10 * MINUTE;
@@ -39,7 +40,7 @@ export const filesPanel: Panel = {
           { value: modifiedAt, unit: 'date' },
         ],
         actions:
-          type === 'file' || type === 'folder' ? [download(item, time, type === 'file' ? bytes : undefined)] : [],
+          type === 'file' || type === 'folder' ? [download(api, item, time, type === 'file' ? bytes : undefined)] : [],
       };
     });
     const dates = [...new Map(times.map((each) => [formatDate(each), each]))].reverse().map(([text, each]): Row => ({
@@ -62,17 +63,16 @@ export const filesPanel: Panel = {
 };
 
 /** Returns the Download button for a path. A path without a size is a folder, which is downloaded as a tar archive. */
-function download(path: string, asOf: number, size: number | undefined): Action {
+function download(api: ApiCaller, path: string, asOf: number, size: number | undefined): Action {
   const name = posix.basename(path) + (size === undefined ? '.tar' : '');
   const input = { path, asOf };
   return {
     label: 'Download',
     method: 'backups.fetch',
     input,
-    run: ({ api }) =>
-      Promise.resolve({
-        message: `Downloading ${name}.`,
-        download: { name, size, open: (signal: AbortSignal) => api.stream('backups.fetch', input, { signal }) },
-      }),
+    opens: () => ({
+      message: `Downloading ${name}.`,
+      download: { name, size, open: (signal: AbortSignal) => api.stream('backups.fetch', input, { signal }) },
+    }),
   };
 }

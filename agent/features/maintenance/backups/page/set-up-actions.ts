@@ -5,13 +5,13 @@ import { parseRecoveryFile, recoveryText } from '#agent/features/storage/objects
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
-import { describePolicy } from '../model/history.ts';
 import { privateKeyOf, ROTATION_EFFECT } from '../format/recovery-key.ts';
 import { PLAIN_RESTIC } from '../restic/instructions.ts';
 import { targetFields, targetOf } from './target-form.ts';
-import { backupSetUp } from '../public/set-up-kind.ts';
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import { scheduleBackup } from '../public/changes.ts';
 
 const KEY_CHANGES = {
   first: { label: 'Make the recovery key', effect: '' },
@@ -40,54 +40,30 @@ export function keyAction(api: ApiCaller, change: keyof typeof KEY_CHANGES): Act
         { name: 'copy', label: 'Your saved copy', kind: 'file', hint: 'Open or paste it, to check that you have it.' },
       ];
     },
-    async run({ values: { key = '', copy = '' }, callApproved }) {
+    inputOf({ key = '', copy = '' }) {
       const made = parseRecoveryFile(key, 'the key');
       const saved = parseRecoveryFile(copy, 'your copy');
       const [digits = ''] = made.secretsKeys;
       if (saved.storeKey !== made.storeKey || !saved.secretsKeys.includes(digits))
-        return { message: 'Your copy is not this key. Nothing was changed. Save it again.', tone: 'critical' };
-      await callApproved('backups.set-recovery-key', {
-        key: publicKeyOf(privateKeyOf(digits)),
-        ...(rotates && { backupKey: made.storeKey }),
-      }).catch((cause: unknown) => {
-        if (!isFault(cause)) throw cause;
-        const warning = 'The file that you saved is not the recovery key unless its request is approved';
-        throw new Fault(cause, `${cause.message}. ${warning}`, { cause });
-      });
-      return { message: 'Your recovery key opens the backups from now on.' };
+        throw new Fault(ERROR_CODE.invalidCommandLine, 'Your copy is not this key.', { next: 'Save it again.' });
+      return { key: publicKeyOf(privateKeyOf(digits)), ...(rotates && { backupKey: made.storeKey }) };
     },
+    done: 'Your recovery key opens the backups from now on.',
+    unlessDone: 'The file that you saved is not the recovery key unless its request is approved.',
   };
 }
 
 export function scheduleAction(api: ApiCaller): Action {
-  return {
+  return changeAction(api, scheduleBackup, (values) => ({ ...targetOf(values), everyMs: DAY }), {
     label: 'Set up a backup',
     submit: 'Start',
-    method: 'backups.set-up',
-    input: {},
     form: () => targetFields(api, false),
-    async preview(values) {
-      const target = targetOf(values);
-      const { keep, periods } = await api.call('backups.set-up', { ...target, everyMs: DAY, dryRun: true });
-      const isKnown = (await api.call('backups.list', {})).some(({ path }) => path === target.path);
-      return {
-        steps: [`Back up to ${target.path} now and every day.`, `Keep ${describePolicy({ keep, periods })}.`],
-        warnings: [
-          ...(isKnown ? ['This replaces the schedule and the credentials that this target has.'] : []),
-          ...(target.credentials
-            ? ['Keep the address and its keys with your recovery key. A restore needs both.']
-            : []),
-        ],
-      };
-    },
-    async run({ values, operate }) {
-      const { order } = await api.call('backups.set-up', { ...targetOf(values), everyMs: DAY, dryRun: true });
-      if (order === undefined)
-        throw new Fault(ERROR_CODE.invalidRequest, 'the agent is older than this page', {
-          next: 'Upgrade with `robonet update --everywhere`.',
-        });
-      await operate(backupSetUp, order);
-      return { message: 'The backup is scheduled. This page shows the result of its first run.' };
-    },
-  };
+    warnings: (values) =>
+      Promise.resolve(
+        targetOf(values).credentials
+          ? ['Keep the address and its keys with your recovery key. A restore needs both.']
+          : [],
+      ),
+    after: () => ({ message: 'The backup is scheduled. This page shows the result of its first run.' }),
+  });
 }

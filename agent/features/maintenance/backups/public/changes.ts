@@ -1,8 +1,151 @@
-import { methodChange } from '#agent/platform/changes/change.ts';
+import * as z from 'zod';
+import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
+import { defineChange, methodChange } from '#agent/platform/changes/change.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import { formatDuration, formatLimit } from '#core/terminal/duration.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { describePolicy, isShorter } from '../model/history.ts';
+import { ANY_NODE } from '../model/keys.ts';
+import { isRemoteAddress } from '../storage/address.ts';
+import { runNow } from './run-now.ts';
+import { backupSetUp, setUpRequest } from './set-up-kind.ts';
+import { describeRestore, subjectOf } from './restore.ts';
 
 export const endBackups = methodChange({
   method: 'backups.forget',
   summary: 'End the backups to a target.',
   steps: (_, { path }) => [`end the backups to ${path}; its files stay`],
   outcome: (_, { path }) => ({ message: `ended the backups to ${path}; its files stay` }),
+});
+
+export const scheduleBackup = defineChange({
+  name: 'backups.set-up',
+  summary: 'Schedule a backup, with the credentials of its target.',
+  method: 'backups.set-up',
+  input: setUpRequest,
+  withoutSecrets: ({ credentials: _credentials, ...settings }) => settings,
+  async plan({ credentials: _credentials, ...settings }, { api }) {
+    const { path, node = ANY_NODE, everyMs } = settings;
+    const { keep, periods } = await api.call('backups.set-up', { ...settings, dryRun: true });
+    const policy = { keep, everyMs, periods };
+    const former = (await api.call('backups.list', {})).find(
+      (each) => each.path === path && (isRemoteAddress(path, true) || each.host === node),
+    )?.schedule;
+    const keepsLess = former != null && isShorter(policy, former);
+    const what = `to ${path} on ${node} every ${formatLimit(everyMs)}, keeping ${describePolicy(policy)}`;
+    return {
+      steps: [`back up ${what}`],
+      details: former == null ? [] : ['This replaces the schedule that this target has.'],
+      warnings: keepsLess
+        ? [`It keeps ${describePolicy(former)} now; the next run deletes those beyond the new limit.`]
+        : [],
+      resolved: { what },
+    };
+  },
+  async run({ what }, { api, input, operate }) {
+    // The dry run seals the credentials for the nodes that may run the backup.
+    const { order, readers } = await api.call('backups.set-up', { ...input, dryRun: true });
+    if (order === undefined) throw new Fault(ERROR_CODE.invalidRequest, 'the agent did not plan the backup');
+    await operate(backupSetUp, order);
+    return { message: `scheduled a backup ${what}`, result: { readers } };
+  },
+});
+
+export const backUpNow = defineChange({
+  name: 'backups.run',
+  summary: 'Run a scheduled backup now, and wait for its result.',
+  method: 'backups.run',
+  input: z.strictObject({
+    node: nodeReference.optional(),
+    path: z.string(),
+    drill: z.boolean().default(false).describe('then start each app from the backup'),
+  }),
+  async plan({ node, path, drill }, { api }) {
+    await api.call('backups.run', { node, path, dryRun: true });
+    const ofDrill = drill ? ['start a copy of each app from that backup, while the real apps keep running'] : [];
+    return {
+      steps: [
+        `start the backup to ${path} on ${node === undefined || node === ANY_NODE ? 'any node' : node}`,
+        ...ofDrill,
+      ],
+      resolved: null,
+    };
+  },
+  async run(_, { api, input: { node, path, drill }, output }) {
+    const progress = (text: string): void => output.progress(`You can close this page. Now: ${text}`);
+    const result = await runNow(api, { host: node ?? ANY_NODE, path }, { drill, progress });
+    if (typeof result === 'string') return { message: `The backup has not finished: ${result}`, hasFailed: true };
+    const { drills = [], omitted, lacksData, unrecorded } = result;
+    const notIncluded = omitted.length > 0 ? [`Not included: ${omitted.join('; ')}.`] : [];
+    return {
+      message: `The backup to ${path} has finished.`,
+      details: [
+        ...drills.map(({ name, ok, text }) => `${name} ${ok ? 'passed' : 'failed'} the drill: ${text}.`),
+        ...(drill && drills.length === 0 ? ['It holds no app that a drill can start.'] : []),
+        ...(lacksData ? [] : notIncluded),
+      ],
+      skipped: [
+        ...(unrecorded === undefined ? [] : [`However, ${unrecorded}.`]),
+        ...(lacksData ? [notIncluded[0] ?? 'It lacks some of the data.'] : []),
+      ],
+      hasFailed: drills.some(({ ok }) => !ok),
+    };
+  },
+});
+
+export const restoreApp = defineChange({
+  name: 'backups.restore-app',
+  summary: "Return an app's volumes to its newest scheduled backup.",
+  method: 'backups.restore-app',
+  input: z.strictObject({ name: z.string() }),
+  async plan({ name }, { api }) {
+    const { at, older = [] } = await api.call('backups.restore-app', { name, dryRun: true });
+    const source = older.includes(name) ? 'a backup from before' : 'the backup of';
+    const age = formatDuration(Math.max(0, systemClock.wall() - at));
+    return {
+      steps: [`return the data of ${name} to ${source} ${formatTimestamp(at)} (${age} ago)`],
+      details: [`${name} is stopped meanwhile, and its present data is kept.`],
+      warnings: older.map(
+        (set) => `${set} was offline during that backup. Its data returns to an earlier one, which may be much older.`,
+      ),
+      comparedBy: [at, older],
+      resolved: { at, source },
+    };
+  },
+  async run({ at: ifAt }, { api, input: { name } }) {
+    const bound = await api.call('backups.restore-app', { name, ifAt }).catch(ifUnsupported(undefined));
+    const result = bound ?? (await api.call('backups.restore-app', { name }));
+    const { at, older = [] } = result;
+    const details = older.length === 0 ? [] : [`That of ${older.join(', ')} is from an earlier one.`];
+    return { message: `${name}'s data is back from the backup of ${formatTimestamp(at)}.`, details, result };
+  },
+});
+
+export const dismissRestores = defineChange({
+  name: 'backups.dismiss-restores',
+  summary: 'End the reports on restores that have stopped, or also end running restores.',
+  method: 'objects.restore',
+  input: z.strictObject({
+    app: z.string().optional().describe('only the restores of this app'),
+    endsRunning: z.boolean().default(false),
+  }),
+  async plan({ app, endsRunning }, { api }) {
+    const last = app === undefined && !endsRunning ? await api.call('backups.last-restore', {}) : null;
+    const ended = (await api.call('backups.restores', {}))
+      .filter(({ request }) => app === undefined || subjectOf(request) === app)
+      .filter(({ failure }) => failure !== null || endsRunning)
+      .map(({ id, request }) => ({ id, what: describeRestore(request) }));
+    const ofLast = last === null ? [] : [`stop reporting on the restore from ${last.from}`];
+    return { steps: [...ended.map(({ what }) => `end ${what}`), ...ofLast], resolved: { ended, last } };
+  },
+  async run({ ended, last }, { api, input }) {
+    for (const { id } of ended) await api.call('backups.cancel-restore', { id });
+    if (last !== null) await api.call('backups.record-restore', { ...last, isFinished: true, missing: [], more: 0 });
+    const ifNone = input.endsRunning ? 'no such restore is running' : '`robonet status` reports no incomplete restore';
+    const [message = ifNone, ...details] = ended.map(({ what }) => `ended ${what}; what it has restored stays`);
+    return { message, details, result: { done: [], unchanged: [], failed: [] } };
+  },
 });

@@ -1,9 +1,7 @@
 /** A client's side of a restore that a node runs, for the command and the page. */
 import type { SentCall } from '#agent/api/client.ts';
 import { startOperation } from '#agent/features/cluster/operations/public/client.ts';
-import { SESSION_MS } from '#agent/platform/authority/session.ts';
 import type { Api, ApiCaller, InputOf } from '#agent/platform/contract/contract.ts';
-import type { ActionContext } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -148,23 +146,4 @@ export async function planOnNode(
   const { plan, end } = await collect(api.stream('backups.plan-restore', { node, ...input }), () => undefined);
   if (plan === undefined || end !== null) throw end ?? new Fault(errors.restoreUnfinished, 'the node made no plan');
   return { node, ...plan };
-}
-
-export async function runFromPage(context: ActionContext, node: string, id: string): Promise<RestoreReport> {
-  const { api, progress, sign, signer, tokenFor } = context;
-  // The token is reused, because each new token needs a signature from the browser.
-  let token: string | undefined;
-  let renewAt = -Infinity;
-  return runRestore(api, { node, id }, await summaryOf(api, { node, id }), {
-    show: (_, text) => progress(`You can close this page. ${text}`),
-    signer,
-    sign: (request, origin) => sign(request, origin ?? { method: 'backups.start-restore', input: {} }),
-    async session(isSigned = false) {
-      if (isSigned || systemClock.mono() < renewAt) return token;
-      token = await tokenFor(node);
-      renewAt = systemClock.mono() + SESSION_MS / 2;
-      return token;
-    },
-    signal: new AbortController().signal,
-  });
 }

@@ -9,6 +9,15 @@ import { ANY_NODE, RECOVERY_KEY, secretOf } from '../model/keys.ts';
 import { scheduleSettings } from '../model/schemas.ts';
 import { onlyMovesSchedule } from './replacement-writes.ts';
 import { coversRequest, signedWritesOf } from './signed-writes.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { credentialsSchema } from '../storage/credentials.ts';
+
+export const setUpRequest = z.strictObject({
+  node: nodeReference.optional(),
+  ...scheduleSettings.partial({ keep: true, systemDisk: true }).shape,
+  credentials: credentialsSchema.optional(),
+  recoveryKey: publicKey.optional().describe('for a mesh without one; the owner has saved its private half'),
+});
 
 export const setUpOrder = z.object({
   settings: scheduleSettings,

@@ -7,8 +7,7 @@ export function checkAction(node: string, label = `Check ${node}`): Action {
     label,
     method: 'support.check',
     input: { node },
-    async run({ api }) {
-      const findings = await api.call('support.check', { node }, { timeoutMs: 0 });
+    describe(findings) {
       const faults = findings.filter(({ level }) => level !== 'notice');
       if (faults.length === 0) return { message: `The checks of ${node} found no fault.` };
       const code = faults.map(({ subject, text, next }) => `${subject}: ${text}. ${next ?? ''}`).join('\n\n');

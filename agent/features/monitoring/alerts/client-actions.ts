@@ -13,7 +13,7 @@ import { readRulesFile } from './rules-file.ts';
 
 const POLL_MS = 200;
 
-type TestResult = OutputOf<Api['alerts.notify']> & OutputOf<Api['alerts.deliveries']>;
+export type TestResult = OutputOf<Api['alerts.notify']> & OutputOf<Api['alerts.deliveries']>;
 
 export async function settingsIn(api: ApiCaller, path: string, text: string): Promise<AlertSettings> {
   const metrics = text.includes('robonet_plugin') ? await api.call('plugins.metrics', {}) : [];
@@ -22,9 +22,17 @@ export async function settingsIn(api: ApiCaller, path: string, text: string): Pr
   return reading.settings;
 }
 
+export const TEST_MESSAGE = { source: 'test', summary: 'This is a test notification.', severity: 'critical' } as const;
+
 export async function sendTest(api: ApiCaller, options: CallOptions = {}): Promise<TestResult> {
-  const message = { source: 'test', summary: 'This is a test notification.', severity: 'critical' } as const;
-  const { id, receivers } = await api.call('alerts.notify', message, options);
+  return awaitDeliveries(api, await api.call('alerts.notify', TEST_MESSAGE, options), options);
+}
+
+export async function awaitDeliveries(
+  api: ApiCaller,
+  { id, receivers }: OutputOf<Api['alerts.notify']>,
+  options: CallOptions = {},
+): Promise<TestResult> {
   const deadline = systemClock.mono() + 3 * LIMITS.deliveryTimeoutMs;
   let pending: TestResult['pending'];
   do {
