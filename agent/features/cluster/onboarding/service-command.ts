@@ -110,7 +110,7 @@ async function askAgent(client: AgentClient, signal: AbortSignal): Promise<Agent
 
 /** Returns the plan that shows these steps. `nothing` is the reason to show if there are none. */
 export function servicePlan(steps: readonly ServiceStep[], nothing: string): ShownPlan {
-  return { steps: steps.length === 0 ? [`do nothing: ${nothing}`] : steps.map(describeStep) };
+  return { steps: steps.map(describeStep), details: steps.length === 0 ? [nothing] : [] };
 }
 
 interface ServiceWork {

@@ -22,7 +22,7 @@ export const addVoter = defineChange({
     const voters = status.mesh?.voters ?? 0;
     // The mesh may have chosen it a moment ago.
     if (member.voter && member.witness === witness && (await api.call('policy', {})).voters === voters)
-      return { steps: [`do nothing: ${name} is already a voter`], resolved: { node, isVoter: true } };
+      return { steps: [], details: [`${name} is already a voter.`], resolved: { node, isVoter: true } };
     return {
       steps: [`make ${name} (${fingerprint}) a voter once it has caught up with the log`],
       consequences: (await effectsOf(api, [{ node: aid, voter: true }])).consequences,

@@ -30,11 +30,8 @@ export const startAndFollow = {
 export const finalizeMesh = methodChange({
   method: 'update.finalize',
   summary: 'Raise the mesh version, which ends the rollback window.',
-  steps: ({ from, to }) => [
-    from === to
-      ? `do nothing: the mesh is at version ${from} already`
-      : `raise the mesh from version ${from} to ${to}, which ends the rollback window`,
-  ],
+  steps: ({ from, to }) =>
+    from === to ? [] : [`raise the mesh from version ${from} to ${to}, which ends the rollback window`],
   outcome: ({ from, to }) => ({
     message:
       from === to

@@ -78,9 +78,9 @@ async function install(
   const { release, comment, neighbours, firstKeys } = found;
   await refuseIncompatible(freshPath(executable), createClient(SOCKET_PATH), signal);
   const changed = release.build !== buildIdentity.build;
-  const step = changed
-    ? `replace ${named(buildIdentity)} with ${named(release)}, and roll back if it fails its health check`
-    : `do nothing: ${named(release)} is in use`;
+  const steps = changed
+    ? [`replace ${named(buildIdentity)} with ${named(release)}, and roll back if it fails its health check`]
+    : [];
   const run = async (): Promise<undefined> => {
     if (firstKeys !== undefined) {
       ensureDirectory(CONFIG_DIRECTORY, 0o755);
@@ -108,7 +108,7 @@ async function install(
     );
     return undefined;
   };
-  return runLocalChange({ plan: { steps: [step] }, run }, invocation, context);
+  return runLocalChange({ plan: { steps }, run }, invocation, context);
 }
 
 /** Reports a refused release to the mesh, because updates are often run by scripts whose output nobody reads. */

@@ -6,6 +6,7 @@ import { volumes } from '#agent/features/deploy/volumes/feature.ts';
 import { joinParts } from '#agent/platform/codec/parts-stream.ts';
 import { App, HEAD_FILE } from '../app.ts';
 import { archiveOf } from '../fakes/volume-archives.ts';
+import { inFeature } from '../remote-device.ts';
 import { sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
 import type { Scenario, World } from '../world.ts';
@@ -205,9 +206,14 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(live.volumes.get('late').get('file'), 'db/late');
   },
 
-  async 'a restore fills the blank disk of the only node'(world) {
+  async 'a restore fills the blank disk of the only node, and replaces an intact app only if asked'(world) {
     const { app, restore } = await backedUp(world, 1, LOCAL_FILES);
     const [machine] = world.machines;
+    const events = await inFeature(machine, 'backups', ({ api, members }) => {
+      const request = { from: BACKUP, app: app.name, replace: false };
+      return Array.fromAsync(api.stream('backups.plan-restore', { node: members.self().aid, request }));
+    });
+    assert.match(JSON.stringify(events), /does not replace it/);
     machine.powerCut();
     machine.disk.replaceWithBlank();
     machine.powerOn();
