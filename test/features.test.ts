@@ -132,8 +132,8 @@ test('agent code takes the time and its timers from the clock', () => {
 });
 
 test('an approver can read about every operation and every protected write', () => {
-  const operations = contracts.flatMap((contract) => Object.keys(contract.operations ?? {}));
-  expect(operations.filter((name) => featureText({ name, input: '{}' }, '').includes('CANNOT EXPLAIN'))).toEqual([]);
+  const commands = contracts.flatMap((contract) => Object.keys(contract.highRiskCommands ?? {}));
+  expect(commands.filter((name) => featureText({ name, input: '{}' }, '').includes('CANNOT EXPLAIN'))).toEqual([]);
   const requesting = sources
     .filter(([, text]) => text.includes('.requestApproval('))
     .map(([path]) => path.split('/')[3]);

@@ -20,7 +20,7 @@ const ROLES = ['viewer', 'user', 'admin', 'local'];
 
 const declared = await Promise.all(
   builtIn.map(async (feature) => {
-    const { api = {}, rpc, streams, topics, operations = {} } = await contractOf(feature);
+    const { api = {}, rpc, streams, topics, highRiskCommands = {} } = await contractOf(feature);
     const rows = [
       ...Object.entries(api).map(
         ([name, { role, risk }]) => `api ${name} ${risk === 'high' && role !== 'local' ? 'admin' : role} ${risk}`,
@@ -29,7 +29,7 @@ const declared = await Promise.all(
         Object.entries(specs).map(([name, { access }]) => `peer ${name} ${access}`),
       ),
       ...Object.entries(feature.wire ?? {}).map(([name, access]) => `peer ${name} ${access}`),
-      ...Object.entries(operations).map(([name, { risk }]) => `operation ${name} ${risk}`),
+      ...Object.entries(highRiskCommands).map(([name, { risk }]) => `high-risk ${name} ${risk}`),
     ];
     const path = join(import.meta.dirname, 'rights', `${feature.name}.txt`);
     return {

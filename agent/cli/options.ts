@@ -47,8 +47,8 @@ export const ignoredYesOption: OptionSpec = {
   hidden: true,
 };
 
-/** The options of a command that requests a high-risk operation. */
-export const operationOptions: readonly OptionSpec[] = [
+/** The options of a command that requests a high-risk command. */
+export const highRiskOptions: readonly OptionSpec[] = [
   { flags: '--yes', text: 'do not ask for confirmation' },
   reasonOption,
   dryRunOption,

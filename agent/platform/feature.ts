@@ -15,8 +15,8 @@ import type {
   Contract,
   Contracts,
   Handlers,
-  OperationContext,
-  OperationHandlers,
+  HighRiskCommandContext,
+  HighRiskCommandHandlers,
   ParsedInputOf,
   Provided,
   RpcContext,
@@ -35,7 +35,7 @@ import type { InstrumentedIo } from './host/instrumented-io.ts';
 import type { Leader } from './store/leader.ts';
 import type { Machine } from './machine/machine.ts';
 import type { Members } from './peers/members.ts';
-import type { Operations } from './calls/operations.ts';
+import type { HighRiskCommands } from './calls/high-risk-commands.ts';
 import type { StateKindOn } from './contract/backup.ts';
 import type { Change } from './changes/change.ts';
 import type { OperationStepsOn, StepContextOn } from './contract/operation.ts';
@@ -306,14 +306,16 @@ export type Service<Name extends keyof Contracts> = ServiceHooks &
     : unknown) &
   (Contracts[Name] extends { rpc: infer Specs } ? { readonly rpc: Handlers<Specs, RpcContext> } : unknown) &
   (Contracts[Name] extends { streams: infer Specs } ? { readonly streams: StreamHandlers<Specs> } : unknown) &
-  (Contracts[Name] extends { operations: infer Specs } ? { readonly operations: OperationHandlers<Specs> } : unknown) &
+  (Contracts[Name] extends { highRiskCommands: infer Specs }
+    ? { readonly highRiskCommands: HighRiskCommandHandlers<Specs> }
+    : unknown) &
   (Name extends keyof Provided ? { readonly provides: Provided[Name] } : unknown);
 
 export interface AnyService extends ServiceHooks {
   readonly api?: Readonly<Record<string, (input: never, context: ApiContext) => unknown>>;
   readonly rpc?: Readonly<Record<string, (input: never, context: RpcContext) => unknown>>;
   readonly streams?: Readonly<Record<string, (input: never, context: never) => unknown>>;
-  readonly operations?: Readonly<Record<string, (input: never, context: OperationContext) => unknown>>;
+  readonly highRiskCommands?: Readonly<Record<string, (input: never, context: HighRiskCommandContext) => unknown>>;
   readonly touches?: Readonly<Record<string, Lister<never, Touch>>>;
   readonly losses?: Readonly<Record<string, Lister<never, DataLoss>>>;
   readonly provides?: unknown;
@@ -373,7 +375,7 @@ export interface Platform extends AgentEnvironment {
   /** Raises and clears problems, and reports background work that keeps failing. */
   readonly health: Health;
   /** Requests a declared operation. Commands use a declared change instead. */
-  readonly approvals: Operations;
+  readonly approvals: HighRiskCommands;
   readonly rpc: RpcClient;
   /** The feature's keys in the replicated store (docs/internals/protocols/store.md). */
   readonly store: FeatureStore;

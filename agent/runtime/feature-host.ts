@@ -9,8 +9,8 @@ import type {
   ApiMethodSpec,
   ApiRouter,
   Contract,
-  OperationContext,
-  OperationSpec,
+  HighRiskCommandContext,
+  HighRiskCommandSpec,
   Provided,
   Route,
 } from '#agent/platform/contract/contract.ts';
@@ -22,7 +22,7 @@ import type { Obligation } from '#agent/platform/health/obligation.ts';
 import { createLoops } from '#agent/platform/control/loops.ts';
 import { createLeader } from '#agent/platform/store/leader.ts';
 import { Members } from '#agent/platform/peers/members.ts';
-import { Operations } from '#agent/platform/calls/operations.ts';
+import { HighRiskCommands } from '#agent/platform/calls/high-risk-commands.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { PeerRpc } from '#agent/platform/calls/rpc.ts';
 import { PeerStreams } from '#agent/platform/calls/streams.ts';
@@ -74,7 +74,7 @@ export class FeatureHost {
   readonly #rpc: PeerRpc;
   readonly #streams: PeerStreams;
   readonly #topics: PeerTopics;
-  readonly #operations: Operations;
+  readonly #highRiskCommands: HighRiskCommands;
   readonly #announcer: Announcer;
   readonly #workloads: WorkloadRegistry;
   readonly #starting = new Map<Feature, Promise<AnyService>>();
@@ -151,7 +151,11 @@ export class FeatureHost {
     );
     node.streams.onUnknown = async (name) =>
       void (await Promise.all([this.#streams.load(name), this.#topics.load(name)]));
-    this.#operations = new Operations(node, (name) => this.#routeOperation(name), this.#stopping.signal);
+    this.#highRiskCommands = new HighRiskCommands(
+      node,
+      (name) => this.#routeHighRiskCommand(name),
+      this.#stopping.signal,
+    );
     this.#workloads = new WorkloadRegistry({
       ...environment,
       dataDisk: this.#dataDisk,
@@ -224,7 +228,7 @@ export class FeatureHost {
       members: this.#members,
       activity: this.#activity,
       dataDisk: this.#dataDisk,
-      approvals: this.#operations,
+      approvals: this.#highRiskCommands,
       topics: this.#topics,
       workloads: this.#workloads,
       signal,
@@ -306,16 +310,16 @@ export class FeatureHost {
   }
 
   /**
-   * Returns the route of a high-risk operation. There is no policy check, because the voters have already approved it.
+   * Returns the route of a high-risk command. There is no policy check, because the voters have already approved it.
    */
-  async #routeOperation(name: string): Promise<Route<OperationSpec, OperationContext> | undefined> {
-    const declared = await findDeclaration(this.#environment.features, 'operations', name);
+  async #routeHighRiskCommand(name: string): Promise<Route<HighRiskCommandSpec, HighRiskCommandContext> | undefined> {
+    const declared = await findDeclaration(this.#environment.features, 'highRiskCommands', name);
     if (declared === undefined) return undefined;
     return {
       spec: declared.spec,
       invoke: async (input, context) => {
-        const handler = (await this.#service(declared.feature)).operations?.[name];
-        assert(handler !== undefined, 'every declared operation has a handler');
+        const handler = (await this.#service(declared.feature)).highRiskCommands?.[name];
+        assert(handler !== undefined, 'every declared high-risk command has a handler');
         return handler(input as never, context);
       },
     };

@@ -24,7 +24,7 @@ export async function apiPage(): Promise<string> {
     "*Role* is the lowest operator role that may call the method; `local` means only on the node's own socket. The [safeguard](security.md#safeguards) limits what one member can do with it. `?` marks an optional field.",
   ];
   for (const feature of features) {
-    const { api, rpc, streams: channels, topics, operations } = await contractOf(feature);
+    const { api, rpc, streams: channels, topics, highRiskCommands } = await contractOf(feature);
     if (api === undefined && rpc === undefined) continue;
     const methods = Object.entries(api ?? {}).map(
       ([name, { summary, streams, upload, input, role, risk, safeguard = '', reveals, loses }]) => [
@@ -64,7 +64,7 @@ export async function apiPage(): Promise<string> {
       );
       lines.push(...markdownTable([heading, 'Purpose', 'Access'], rows));
     }
-    const approved = Object.entries(operations ?? {}).map(([name, { summary, input, risk }]) => [
+    const approved = Object.entries(highRiskCommands ?? {}).map(([name, { summary, input, risk }]) => [
       `\`${name}\``,
       summary,
       fieldsOf(input),

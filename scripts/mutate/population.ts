@@ -8,7 +8,7 @@ import { type Condition, findConditions } from './conditions.ts';
  * that matches.
  */
 const AREAS: Readonly<Record<string, RegExp>> = {
-  operations: /^agent\/.*\/operations\/|^agent\/platform\/calls\/operations\.ts$/,
+  operations: /^agent\/.*\/operations\/|^agent\/platform\/calls\/high-risk-commands\.ts$/,
   policy: /^agent\/.*\/policy\/|^agent\/(?:api|runtime|platform)\/(?:.*\/)?(?:[^/]*(?:policy|losses)[^/]*|roles)\.ts$/,
   authority: /^agent\/(?:platform\/authority|features\/security\/access)\//,
   approvals: /^(?:mesh\/(?:approvals|node\/approvals|ledger)|agent\/features\/cluster\/approvals)\//,

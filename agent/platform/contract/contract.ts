@@ -94,8 +94,8 @@ export interface TopicSpec {
   readonly access: Access;
 }
 
-/** A high-risk operation. Its handler runs on each target in turn, at most once, after the voters have approved it. */
-export interface OperationSpec {
+/** A high-risk command. Its handler runs on each target in turn, at most once, after the voters have approved it. */
+export interface HighRiskCommandSpec {
   readonly summary: string;
   /**
    * The schema of the input, which is JSON of at most 2 KB. The input is written to the mesh log, so it must not
@@ -109,7 +109,7 @@ export interface OperationSpec {
   readonly risk: RiskClass;
 }
 
-export interface OperationContext {
+export interface HighRiskCommandContext {
   /** The node that requested the operation. */
   readonly from: string;
   /** Aborted when the agent stops. */
@@ -117,10 +117,10 @@ export interface OperationContext {
 }
 
 /** A handler returns a short result for the audit. If it throws, the remaining targets are skipped. */
-export type OperationHandlers<Specs> = {
+export type HighRiskCommandHandlers<Specs> = {
   readonly [Name in keyof Specs]: (
     input: ParsedInputOf<Specs[Name]>,
-    context: OperationContext,
+    context: HighRiskCommandContext,
   ) => Promise<string> | string;
 };
 
@@ -130,7 +130,7 @@ export interface Contract {
   readonly rpc?: Readonly<Record<string, RpcMethodSpec>>;
   readonly streams?: Readonly<Record<string, StreamSpec>>;
   readonly topics?: Readonly<Record<string, TopicSpec>>;
-  readonly operations?: Readonly<Record<string, OperationSpec>>;
+  readonly highRiskCommands?: Readonly<Record<string, HighRiskCommandSpec>>;
   /**
    * The schema of the feature's settings, which are set with `robonet config set FEATURE.NAME` and read with
    * `platform.config`. Each field is JSON, and is optional or has a default.

@@ -2,7 +2,7 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import * as z from 'zod';
-import { operationOptions } from '#agent/cli/options.ts';
+import { highRiskOptions } from '#agent/cli/options.ts';
 import { features } from '#agent/features.ts';
 import { runProgram } from '#core/node/command-line/run.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -10,7 +10,10 @@ import { encodeFeatureArgs } from '#mesh/approvals/feature-args.ts';
 import { socketOption } from '#agent/cli/connection.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { runRobonet } from '#test/kit/command-line.ts';
-import { approveOperation, planOperation } from '#agent/features/cluster/changes/public/operation.ts';
+import {
+  approveHighRiskCommand,
+  planHighRiskCommand,
+} from '#agent/features/cluster/changes/public/high-risk-command.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { approved } from './public/approval.ts';
 
@@ -20,14 +23,14 @@ const valves = {
   requires: ['approvals'],
   contract: async () => ({
     contract: {
-      operations: {
+      highRiskCommands: {
         'valves.open': { summary: 'Open a valve.', risk: 'policy', input: z.object({ valve: z.int().max(9) }) },
       },
     },
   }),
   service: async () => ({
     start: ({ settings }) => ({
-      operations: {
+      highRiskCommands: {
         'valves.open': ({ valve }) => {
           if (valve === 0) throw new Fault('RN-ACT-003', 'valve 0 is stuck');
           opened.push(`${settings.name} ${valve}`);
@@ -54,8 +57,8 @@ async function openValve(valve, ...flags) {
   const run = (invocation, context) =>
     runLocalChange(
       {
-        plan: () => planOperation(needed, invocation, context),
-        run: () => approveOperation(needed, invocation, context),
+        plan: () => planHighRiskCommand(needed, invocation, context),
+        run: () => approveHighRiskCommand(needed, invocation, context),
       },
       invocation,
       context,
@@ -65,7 +68,7 @@ async function openValve(valve, ...flags) {
     version: '0',
     summary: '',
     examples: [],
-    options: [socketOption, ...operationOptions],
+    options: [socketOption, ...highRiskOptions],
     run,
   };
   const env = { HOME: join(mesh.folder, 'home') };

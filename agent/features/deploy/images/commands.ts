@@ -1,6 +1,6 @@
 /** The image commands. Their handlers load only when they run. */
 import { nodeNames } from '#agent/cli/connection.ts';
-import { agentSilent, notApproved, operationOptions } from '#agent/cli/options.ts';
+import { agentSilent, notApproved, highRiskOptions } from '#agent/cli/options.ts';
 import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -16,7 +16,7 @@ const verbs: readonly VerbSpec[] = [
       'It installs the packages of Debian 12 or later with apt, btrfs-progs for the copies of volumes, and restic for backups. By default it does so on every online node that lacks one of them and does not sleep.',
     options: [
       { flags: '--on <node>', text: 'only on this node (repeatable)', repeatable: true, complete: nodeNames },
-      ...operationOptions,
+      ...highRiskOptions,
     ],
     examples: [['robonet image setup --on attic-pi', 'the node then has the skill `containers`']],
     exits: [notApproved, agentSilent],

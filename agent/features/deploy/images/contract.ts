@@ -255,7 +255,7 @@ export const contract = {
       output: buildProgress,
     },
   },
-  operations: {
+  highRiskCommands: {
     'images.setup': { summary: 'Install Podman, btrfs-progs and restic.', risk: 'policy', input: z.object({}) },
   },
   events: { IMAGE_CHANGED: 'an image was pushed or removed' },

@@ -108,7 +108,7 @@ export function start(platform: Platform): Service<'images'> {
       'images.own-blob': (blob, { from }) => sendOwnBlob(platform, library, from, blob),
       'images.build-here': (order, context) => builder.run(order, context),
     },
-    operations: { 'images.setup': () => setUp(platform) },
+    highRiskCommands: { 'images.setup': () => setUp(platform) },
     provides: {
       setUp: () => setUp(platform),
       pin: async (image, dryRun) => {

@@ -3,7 +3,7 @@ import { nodeNames } from '#agent/cli/connection.ts';
 import {
   agentSilent,
   nodeArgument,
-  operationOptions,
+  highRiskOptions,
   noSuitableNode,
   notApproved,
   parseCount,
@@ -216,7 +216,7 @@ export const commands: readonly CommandGroup[] = [
         arguments: [nodeArgument],
         options: [
           { flags: '--apps-only', text: "install nothing, and share only apps' private values and certificates" },
-          ...operationOptions,
+          ...highRiskOptions,
         ],
         examples: [['robonet node prepare attic-pi', 'lists what it lacks, and takes one approval']],
         exits: [[EXIT.badInput, 'no such node'], agentSilent, notApproved],

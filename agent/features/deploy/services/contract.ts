@@ -66,7 +66,7 @@ const drillResult = z.object({ ok: z.boolean(), text: z.string() });
 const hostPathOf = { name: serviceName, path: z.string().max(500) };
 
 export const contract = {
-  operations: {
+  highRiskCommands: {
     'services.prepare-node': {
       summary: 'Install packages on a node, and let it read secrets.',
       risk: 'policy',

@@ -310,7 +310,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     inventory: (outlook) => serviceInventory(parts, outlook, { foldersOn, handover }),
     obligations: () => obligations.list(local.report()),
     metrics: () => samples(local.report()),
-    operations: { 'services.prepare-node': (input) => preparation.perform(input) },
+    highRiskCommands: { 'services.prepare-node': (input) => preparation.perform(input) },
     overview: () => overviewOf(parts),
     stop: async () => {
       for (const unsubscribe of subscriptions) unsubscribe();

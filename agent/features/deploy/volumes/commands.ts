@@ -2,7 +2,7 @@
 import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import { nodeNames } from '#agent/cli/connection.ts';
 import { parseMoment } from '#agent/cli/moment.ts';
-import { agentSilent, nodeArgument, notApproved, operationOptions } from '#agent/cli/options.ts';
+import { agentSilent, nodeArgument, notApproved, highRiskOptions } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -99,7 +99,7 @@ const verbs: readonly VerbSpec[] = [
       periodOption('hourly', 'hours'),
       periodOption('daily', 'days'),
       periodOption('weekly', 'weeks'),
-      ...operationOptions,
+      ...highRiskOptions,
     ],
     examples: [['robonet volume retention db --daily 30 --weekly 12', 'needs approval']],
     exits: [...exits, notApproved],
@@ -110,7 +110,7 @@ const verbs: readonly VerbSpec[] = [
     summary: 'stop a service when its volume grows beyond a size',
     description: "With a service's name, each of its volumes gets this limit. Snapshots do not count.",
     arguments: [volume, { form: '<size>', text: 'such as 500M or 20G, or none' }],
-    options: operationOptions,
+    options: highRiskOptions,
     examples: [['robonet volume limit db/data 20G', 'needs approval']],
     exits: [...exits, notApproved],
     run: async (invocation, context) => (await import('./space-command.ts')).setLimit(invocation, context),
@@ -121,7 +121,7 @@ const verbs: readonly VerbSpec[] = [
     arguments: [volume],
     options: [
       { flags: '--file <path>', text: 'first delete the file at this path inside the volume' },
-      ...operationOptions,
+      ...highRiskOptions,
     ],
     examples: [
       ['robonet volume prune db --dry-run', 'names the snapshots and their space'],
@@ -198,7 +198,7 @@ const verbs: readonly VerbSpec[] = [
     name: 'remove',
     summary: 'delete the volumes of a stopped service, one unused volume, or one snapshot',
     arguments: [volume],
-    options: [{ flags: '--snapshot <id>', text: 'only this snapshot' }, ...operationOptions],
+    options: [{ flags: '--snapshot <id>', text: 'only this snapshot' }, ...highRiskOptions],
     examples: [
       ['robonet volume remove db', 'with all copies and snapshots; needs approval'],
       ['robonet volume remove db/cache', 'a volume that the service no longer uses'],

@@ -27,7 +27,7 @@ export const contract = {
       output: machineDifference,
     },
   },
-  operations: {
+  highRiskCommands: {
     'apply.provide': {
       summary: 'Install the packages and write the files of an uploaded manifest.',
       risk: 'policy',

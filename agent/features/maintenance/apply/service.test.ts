@@ -9,13 +9,13 @@ test('a node finds and checks an upload that another node has sent than the one 
   const folder = mkdtempSync(join(tmpdir(), 'robonet-apply-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const staging = { pathOf: (_, from) => join(folder, from), remove: (_, from) => rmSync(join(folder, from)) };
-  const { operations } = start({
+  const { highRiskCommands } = start({
     state: { file: () => ({ readJson: () => ({}) }) },
     machine: { use: () => ({}) },
     members: { list: () => [{ aid: 'a' }, { aid: 'b' }] },
     use: async () => ({ staging }),
   });
   writeFileSync(join(folder, 'a'), 'altered');
-  const providing = operations['apply.provide']({ what: '', manifest: hash('sha256', 'signed') }, { from: 'b' });
+  const providing = highRiskCommands['apply.provide']({ what: '', manifest: hash('sha256', 'signed') }, { from: 'b' });
   await expect(providing).rejects.toThrow('not the one that was approved');
 });

@@ -151,7 +151,7 @@ export function start(platform: Platform): Service<'apply'> {
         platform.as(principal).rpc.call(node, 'apply.compare', wanted, { signal, timeoutMs: LIMITS.compareMsMax }),
     },
     rpc: { 'apply.compare': (wanted, { principal }) => compare(wanted, authority.actsAsAdmin(principal)) },
-    operations: {
+    highRiskCommands: {
       'apply.provide': async ({ what, manifest }, { from }) => {
         const { staging } = await platform.use('files');
         // After a failover of the operation, the requesting node is not the node that uploaded the manifest.

@@ -1,6 +1,6 @@
 /** The auto-update commands. Their handlers load only when they run. */
 import { nodeNames } from '#agent/cli/connection.ts';
-import { agentSilent, notApproved, operationOptions } from '#agent/cli/options.ts';
+import { agentSilent, notApproved, highRiskOptions } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { OptionSpec, VerbSpec } from '#core/node/command-line/verb.ts';
@@ -10,7 +10,7 @@ const scheduleOptions = (first: string): readonly OptionSpec[] => [
   { flags: '--cron <pattern>', text: `minute, hour, day, month and weekday (a new schedule: ${first})` },
   { flags: '--now', text: 'also run it now, and wait for the result' },
   { flags: '--off', text: 'end the schedule', conflicts: ['cron', 'now'] },
-  ...operationOptions,
+  ...highRiskOptions,
 ];
 const exits = [[EXIT.failed, 'with --now: the update failed or was undone'], notApproved, agentSilent] as const;
 

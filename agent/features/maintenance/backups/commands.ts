@@ -1,5 +1,5 @@
 import { nodeNames } from '#agent/cli/connection.ts';
-import { agentSilent, nodeArgument, notApproved, operationOptions, parseCount } from '#agent/cli/options.ts';
+import { agentSilent, nodeArgument, notApproved, highRiskOptions, parseCount } from '#agent/cli/options.ts';
 import {
   acceptRisk,
   asOf,
@@ -323,7 +323,7 @@ const nodeRestoreFor = (features: LoadFeatures): VerbSpec => ({
   description:
     'The machine is recognised by its MAC addresses, and may still be waiting to join. Its former identity is permanently closed. Data comes from its own disk, a standby or the backup. Running it again continues with what is left.',
   arguments: [nodeArgument],
-  options: [...operationOptions, keyFile],
+  options: [...highRiskOptions, keyFile],
   examples: [['robonet node restore raspberrypi', 'when `robonet status` offers it']],
   exits: [
     agentSilent,

@@ -1,5 +1,5 @@
 import { nodeNames } from '#agent/cli/connection.ts';
-import { agentSilent, notApproved, operationOptions } from '#agent/cli/options.ts';
+import { agentSilent, notApproved, highRiskOptions } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
@@ -13,7 +13,7 @@ const interfaces: VerbSpec = {
   options: [
     { flags: '--enable <names>', text: 'turn these on (repeatable)', repeatable: true },
     { flags: '--disable <names>', text: 'turn these off (repeatable)', repeatable: true },
-    ...operationOptions,
+    ...highRiskOptions,
   ],
   examples: [
     ['robonet node interfaces shed', 'what is on, and what its system supports'],

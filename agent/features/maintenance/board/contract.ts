@@ -13,7 +13,7 @@ export const contract = {
     UNEXPECTED_RESTART: 'a card booted without a shutdown: after a kernel panic, by its watchdog, or after a power cut',
     USB_BRIDGE_UNRELIABLE: "a USB disk's adapter is known to hang a Raspberry Pi 4 while it uses UAS",
   },
-  operations: {
+  highRiskCommands: {
     'board.change': { summary: 'Turn hardware interfaces on or off.', risk: 'policy', input: interfaceChange },
   },
   rpc: {

@@ -54,7 +54,7 @@ export async function start(platform: Platform): Promise<Service<'board'>> {
     rpc: {
       'board.report': () => report(LIST_VALID_MS),
     },
-    operations: {
+    highRiskCommands: {
       'board.change': async (change) => {
         describeChange(await report(0), change);
         await queue.run(async () => {

@@ -1,5 +1,5 @@
 import { nodeNames } from '#agent/cli/connection.ts';
-import { notApproved, operationOptions } from '#agent/cli/options.ts';
+import { notApproved, highRiskOptions } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
@@ -20,7 +20,7 @@ const disk: VerbSpec = {
     { flags: '--replace', text: 'the present disk is missing for good; refill from the other nodes' },
     { flags: '--resume', text: 'continue a move that has stopped' },
     { flags: '--cancel', text: 'give up a move, and stay on the present disk' },
-    ...operationOptions,
+    ...highRiskOptions,
   ],
   examples: [
     ['robonet store disk --on attic-pi', 'show the disk in use, and those that are plugged in'],

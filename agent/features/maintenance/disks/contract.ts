@@ -13,7 +13,7 @@ export const contract = {
     DATA_DISK_LOSS: 'a move to another disk could not read files, snapshots or images, and had no other copy',
     DISK_UNUSED: 'a disk is plugged in and not mounted, and the node has no data disk or a smaller one',
   },
-  operations: {
+  highRiskCommands: {
     'disks.use': {
       summary: "Mount or format a disk, and move the node's data to it.",
       risk: 'policy',

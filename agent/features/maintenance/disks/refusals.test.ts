@@ -117,7 +117,7 @@ describe('a disk is not mounted', () => {
     ['if it did not keep its new file system', [diskWith({ type: null })], 'seen', 'did not keep'],
   ])('%s', async (_, disks, erase, message) => {
     const { platform, calls } = platformWith({ disks });
-    await expect(start(platform).operations['disks.mount']({ disk: '/dev/sdb', erase })).rejects.toThrow(message);
+    await expect(start(platform).highRiskCommands['disks.mount']({ disk: '/dev/sdb', erase })).rejects.toThrow(message);
     expect(calls).not.toContain('mount');
   });
 

@@ -100,7 +100,7 @@ export function start(platform: Platform): Service<'disks'> {
       },
     },
     rpc: { 'disks.report': () => report(LIST_VALID_MS) },
-    operations: {
+    highRiskCommands: {
       'disks.use': (request) => use(request).then(() => 'the move has begun'),
       'disks.mount': async (request) => {
         await mounts.keep(await prepare(await report(0), request, BACKUP_LABEL));

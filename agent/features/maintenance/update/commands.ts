@@ -1,5 +1,5 @@
 /** The update commands. Their handlers load only when they run. */
-import { agentSilent, notApproved, operationOptions } from '#agent/cli/options.ts';
+import { agentSilent, notApproved, highRiskOptions } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption } from '#core/node/command-line/verb.ts';
@@ -82,7 +82,7 @@ export const commands: readonly CommandGroup[] = [
             text: 'the address of a release folder, or its robonet-update.tar (default: the address of `update follow`, or the one that this release came from)',
           },
         ],
-        options: operationOptions,
+        options: highRiskOptions,
         examples: [
           ['robonet update start --dry-run', 'ask the address for its newest release'],
           ['robonet update start robonet-update.tar', 'for a mesh without internet'],
@@ -105,7 +105,7 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'cancel',
         summary: 'stop installing a release',
-        options: operationOptions,
+        options: highRiskOptions,
         examples: [['robonet update cancel', 'nodes that have it keep it']],
         exits: [agentSilent, notApproved],
         run: async (invocation, context) => (await import('./rollout-command.ts')).cancelRollout(invocation, context),
@@ -123,7 +123,7 @@ export const commands: readonly CommandGroup[] = [
           { flags: '--cron <pattern>', text: 'minute, hour, day, month and weekday (default: Sunday at 05:00)' },
           { flags: '--report-only', text: 'look once a day, and name a new release in `status`', conflicts: ['cron'] },
           { flags: '--off', text: 'stop contacting the address', conflicts: ['cron', 'reportOnly'] },
-          ...operationOptions,
+          ...highRiskOptions,
         ],
         examples: [
           ['robonet update follow', 'every Sunday'],

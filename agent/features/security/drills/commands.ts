@@ -1,6 +1,6 @@
 /** The failure drills under `robonet drill`. Their handler loads only when it runs. */
 import { nodeNames } from '#agent/cli/connection.ts';
-import { agentSilent, notApproved, operationOptions } from '#agent/cli/options.ts';
+import { agentSilent, notApproved, highRiskOptions } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
@@ -13,7 +13,7 @@ function drill(name: FaultName, summary: string): VerbSpec {
     description:
       'Shows what is affected and asks first. Afterwards it compares the promised times with the measured ones.',
     arguments: name === 'kill-leader' ? [] : [{ form: '[node]', text: 'default: the leader', complete: nodeNames }],
-    options: operationOptions,
+    options: highRiskOptions,
     examples: [[`robonet drill ${name} --dry-run`, 'only show what is affected']],
     exits: [[EXIT.failed, 'a promised time was missed'], notApproved, agentSilent],
     run: async (invocation, context) => (await import('./drill-command.ts')).runDrill(name, invocation, context),

@@ -30,7 +30,7 @@ export const contract = {
     DRILL_BEGAN: 'a drill injects a fault on this node; it ends by itself',
     DRILL_ENDED: 'a drill is over; the event has the measured times',
   },
-  operations: {
+  highRiskCommands: {
     'drills.inject': {
       summary: 'Inject a fault that ends by itself.',
       risk: 'service',

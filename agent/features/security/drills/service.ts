@@ -50,7 +50,7 @@ export function start(platform: Platform): Service<'drills'> {
         planDrill(node.status(), fault, named === undefined ? undefined : members.find(named)),
       'drills.report': () => ({ report: reports.local.get('latest')?.value ?? null }),
     },
-    operations: {
+    highRiskCommands: {
       'drills.inject': async ({ id, fault, observer }) => {
         refuseSecond();
         if (fault === 'kill-leader' && process.env['NOTIFY_SOCKET'] === undefined && supervisorPid() !== process.ppid)

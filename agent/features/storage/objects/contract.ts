@@ -228,7 +228,7 @@ export const contract = {
       'Stored objects have fewer copies than wanted. Repair starts by itself when enough nodes are reachable.',
     OBJECT_KEY: "Only one node has the store's key. Without that node or the recovery key, nothing can be read.",
   },
-  operations: {
+  highRiskCommands: {
     'objects.free-unreferenced': {
       summary: 'Delete the chunk files that no known object uses.',
       risk: 'policy',

@@ -171,7 +171,7 @@ export function start(platform: Platform): Service<'objects'> {
         isExposed(platform, lifecycle.engine.node, lifecycle.engine.keys, id ?? lifecycle.engine.keys.id),
       soleHoldings: async () => (await lifecycle.startIfNeeded())?.node.soleHoldings(),
     },
-    operations: {
+    highRiskCommands: {
       'objects.free-unreferenced': async () => {
         const node = await serving();
         if (!node.isComplete)

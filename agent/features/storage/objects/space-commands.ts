@@ -1,5 +1,5 @@
 /** The `store` commands that show and free disk space. */
-import { agentSilent, notApproved, operationOptions, reasonOption } from '#agent/cli/options.ts';
+import { agentSilent, notApproved, highRiskOptions, reasonOption } from '#agent/cli/options.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 
@@ -27,7 +27,7 @@ export const spaceVerbs: readonly VerbSpec[] = [
         text: "data on the nodes' disks that no known stored file uses",
         conflicts: ['oldVersions', 'purged', 'uploads'],
       },
-      ...operationOptions,
+      ...highRiskOptions,
     ],
     examples: [
       ['robonet store prune --old-versions backups', 'free what restic has deleted'],

@@ -1,6 +1,6 @@
 /** The plugin commands. Their handlers load only when they run. */
 import { nodeNames } from '#agent/cli/connection.ts';
-import { agentSilent, notApproved, operationOptions, parseCount } from '#agent/cli/options.ts';
+import { agentSilent, notApproved, highRiskOptions, parseCount } from '#agent/cli/options.ts';
 import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup, LoadFeatures } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -93,7 +93,7 @@ const managing = (features: LoadFeatures): readonly VerbSpec[] => [
       onOption('this node'),
       { flags: '--all', text: 'all nodes', conflicts: ['on'] },
       signOption,
-      ...operationOptions,
+      ...highRiskOptions,
     ],
     examples: [
       ['robonet plugin install ./greet --on attic-pi', 'from a folder'],
@@ -108,7 +108,7 @@ const managing = (features: LoadFeatures): readonly VerbSpec[] => [
     description:
       'Running calls finish on the old version. It also keeps running until new permissions are approved, and if the new version does not start.',
     arguments: [folderArgument],
-    options: [signOption, ...operationOptions],
+    options: [signOption, ...highRiskOptions],
     examples: [['robonet plugin upgrade ./water --dry-run', 'show how the permissions change']],
     exits: installExits,
     run: async (invocation, context) => (await import('./cli/install-command.ts')).installPlugin(invocation, context),
@@ -186,7 +186,7 @@ const managing = (features: LoadFeatures): readonly VerbSpec[] => [
     options: [
       onOption('this node'),
       { flags: '--all', text: 'all nodes that have opted in', conflicts: ['on'] },
-      ...operationOptions,
+      ...highRiskOptions,
     ],
     examples: [
       [
@@ -214,7 +214,7 @@ const authors: readonly VerbSpec[] = [
       { form: '<author>', text: 'your name for the author' },
       { form: '<key>', text: 'the public key, as `plugin sign` prints it' },
     ],
-    options: operationOptions,
+    options: highRiskOptions,
     examples: [['robonet plugin trust acme rnop1.KEY', 'permissions still need approval']],
     exits: [notApproved],
     run: async (invocation, context) => (await import('./cli/trust-command.ts')).trust(invocation, context),
@@ -223,7 +223,7 @@ const authors: readonly VerbSpec[] = [
     name: 'revoke',
     summary: "refuse an author's plugins, and stop those that run",
     arguments: [{ form: '<author>', text: 'a name or key from `plugin authors`' }],
-    options: operationOptions,
+    options: highRiskOptions,
     examples: [['robonet plugin revoke acme', 'after the key was stolen']],
     exits: [notApproved],
     run: async (invocation, context) => (await import('./cli/trust-command.ts')).revoke(invocation, context),

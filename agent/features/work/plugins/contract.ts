@@ -199,7 +199,7 @@ export const contract = {
       output: z.array(logLine),
     },
   },
-  operations: {
+  highRiskCommands: {
     'plugins.run-script': { summary: 'Allow one run of a raw script on several nodes.', risk: 'policy', input: script },
   },
   settings,

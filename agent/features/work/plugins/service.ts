@@ -90,7 +90,7 @@ export async function start(platform: Platform): Promise<Service<'plugins'>> {
         yield await Promise.resolve(local.supervisors.get(name)?.activity.lines ?? []);
       },
     },
-    operations: {
+    highRiskCommands: {
       'plugins.run-script': (script, { from }) => {
         local.scripts.allow(script, from);
         return 'allowed for one run';

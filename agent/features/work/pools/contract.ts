@@ -182,7 +182,7 @@ const comparison = z.object({
 const compared = z.object({ same: z.int(), changed: z.array(z.string()) });
 
 export const contract = {
-  operations: {
+  highRiskCommands: {
     'pools.grant': {
       summary: 'Let the workers of one deployment run with more than the sandbox allows.',
       risk: 'policy',

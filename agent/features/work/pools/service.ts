@@ -144,7 +144,7 @@ export function start(platform: Platform): Service<'pools'> {
     },
     rpc: { ...server.rpc, 'pools.refusal': (program) => deployments.refusal(program) },
     streams: server.streams,
-    operations: { 'pools.grant': (granted) => deployments.grants.offer(granted) },
+    highRiskCommands: { 'pools.grant': (granted) => deployments.grants.offer(granted) },
     provides: inProcess(platform, client, connect),
     problems: () =>
       [...(problemsIn(store).local.list('').entries[0]?.value ?? []), ...deployments.problems()].map((problem) => ({

@@ -5,10 +5,10 @@ import { hostname } from 'node:os';
 import { clientFor } from '#agent/cli/connection.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
 import {
-  approveOperation,
-  type NeededOperation,
-  planOperation,
-} from '#agent/features/cluster/changes/public/operation.ts';
+  approveHighRiskCommand,
+  type NeededCommand,
+  planHighRiskCommand,
+} from '#agent/features/cluster/changes/public/high-risk-command.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { describeGrant } from '#agent/platform/sandbox/grant.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
@@ -45,10 +45,10 @@ async function deploy(invocation: Invocation, context: VerbContext): Promise<num
   const plan = async () => {
     const { nodes } = await client.call('pools.place', workers, { signal, timeoutMs });
     const steps = [`run a worker of pool ${pool} on ${nodes.join(', ')}`];
-    return granted === undefined ? { steps } : planOperation(granted.operation, invocation, context, steps);
+    return granted === undefined ? { steps } : planHighRiskCommand(granted.operation, invocation, context, steps);
   };
   const run = async (): Promise<undefined> => {
-    if (granted !== undefined) await approveOperation(granted.operation, invocation, context);
+    if (granted !== undefined) await approveHighRiskCommand(granted.operation, invocation, context);
     const { nodes } = await client.call('pools.deploy', { pool, workers }, { signal, timeoutMs });
     output.document('workers-started', { pool, nodes });
     output.line(printable(`starting a worker of pool ${pool} on ${nodes.join(', ')}`));
@@ -70,7 +70,7 @@ async function withGrant(
   context: VerbContext,
   pool: string,
   plain: Deployment,
-): Promise<{ readonly workers: Deployment; readonly operation: NeededOperation<'pools.grant'> }> {
+): Promise<{ readonly workers: Deployment; readonly operation: NeededCommand<'pools.grant'> }> {
   const { nodes } = await clientFor(invocation).call('pools.place', plain, { signal: context.signal, timeoutMs });
   const workers = { ...plain, on: nodes, grantToken: randomBytes(16).toString('hex') };
   const command = plain.command.join(' ').slice(0, SHOWN_CHARACTERS.command);

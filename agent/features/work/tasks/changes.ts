@@ -1,6 +1,6 @@
 /** The changes to tasks and to the grants of skills. The changes that take a node out of service are in `public/`. */
 import * as z from 'zod';
-import type { OperationRequest } from '#agent/platform/calls/operations.ts';
+import type { HighRiskRequest } from '#agent/platform/calls/high-risk-commands.ts';
 import { defineChange, type Plan } from '#agent/platform/changes/change.ts';
 import { approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';
 import { describeGrant } from '#agent/platform/sandbox/grant.ts';
@@ -88,10 +88,10 @@ function grantWords({ skill, grant, secrets }: z.output<typeof skillGrant>, node
 function granting(
   { skill, grant, secrets, reason }: z.output<typeof skillGrant>,
   nodes: readonly Party[],
-): OperationRequest {
+): HighRiskRequest {
   return { name: 'tasks.grant-skill', input: { skill, grant, secrets }, nodes: idsOf(nodes), reason };
 }
 
-function revoking({ skill, reason }: z.output<typeof skillOnNodes>, nodes: readonly string[]): OperationRequest {
+function revoking({ skill, reason }: z.output<typeof skillOnNodes>, nodes: readonly string[]): HighRiskRequest {
   return { name: 'tasks.revoke-skill', input: { skill }, nodes, reason };
 }

@@ -2,7 +2,7 @@
 import { clientOfOtherMember } from '#agent/cli/other-member.ts';
 import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import { nodeNames } from '#agent/cli/connection.ts';
-import { agentSilent, nodeArgument, notApproved, operationOptions, refused } from '#agent/cli/options.ts';
+import { agentSilent, nodeArgument, notApproved, highRiskOptions, refused } from '#agent/cli/options.ts';
 import { grantOf, grantOptions, variablesOf } from '#agent/cli/workload-options.ts';
 import type { Outcome } from '#agent/platform/changes/change.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
@@ -265,7 +265,7 @@ export const commands: readonly CommandGroup[] = [
             name: 'revoke',
             summary: 'remove the grant of a skill',
             arguments: [skillArgument],
-            options: [skillNodesOption, ...operationOptions],
+            options: [skillNodesOption, ...highRiskOptions],
             examples: [['robonet task revoke snap', 'later runs use the default sandbox']],
             exits: [notApproved, agentSilent],
             run: changeCommand(async () => (await import('./changes.ts')).revokeSkill, skillOnNodes, {

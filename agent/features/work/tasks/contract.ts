@@ -70,7 +70,7 @@ export const grantList = z.object({
 });
 
 export const contract = {
-  operations: {
+  highRiskCommands: {
     'tasks.grant-run': {
       summary: 'Let one command run once with more than the sandbox allows.',
       risk: 'policy',

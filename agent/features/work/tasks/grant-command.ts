@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { clientFor } from '#agent/cli/connection.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
 import { describeGrant } from '#agent/platform/sandbox/grant.ts';
-import type { NeededOperation } from '#agent/features/cluster/changes/public/operation.ts';
+import type { NeededCommand } from '#agent/features/cluster/changes/public/high-risk-command.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -15,7 +15,7 @@ import { commandLine, identifyRun } from './public/run-identity.ts';
 import type { PlacementView } from './placement.ts';
 import type { Party, TaskOrder } from './public/task.ts';
 
-export interface RunGrant extends NeededOperation<'tasks.grant-run'> {
+export interface RunGrant extends NeededCommand<'tasks.grant-run'> {
   /** The token that is sent with the task's order to claim the grant. */
   readonly grantToken: string;
 }

@@ -53,8 +53,8 @@ export function runCommand(invocation: Invocation, context: VerbContext): Promis
       ),
     );
     if (prepared.grant === undefined) return { steps: [await prepared.describe()] };
-    const { planOperation } = await import('#agent/features/cluster/changes/public/operation.ts');
-    return planOperation(prepared.grant, invocation, context);
+    const { planHighRiskCommand } = await import('#agent/features/cluster/changes/public/high-risk-command.ts');
+    return planHighRiskCommand(prepared.grant, invocation, context);
   };
   const run = async (): Promise<number> => {
     const prepared = await prepareRun(invocation, context, async (image) => {
@@ -62,8 +62,8 @@ export function runCommand(invocation: Invocation, context: VerbContext): Promis
       return pullImage(client, image, context);
     });
     if (prepared.grant !== undefined) {
-      const { approveOperation } = await import('#agent/features/cluster/changes/public/operation.ts');
-      await approveOperation(prepared.grant, invocation, context);
+      const { approveHighRiskCommand } = await import('#agent/features/cluster/changes/public/high-risk-command.ts');
+      await approveHighRiskCommand(prepared.grant, invocation, context);
     }
     return prepared.start();
   };

@@ -116,7 +116,7 @@ export function start(platform: Platform): Service<'tasks'> {
         yield null;
       },
     },
-    operations: {
+    highRiskCommands: {
       'tasks.grant-run': async (run, { from }) => (await loadGrants()).grantRun(run, from),
       'tasks.grant-skill': async ({ skill, ...privileges }) => (await loadGrants()).grantSkill(skill, privileges),
       'tasks.revoke-skill': async ({ skill }) => (await loadGrants()).revokeSkill(skill),

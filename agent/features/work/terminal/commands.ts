@@ -1,5 +1,5 @@
 /** `robonet shell` and `robonet forward`. Their handlers load only when they run. */
-import { agentSilent, nodeArgument, notApproved, operationOptions } from '#agent/cli/options.ts';
+import { agentSilent, nodeArgument, notApproved, highRiskOptions } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption } from '#core/node/command-line/verb.ts';
@@ -17,7 +17,7 @@ export const commands: readonly CommandGroup[] = [
           nodeArgument,
           { form: '[command...]', text: 'after --, a program to run instead of a shell', isForeign: true },
         ],
-        options: [{ flags: '--user <name>', text: 'an account on the node, such as pi or root' }, ...operationOptions],
+        options: [{ flags: '--user <name>', text: 'an account on the node, such as pi or root' }, ...highRiskOptions],
         examples: [
           ['robonet shell attic-pi', 'look around, without rights'],
           ['robonet shell attic-pi --user root', 'like ssh and sudo'],

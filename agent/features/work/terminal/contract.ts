@@ -104,7 +104,7 @@ export const contract = {
       output: 'bytes',
     },
   },
-  operations: {
+  highRiskCommands: {
     'terminal.grant-shell': {
       summary: 'Allow one shell as an account of the node, within an hour.',
       risk: 'policy',

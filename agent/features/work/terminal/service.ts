@@ -130,7 +130,7 @@ export function start(platform: Platform): Service<'terminal'> {
         }
       },
     },
-    operations: {
+    highRiskCommands: {
       'terminal.grant-shell': ({ user, digest }, { from }) => {
         findAccount(user);
         for (const [key, { until }] of grants) if (until < clock.now().mono) grants.delete(key);

@@ -3,10 +3,10 @@ import { createHash, randomBytes } from 'node:crypto';
 import { clientFor } from '#agent/cli/connection.ts';
 import { attachTerminal } from '#agent/cli/terminal.ts';
 import {
-  approveOperation,
-  type NeededOperation,
-  planOperation,
-} from '#agent/features/cluster/changes/public/operation.ts';
+  approveHighRiskCommand,
+  type NeededCommand,
+  planHighRiskCommand,
+} from '#agent/features/cluster/changes/public/high-risk-command.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -32,13 +32,13 @@ export async function openShell(invocation: Invocation, context: VerbContext): P
   const plan = async () =>
     grant === undefined
       ? { steps: [`open a shell in the sandbox on ${name}`] }
-      : planOperation(grant, invocation, context);
+      : planHighRiskCommand(grant, invocation, context);
   const run = async (): Promise<number | undefined> => {
     if (output.json)
       throw new Fault(ERROR_CODE.invalidCommandLine, 'a terminal has no JSON output', {
         next: 'Use `robonet run --json`.',
       });
-    if (grant !== undefined) await approveOperation(grant, invocation, context);
+    if (grant !== undefined) await approveHighRiskCommand(grant, invocation, context);
     const term = invocation.env['TERM'] ?? 'xterm';
     const isPiped = command.length > 0 && !(process.stdin.isTTY && process.stdout.isTTY);
     const request = { node, command, term, token: grant === undefined ? undefined : token, isPiped };
@@ -54,7 +54,7 @@ function grantOfShell(
   user: string,
   token: string,
   { aid, name }: Record<'aid' | 'name', string>,
-): NeededOperation<'terminal.grant-shell'> {
+): NeededCommand<'terminal.grant-shell'> {
   return {
     name: 'terminal.grant-shell',
     input: { user, digest: createHash('sha256').update(token).digest('hex') },

@@ -62,7 +62,7 @@ export async function checkAgainstMesh(
     const key = call === undefined ? 'operation' : 'call';
     await check(key, async () => {
       const { input } = await (call === undefined
-        ? declared(features, 'operations', operation ?? '')
+        ? declared(features, 'highRiskCommands', operation ?? '')
         : callable(features, call));
       if (!hasTemplate(activity.with)) validate(input, activity.with ?? {});
       if (call !== undefined && (activity.on ?? activity.needs) !== undefined && (await needsAdmin(features, activity)))

@@ -1,6 +1,6 @@
 /** The workflow commands. Their handlers load only when they run. */
 import { completer, COMPLETION } from '#agent/cli/connection.ts';
-import { agentSilent, operationOptions } from '#agent/cli/options.ts';
+import { agentSilent, highRiskOptions } from '#agent/cli/options.ts';
 import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -59,7 +59,7 @@ const verbs: readonly VerbSpec[] = [
     name: 'run',
     summary: 'run a file or a saved workflow, and show its live graph',
     arguments: [{ form: '<workflow>', text: 'a file, or the name of a saved workflow' }],
-    options: [inputOption, detachOption, ...operationOptions],
+    options: [inputOption, detachOption, ...highRiskOptions],
     examples: [
       ['robonet workflow run hello.yaml', 'Ctrl-C leaves it running'],
       ['robonet workflow run backup --input folder=/srv/photos --detach', 'a saved workflow; prints the id of the run'],
@@ -71,7 +71,7 @@ const verbs: readonly VerbSpec[] = [
     name: 'apply',
     summary: 'save a workflow in the mesh and enable its triggers',
     arguments: [fileArgument],
-    options: operationOptions,
+    options: highRiskOptions,
     examples: [['robonet workflow apply backup.yaml', 'again after an edit; unfinished runs keep their version']],
     exits: [invalid, agentSilent],
     run: async (invocation, context) => (await import('./file-command.ts')).applyFile(invocation, context),
@@ -119,7 +119,7 @@ const verbs: readonly VerbSpec[] = [
       { flags: '--file <file>', text: 'use this edited definition' },
       inputOption,
       detachOption,
-      ...operationOptions,
+      ...highRiskOptions,
     ],
     examples: [
       ['robonet workflow retry backup', 'only the steps that did not succeed'],
@@ -147,7 +147,7 @@ const verbs: readonly VerbSpec[] = [
     name: 'restore',
     summary: 'bring back a removed workflow, or the version before the saved one',
     arguments: [{ form: '<name>', text: 'as in `robonet timeline`', complete: savedNames }],
-    options: operationOptions,
+    options: highRiskOptions,
     examples: [['robonet workflow restore backup', 'you become its author']],
     exits: [[EXIT.badInput, 'this node has no earlier version'], agentSilent],
     run: async (invocation, context) => (await import('./run-command.ts')).takeOver('restore', invocation, context),
@@ -156,7 +156,7 @@ const verbs: readonly VerbSpec[] = [
     name: 'adopt',
     summary: 'become the author of a saved workflow, so that it runs with your rights',
     arguments: [{ form: '<name>', text: 'the name of a saved workflow', complete: savedNames }],
-    options: operationOptions,
+    options: highRiskOptions,
     examples: [['robonet workflow adopt backup', 'after its author was revoked']],
     exits: [[EXIT.badInput, 'no such workflow'], agentSilent],
     run: async (invocation, context) => (await import('./run-command.ts')).takeOver('adopt', invocation, context),

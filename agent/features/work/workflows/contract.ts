@@ -99,7 +99,7 @@ const scheduleNumber = z
 
 export const contract = {
   errors,
-  operations: {
+  highRiskCommands: {
     'workflows.grant': {
       summary: "Let a workflow's steps run with their grants and secrets.",
       risk: 'policy',

@@ -1,10 +1,10 @@
 /** Asks the voters for the grants and secrets of a workflow's steps, with the admin's confirmation and signature, as `robonet run` does. */
 import { clientFor } from '#agent/cli/connection.ts';
 import {
-  approveOperation,
-  type NeededOperation,
-  planOperation,
-} from '#agent/features/cluster/changes/public/operation.ts';
+  approveHighRiskCommand,
+  type NeededCommand,
+  planHighRiskCommand,
+} from '#agent/features/cluster/changes/public/high-risk-command.ts';
 import { planChange } from '#agent/features/cluster/changes/public/plan.ts';
 import { runChange, runLocalChange, type TerminalOptions } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { Change } from '#agent/platform/changes/change.ts';
@@ -28,7 +28,7 @@ export async function grantFor(
   wanted: Wanted,
   invocation: Invocation,
   { signal }: VerbContext,
-): Promise<NeededOperation<'workflows.grant'> | undefined> {
+): Promise<NeededCommand<'workflows.grant'> | undefined> {
   const request = await clientFor(invocation).call('workflows.grant-request', wanted, { signal });
   if (request === null) return undefined;
   const { input, nodes } = request;
@@ -47,8 +47,12 @@ export async function runWithGrant<Input, Resolved, Result>(
   // The plan comes first, so that nothing is approved for a change that would be refused.
   const { steps } = await planChange(clientFor(invocation), change, input, context.signal);
   const run = async (): Promise<number> => {
-    await approveOperation(grant, invocation, context);
+    await approveHighRiskCommand(grant, invocation, context);
     return runChange(change, input, invocation, context, options);
   };
-  return runLocalChange({ plan: () => planOperation(grant, invocation, context, steps), run }, invocation, context);
+  return runLocalChange(
+    { plan: () => planHighRiskCommand(grant, invocation, context, steps), run },
+    invocation,
+    context,
+  );
 }

@@ -1,10 +1,10 @@
-/** The API methods and operations that steps can use. */
+/** The API methods and high-risk commands that steps can use. */
 import type { ApiMethodSpec, Contract } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { suggest } from './public/check.ts';
 import { type Activity, isGranted } from './public/definition.ts';
 
-type Section = 'api' | 'operations';
+type Section = 'api' | 'highRiskCommands';
 type Spec<Name extends Section> = NonNullable<Contract[Name]>[string];
 
 /**

@@ -1,6 +1,6 @@
 /** The commands that read or control runs and saved workflows. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { approveOperation } from '#agent/features/cluster/changes/public/operation.ts';
+import { approveHighRiskCommand } from '#agent/features/cluster/changes/public/high-risk-command.ts';
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { type ExitCode, EXIT } from '#core/errors/exit-codes.ts';
@@ -121,7 +121,7 @@ export function takeOver(how: 'adopt' | 'restore', invocation: Invocation, conte
   const run: typeof change.run = async (resolved, runContext) => {
     const outcome = await change.run(resolved, runContext);
     const grant = await grantFor({ workflow: outcome.result?.version ?? '', isSaved: true }, invocation, context);
-    if (grant !== undefined) await approveOperation(grant, invocation, context);
+    if (grant !== undefined) await approveHighRiskCommand(grant, invocation, context);
     return outcome;
   };
   const input = { name: invocation.argument(0) ?? '' };

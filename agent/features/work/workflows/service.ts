@@ -168,7 +168,7 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
       'schedule-dismiss': ({ schedule }, { principal }) => schedules.dismiss(schedule, principal),
       'schedule-remove': ({ schedule }, { principal }) => schedules.remove(schedule, principal),
     },
-    operations: { 'workflows.grant': (grant) => grants.offer({ ...grant, origins: [...grant.origins] }) },
+    highRiskCommands: { 'workflows.grant': (grant) => grants.offer({ ...grant, origins: [...grant.origins] }) },
     rpc: {
       'workflows.claim-grant': (claim, { from }) => grants.claim(claim as GrantClaim, from),
       'workflows.attempt': ({ waitMs, ...request }, { from }) =>

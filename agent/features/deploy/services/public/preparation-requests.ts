@@ -1,4 +1,4 @@
-/** The operations that give a node what it lacks. Pure. */
+/** The high-risk commands that give a node what it lacks. Pure. */
 import type { Api, Declared, InputOf, OutputOf } from '#agent/platform/contract/contract.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -15,7 +15,7 @@ type Needs = OutputOf<Api['services.node-needs']>;
 interface PreparationRequest {
   readonly operation: {
     readonly name: 'services.prepare-node';
-    readonly input: InputOf<Declared<'operations'>['services.prepare-node']>;
+    readonly input: InputOf<Declared<'highRiskCommands'>['services.prepare-node']>;
     readonly nodes: string[];
   };
   /** What the request does, as a verb phrase that can follow "would". */

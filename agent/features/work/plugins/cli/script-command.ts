@@ -2,7 +2,10 @@
 import { decodeText } from '#core/node/text-encoding.ts';
 import { createReadStream } from 'node:fs';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approveOperation, planOperation } from '#agent/features/cluster/changes/public/operation.ts';
+import {
+  approveHighRiskCommand,
+  planHighRiskCommand,
+} from '#agent/features/cluster/changes/public/high-risk-command.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { rolloutPolicyOf, runEverywhere } from '#agent/features/work/tasks/public/run-all.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
@@ -45,9 +48,9 @@ export async function runScript(invocation: Invocation, context: VerbContext): P
     memoryBytes: null,
     input: false,
   };
-  const plan = async () => (needsApproval ? planOperation(operation, invocation, context) : { steps: [step] });
+  const plan = async () => (needsApproval ? planHighRiskCommand(operation, invocation, context) : { steps: [step] });
   const run = async (): Promise<number> => {
-    if (needsApproval) await approveOperation(operation, invocation, context);
+    if (needsApproval) await approveHighRiskCommand(operation, invocation, context);
     else await client.call('plugins.allow-script', { node: ids[0] ?? '', script }, { signal });
     const options = { rollout: rolloutPolicyOf(invocation), files: [], live: false };
     return runEverywhere(client, { ...order, needs: '', on: ids, among: null }, context, options);

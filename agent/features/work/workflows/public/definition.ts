@@ -81,7 +81,7 @@ export const activity = z.strictObject({
   pool: text.optional().describe('the name of a worker pool; `with` is the job'),
   call: text.optional().describe('an API method, such as kv.put; `with` is its input'),
   action: text.optional().describe('a high-risk action from `robonet verbs`, such as reboot'),
-  operation: text.optional().describe('a declared high-risk operation; `with` is its input'),
+  operation: text.optional().describe('a declared high-risk command; `with` is its input'),
   query: query.optional(),
   notify: text.optional().describe('a message for the owner'),
   approval: text.optional().describe('a question that a person must answer'),

@@ -1,4 +1,4 @@
-/** High-risk operations that features declare: requests them from the voters, and runs their handlers after approval. */
+/** High-risk commands that features declare: requests them from the voters, and runs their handlers after approval. */
 import { systemClock } from '../time/clock.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -10,13 +10,13 @@ import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { Preview } from '#mesh/ledger/request-progress.ts';
 import type { HighRiskCommand } from '#mesh/node/state/step.ts';
-import type { OperationContext, OperationSpec, Route } from '../contract/contract.ts';
+import type { HighRiskCommandContext, HighRiskCommandSpec, Route } from '../contract/contract.ts';
 import { validate } from '../codec/validate.ts';
 import { refuseInDryRun } from '../control/dry-run.ts';
 
 const POLL_MS = 100;
 
-export interface OperationRequest {
+export interface HighRiskRequest {
   readonly name: string;
   /** The handler's input, as JSON. It is written to the mesh log, so it must not contain secrets. */
   readonly input: unknown;
@@ -25,9 +25,9 @@ export interface OperationRequest {
   readonly reason?: string | undefined;
 }
 
-type Router = (name: string) => Promise<Route<OperationSpec, OperationContext> | undefined>;
+type Router = (name: string) => Promise<Route<HighRiskCommandSpec, HighRiskCommandContext> | undefined>;
 
-export class Operations {
+export class HighRiskCommands {
   readonly #node: MeshNode;
   readonly #route: Router;
   readonly #stopping: AbortSignal;
@@ -40,12 +40,12 @@ export class Operations {
   }
 
   /** Runs the same checks as `request`, and requests nothing. */
-  async preview(request: OperationRequest): Promise<Preview> {
+  async preview(request: HighRiskRequest): Promise<Preview> {
     return this.#node.approvals.preview(await this.#command(request));
   }
 
-  /** Requests the voters' approval of an operation. Resolves with the request's id once it is in the mesh log. */
-  async request(request: OperationRequest): Promise<string> {
+  /** Requests the voters' approval of a command. Resolves with the request's id once it is in the mesh log. */
+  async request(request: HighRiskRequest): Promise<string> {
     refuseInDryRun(`request ${request.name}`);
     return (await this.#node.approvals.request(await this.#command(request))).request ?? '';
   }
@@ -64,7 +64,7 @@ export class Operations {
     input,
     nodes = [this.#node.ownStatus().self.aid],
     reason = '',
-  }: OperationRequest): Promise<HighRiskCommand> {
+  }: HighRiskRequest): Promise<HighRiskCommand> {
     const { spec } = await this.#declared(name);
     const json = JSON.stringify(input ?? null);
     validate(spec.input, JSON.parse(json));
@@ -95,7 +95,7 @@ export class Operations {
     return utf8(typeof result === 'string' ? result : '');
   }
 
-  async #declared(name: string): Promise<Route<OperationSpec, OperationContext>> {
+  async #declared(name: string): Promise<Route<HighRiskCommandSpec, HighRiskCommandContext>> {
     const route = await this.#route(name);
     if (route === undefined)
       throw new Fault(ERROR_CODE.approvalRulesRefuse, `this agent has no operation ${name}`, {

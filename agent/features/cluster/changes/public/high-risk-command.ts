@@ -1,30 +1,30 @@
-/** Plans and requests a high-risk operation that a client-side change needs first, such as the grant of a shell. */
+/** Plans and requests a high-risk command that a client-side change needs first, such as the grant of a shell. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
-import type { OperationRequest } from '#agent/platform/calls/operations.ts';
+import type { HighRiskRequest } from '#agent/platform/calls/high-risk-commands.ts';
 import type { Declared, InputOf } from '#agent/platform/contract/contract.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { confirmPlan } from './terminal-plan.ts';
 import type { ShownPlan } from './wording.ts';
 
-type Operations = Declared<'operations'>;
-type OperationName = Extract<keyof Operations, string>;
+type HighRiskCommands = Declared<'highRiskCommands'>;
+type CommandName = Extract<keyof HighRiskCommands, string>;
 
-export interface NeededOperation<Name extends OperationName> {
+export interface NeededCommand<Name extends CommandName> {
   readonly name: Name;
-  readonly input: InputOf<Operations[Name]>;
+  readonly input: InputOf<HighRiskCommands[Name]>;
   readonly nodes: readonly string[];
-  /** The operation as a phrase that follows "would" in a plan. */
+  /** The command as a phrase that follows "would" in a plan. */
   readonly step: string;
 }
 
 /**
- * Runs the checks of the operation's request, and returns the plan to show. `laterSteps` describe the work that follows
+ * Runs the checks of the command's request, and returns the plan to show. `laterSteps` describe the work that follows
  * the approval.
  */
-export async function planOperation<Name extends OperationName>(
-  needed: NeededOperation<Name>,
+export async function planHighRiskCommand<Name extends CommandName>(
+  needed: NeededCommand<Name>,
   invocation: Invocation,
   { signal }: VerbContext,
   laterSteps: readonly string[] = [],
@@ -38,20 +38,25 @@ export async function planOperation<Name extends OperationName>(
 }
 
 /**
- * Asks the user to confirm the operation, requests and signs it, and waits until it is done. Call this only from the
+ * Asks the user to confirm the command, requests and signs it, and waits until it is done. Call this only from the
  * `run` of a change, which a dry run skips.
  */
-export async function approveOperation<Name extends OperationName>(
-  needed: NeededOperation<Name>,
+export async function approveHighRiskCommand<Name extends CommandName>(
+  needed: NeededCommand<Name>,
   invocation: Invocation,
   context: VerbContext,
 ): Promise<void> {
   const client = clientFor(invocation);
-  await confirmPlan(await planOperation(needed, invocation, context), { client, asks: 'always' }, invocation, context);
+  await confirmPlan(
+    await planHighRiskCommand(needed, invocation, context),
+    { client, asks: 'always' },
+    invocation,
+    context,
+  );
   const { request } = await client.call('approvals.request', requestOf(needed, invocation));
   await approved(client, { request, value: null }, context);
 }
 
-function requestOf({ name, input, nodes }: OperationRequest, invocation: Invocation): OperationRequest {
+function requestOf({ name, input, nodes }: HighRiskRequest, invocation: Invocation): HighRiskRequest {
   return { name, input, nodes, reason: invocation.text('reason') };
 }
