@@ -89,7 +89,7 @@ test('a renamed volume and another folder need confirmation', async () => {
   expect(plan).not.toMatch(/starts empty|no longer used/);
 }, 200_000);
 
-test("a client of a container in the host's network never reaches a version that is undone", async () => {
+test("a client of a container in the host's network never reaches a version that fails", async () => {
   const deploy = (script, more = {}, node = 'a') => {
     const web = {
       image: 'localhost/tiny:1',
@@ -108,10 +108,44 @@ test("a client of a container in the host's network never reaches a version that
   await deploy('');
   const update = deploy('echo spoilt >/data/seed;', { healthcheck: { test: 'false', interval: '2s', retries: 2 } });
   await eventually('curl -s -m 1 http://127.0.0.1:8123/seed | grep spoilt');
-  expect(await sh(`curl -sS -m 100 http://${lan.host('a').address}:8123/seed`, 'b')).toBe('from the image');
-  expect(await update).toContain('was undone');
-  expect(await deploy('echo spoilt >/data/seed; exit 1;', {}, 'b')).toContain('was undone');
+  expect(await sh(`! curl -sS -m 100 http://${lan.host('a').address}:8123/seed`, 'b')).not.toContain('spoilt');
+  expect(await update).toContain('it was stopped, and its data was kept');
+  await sh('robonet app rollback home --with-data --yes');
   expect(await sh('curl -sS -m 30 http://127.0.0.1:8123/seed')).toBe('from the image');
+  expect(await deploy('exit 1;', {}, 'b')).toContain('was undone');
+  expect(await sh('curl -sS -m 30 http://127.0.0.1:8123/seed')).toBe('from the image');
+}, 600_000);
+
+test('a failed version keeps what it has fetched, also on a new network, and a look-up does not count', async () => {
+  const deploy = (script, isHealthy = false) => {
+    const web = {
+      image: 'localhost/tiny:1',
+      command: ['sh', '-c', `${script}; exec sleep 1000`],
+      healthcheck: { test: String(isHealthy), interval: '2s', retries: 4 },
+      stop_grace_period: '1s',
+      volumes: ['data:/data'],
+    };
+    const compose = JSON.stringify({ services: { web }, volumes: { data: {} } });
+    return sh('mkdir -p ../inbox; cd ../inbox; cat >compose.yaml; robonet app up --on a --yes || true', 'a', compose);
+  };
+  const files = () => sh('robonet app exec inbox -- sh -c "cat /data/*-mail 2>/dev/null; true"');
+  const fetchFrom = (node) => `wget -qO /data/${node}-mail http://${lan.host(node).address}:8124/mail`;
+  for (const node of ['a', 'b']) await sh(`echo from ${node} >mail; busybox httpd -p 8124 >/dev/null 2>&1`, node);
+  await deploy('true', true);
+  expect(await deploy('echo spoilt >/data/bad-mail; busybox nslookup web')).toContain('was undone');
+  expect(await files()).toBe('');
+
+  expect(await deploy(fetchFrom('b'))).toContain('it was stopped, and its data was kept');
+  expect(await sh('robonet status || true')).toMatch(/inbox is stopped[^]*app rollback inbox --with-data/);
+  await sh('robonet app rollback inbox --yes');
+  expect(await files()).toBe('from b');
+
+  await sh('robonet app stop inbox');
+  expect(await deploy(fetchFrom('a'))).toContain('it was stopped, and its data was kept');
+  await sh('robonet app rollback inbox --yes');
+  expect(await files()).toBe('from a\nfrom b');
+  expect(await sh('nft list tables')).not.toContain('traffic');
+  await sh('robonet app down inbox');
 }, 600_000);
 
 test('an update is undone if it drops a secret, or follows `app down`', async () => {

@@ -4,7 +4,7 @@ import type { Contract } from '#agent/platform/contract/contract.ts';
 import { acceptLosses, approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';
 import { errors } from './public/errors.ts';
 import { VOLUME_LIMITS as LIMITS } from './public/limits.ts';
-import { retention, serviceName, snapshotId, volumeName, volumeSet } from './public/records.ts';
+import { retention, serviceName, setAside, snapshotId, volumeName, volumeSet } from './public/records.ts';
 import {
   isLocal,
   ageMs,
@@ -407,6 +407,14 @@ export const contract = {
       input: ofService.extend({ epoch: z.int() }),
       output: snapshotId,
     },
+    'volumes.set-aside': {
+      summary: "Have the holder fetch and list the caller's snapshot of unreplicated changes.",
+      access: 'member',
+      forRemote: true,
+      touches: 'unprotected',
+      input: ofService.extend(setAside.omit({ node: true }).shape),
+      output: z.null(),
+    },
     'volumes.swap': {
       summary:
         "Check and write a service's record for a member that may not write it. Returns the new revision, or null if the record has changed.",
@@ -484,7 +492,7 @@ export const contract = {
       output: progress,
     },
     'volumes.send': {
-      summary: 'A snapshot on this node as a btrfs stream. Only the holder may ask.',
+      summary: 'A snapshot on this node as a btrfs stream. The holder may ask, and a standby for unreplicated changes.',
       access: 'member',
       touches: 'unprotected',
       input: ofService.extend({ snapshot: snapshotId, parent: snapshotId.optional() }),

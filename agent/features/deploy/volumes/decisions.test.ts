@@ -162,10 +162,10 @@ test('a clock that is wrong after each of many restarts deletes no earlier day',
   expect(kept).toEqual(expect.arrayContaining(days.slice(1)));
 });
 
-test('a series of failovers keeps the changes that the first one set aside, also after one wrong date', () => {
+test('thinning never deletes the changes that a failover has set aside', () => {
   const unreplicated = Array.from({ length: 40 }, (_, index) => `${index + 1}-1-${index}-unreplicated`);
   const surplus = surplusSnapshots([...unreplicated, '41-1-50', '41-2-900000000'], []);
-  expect(surplus).toEqual(unreplicated.slice(10, 30));
+  expect(surplus).toEqual([]);
 });
 
 test('many updates in one day keep the snapshots from before that day', () => {

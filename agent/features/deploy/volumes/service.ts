@@ -10,6 +10,7 @@ import { PartReader } from '#agent/platform/codec/parts-stream.ts';
 import { fingerprintOf, hasLostVolume } from './sets/contents.ts';
 import { importAll } from './import-request.ts';
 import { importVolumes } from './node/imports.ts';
+import { acceptSetAside, SetAsideCopies } from './replication/set-aside-copies.ts';
 import { Integrity } from './replication/integrity.ts';
 import { VOLUME_LIMITS as LIMITS } from './public/limits.ts';
 import { type LocalSet, retentionOf } from './sets/local-set.ts';
@@ -104,6 +105,10 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       await removals.carryOut(set, () => holder?.replicator.needed() ?? [], onFreed).catch(ignoreLostQuorum);
     }
   });
+  const setAside = new SetAsideCopies();
+  platform.loop('copying unreplicated changes', { every: LIMITS.setAsideRoundMs, ...LONG_ROUNDS }, () =>
+    setAside.round(local.all().map(({ set }) => set)),
+  );
   platform.loop('making room for volumes', { every: LIMITS.roundMs, ...LONG_ROUNDS }, () => reclaimer.makeRoom());
   platform.loop('trimming the pool', { every: LIMITS.spaceCheckMs, ...LONG_ROUNDS }, () => reclaimer.trim());
   platform.loop('comparing the copies of volumes', { every: LIMITS.roundMs }, () => problems.compareCopies());
@@ -231,6 +236,10 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       'volumes.renew-all': ({ renewals }, { from }) =>
         renewAll(renewals, (request) => local.find(request.service)?.standby.renew(from, request)),
       'volumes.seal': ({ service, epoch }, { from }) => sealLastChanges(local.get(service).set, from, epoch),
+      'volumes.set-aside': async ({ service, ...offered }, { from }) => {
+        await acceptSetAside(local.get(service).set, from, offered);
+        return null;
+      },
       'volumes.swap': ({ service, ...replacement }, { from }) => swapFor(parts, from, service, replacement),
       'volumes.snapshot': ({ service }) => local.holder(service).checkpoint(),
       'volumes.fingerprint-here': ({ service }) => fingerprintOf(local.get(service).set),

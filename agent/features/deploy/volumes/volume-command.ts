@@ -15,6 +15,7 @@ import { SECOND } from '#core/time/time.ts';
 import type { SnapshotView } from './public/schemas.ts';
 import { VOLUME_LIMITS as LIMITS } from './public/limits.ts';
 import { describeLoss, describeRetention, describeSpace, describeState, lossesOf } from './model/describe.ts';
+import { describeSetAside } from './model/set-aside.ts';
 import type { Output } from './requests/requests.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { moveVolumes } from './public/data-changes.ts';
@@ -66,7 +67,10 @@ export async function listVolumes(invocation: Invocation, context: VerbContext):
     );
   output.line(
     ...new Set(
-      volumes.flatMap((each) => lossesOf(each).map((loss) => printable(`${each.service} ${describeLoss(loss)}`))),
+      volumes.flatMap((each) => [
+        ...lossesOf(each).map((loss) => printable(`${each.service} ${describeLoss(loss)}`)),
+        ...(each.setAside ?? []).map((kept) => `${each.service} has unreplicated changes in ${describeSetAside(kept)}`),
+      ]),
     ),
   );
   return undefined;
@@ -94,6 +98,7 @@ export async function showVolume(invocation: Invocation, { output, signal }: Ver
     if (each.windowMs !== undefined) pairs.push(['window', describeWindow(each.windowMs)]);
     if (each.waitReason !== undefined) pairs.push(['would wait', each.waitReason]);
     for (const loss of lossesOf(each)) pairs.push(['failover', describeLoss(loss)]);
+    for (const kept of each.setAside ?? []) pairs.push(['set aside', describeSetAside(kept)]);
     output.line(`${each.service}/${each.name}`, ...renderPairs(pairs, '  ').map((line) => printable(line)));
   }
   return undefined;
@@ -112,12 +117,14 @@ export async function listSnapshots(invocation: Invocation, context: VerbContext
     .catch((error: unknown) => (isFault(error) ? [] : Promise.reject(error)));
   output.document('volume-snapshots', { snapshots, usage });
   const rows = snapshots.map((snapshot) => {
-    const [bytes] = usage.flatMap(({ exclusiveBytes }) => exclusiveBytes[snapshot.id] ?? []);
+    const [exclusive] = usage.flatMap(({ exclusiveBytes }) => exclusiveBytes[snapshot.id] ?? []);
+    // Unreplicated changes share their data with the former holder's other snapshots.
+    const bytes = snapshot.label === 'unreplicated' ? snapshot.changedBytes : exclusive;
     const size = bytes === undefined ? '?' : formatBytes(bytes);
-    return [snapshot.id, formatTimestamp(snapshot.at), size, snapshot.nodes.join(', '), noteOf(snapshot)];
+    return [snapshot.id, formatTimestamp(snapshot.at), size, snapshot.nodes.toSorted().join(', '), noteOf(snapshot)];
   });
   if (rows.length === 0) output.note('No reachable node has a snapshot. A local volume has none.');
-  else printTable(context, ['SNAPSHOT', 'TAKEN', 'EXCLUSIVE', 'NODES', 'NOTE'], rows);
+  else printTable(context, ['SNAPSHOT', 'TAKEN', 'SIZE', 'NODES', 'NOTE'], rows);
   const totals = usage.flatMap(({ node, bytes }) => (bytes === null ? [] : [`${formatBytes(bytes)} on ${node}`]));
   if (totals.length > 0) output.note(printable(`Beyond the present data, snapshots hold ${totals.join(', ')}.`));
   if (totals.length < usage.length)

@@ -86,7 +86,7 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(alerts[0].summary, /app1: failed over.*up to \d+ seconds/);
   },
 
-  async 'after an outage, lost changes send one alert, are fetched, and hold up a retirement'(world) {
+  async 'after an outage, lost changes send one alert, and are fetched'(world) {
     await Owner.setUp(world, 3, 1);
     const { holder } = world.apps[0];
     const outage = inject(world, 'unplug', holder, 90_000);
@@ -102,10 +102,6 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(await world.must(`volume restore app1 --snapshot ${kept} --dry-run`), /set aside.*since the failover/);
     const sentence = `restore app1 to the snapshot "${kept}"`;
     assert.match((await holder.api('language.plan', { sentence })).summary, /set aside.*since the failover/);
-    const retire = `node retire ${holder.name} --dry-run`;
-    await assert.rejects(world.must(retire, world.terminal(holder)), /unreplicated changes of app1/);
-    await world.must('volume dismiss app1');
-    await world.must(retire, world.terminal(holder));
   },
 
   async 'after an outage too short for an alert, lost changes send their own'(world) {

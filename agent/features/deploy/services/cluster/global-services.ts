@@ -112,8 +112,8 @@ export async function whyIncomplete(
     missing.map(async (node) => {
       const report = await reports(node.aid);
       // A node that refuses all services is not expected to run this service.
-      const reason = report?.refusal === null && nodes.obstacles(node, name, spec).join(', ');
-      return typeof reason === 'string' ? [`${node.name}: ${reason}`] : [];
+      const obstacles = report?.refusal === null ? nodes.obstacles(node, name, spec) : [];
+      return obstacles.length === 0 ? [] : [`${node.name}: ${obstacles.join(', ')}`];
     }),
   );
   const { replicas, stoppedOn = [] } = records.placementOf(name);

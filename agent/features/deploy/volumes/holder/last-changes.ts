@@ -20,7 +20,7 @@ export async function fetchLastChanges(set: LocalSet, from: string): Promise<str
   if ((await reportOf(parts, from, service)) === undefined) throw refused('it does not respond');
   const snapshot = await parts.platform.rpc.call(from, 'volumes.seal', { service, epoch }, { timeoutMs });
   if (parseSnapshot(snapshot).epoch !== epoch - 1) throw refused(`its snapshot ${snapshot} is from another epoch`);
-  await fetchSnapshot(set, snapshot, signal);
+  await fetchSnapshot(set, snapshot, { signal });
   return snapshot;
 }
 

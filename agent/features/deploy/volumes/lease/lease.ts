@@ -48,14 +48,11 @@ export function takenOver(set: VolumeSet, to: string, base: string | null): Volu
   return { ...handedOver(set, to, base), epoch, waitMs: Math.max(set.waitMs, leaseOf(set) + LIMITS.fenceMarginMs) };
 }
 
-/**
- * Returns the record with a new loss. Undismissed losses stay beside it, for as many takeovers as there are snapshots
- * of unreplicated changes.
- */
+/** Returns the record with a new loss. Undismissed losses stay beside it. */
 export function withLoss(set: VolumeSet, loss: LostWrites): VolumeSet {
   return set.loss === null
     ? { ...set, loss }
-    : { ...set, loss, earlierLosses: [...(set.earlierLosses ?? []), set.loss].slice(1 - LIMITS.labelledSnapshots) };
+    : { ...set, loss, earlierLosses: [...(set.earlierLosses ?? []), set.loss].slice(1 - LIMITS.lossesMax) };
 }
 
 /**

@@ -180,11 +180,11 @@ export function surplusSnapshots(
     last(Math.min(retention.daily, LIMITS.dailySnapshots), unchangedFor(HOUR)),
     // A series of imports or restores loses its middle, never the data from before it.
     recent(labelled('undo'), LIMITS.recentUndoMs).slice(0, LIMITS.recentUndoSnapshots),
-    // A series of failovers likewise loses only its middle.
-    recent(labelled('unreplicated'), LIMITS.recentFailoverMs).slice(0, LIMITS.labelledSnapshots),
+    // A series of forced takeovers likewise loses only its middle.
     recent(lastBeforeSkippedEpochs(history), LIMITS.recentFailoverMs).slice(0, LIMITS.labelledSnapshots),
     labelled('undo').slice(-LIMITS.labelledSnapshots),
-    labelled('unreplicated').slice(-LIMITS.labelledSnapshots),
+    // Only the owner deletes these.
+    labelled('unreplicated'),
     lastBeforeSkippedEpochs(history).slice(-LIMITS.labelledSnapshots),
   ].flatMap((group) => group.map(({ id }) => id));
   return ids.filter((id) => !kept.includes(id) && !needed.includes(id));

@@ -161,21 +161,26 @@ export const VOLUME_LIMITS = {
   retainedSnapshotsMax: 300,
   /** The pause in changes after which the preceding recent snapshot is also kept. */
   pauseMs: 5 * SECOND,
-  /**
-   * The number of snapshots that are kept from before restores and imports, and likewise of snapshots with unreplicated
-   * changes.
-   */
+  /** The number of snapshots that are kept from before restores and imports. */
   labelledSnapshots: 10,
   /** The number of earliest snapshots from before recent restores and imports that are also kept. */
   recentUndoSnapshots: 30,
   /** How long a restore or import counts for `recentUndoSnapshots`. */
   recentUndoMs: 7 * DAY,
-  /** The period from which the earliest snapshots with unreplicated changes are also kept. */
+  /** The period from which the earliest snapshots from before a forced takeover are also kept. */
   recentFailoverMs: 35 * DAY,
   /** The number of snapshots that are kept from before a service's updates. */
   markedSnapshots: 10,
   /** The most failovers and undone updates whose abandoned snapshots are recognized. */
   forksMax: 50,
+  /** The most undismissed losses that are reported for a service. The oldest then goes, and its snapshot stays. */
+  lossesMax: 50,
+  /** The most snapshots of a service's unreplicated changes that are copied. Further ones stay on their node. */
+  setAsideMax: 100,
+  /** Time between the attempts to copy such a snapshot. */
+  setAsideRoundMs: 5 * SECOND,
+  /** The longest time that a former holder waits for the copy before it offers the snapshot again. */
+  setAsideCopyMsMax: HOUR,
   /** Default time for measuring the space of snapshots. */
   usageMs: 5 * SECOND,
   /** Longest time for measuring the space of snapshots. */

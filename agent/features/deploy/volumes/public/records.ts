@@ -71,6 +71,15 @@ export const loss = z.object({
 /** The writes to a volume that a takeover may have left behind on its previous holder. */
 export type LostWrites = z.infer<typeof loss>;
 
+/** A former holder's last state, which the service went on without. */
+export const setAside = z.object({
+  snapshot: snapshotId,
+  node: z.string().describe('the former holder'),
+  volumes: z.array(volumeName).readonly(),
+  bytes: z.number().nullable().describe('the file data that the service went on without; null if unknown'),
+});
+export type SetAside = z.infer<typeof setAside>;
+
 const periods = z.int().min(0).max(LIMITS.retainedSnapshotsMax);
 export const retention = z.object({ tenMinutely: periods, hourly: periods, daily: periods, weekly: periods });
 
@@ -162,6 +171,11 @@ export const volumeSet = z.object({
    */
   loss: loss.nullable(),
   earlierLosses: z.array(loss).readonly().optional(),
+  /**
+   * The snapshots of unreplicated changes that the holder has fetched, oldest first. They stay until the owner deletes
+   * them, also after their loss is dismissed.
+   */
+  setAside: z.array(setAside).readonly().optional(),
   /** The epochs that began from an older snapshot and abandoned later changes, oldest first. */
   forks: z
     .array(z.object({ epoch: z.int(), base: snapshotId }))
@@ -200,9 +214,14 @@ export function volumesOfKind({ volumes }: VolumeSet, kind: VolumeKind): readonl
   return Object.keys(volumes).filter((name) => volumes[name] === kind);
 }
 
-/** The snapshots that thinning must keep. Undo points that ended before `cutoff` have expired. */
-export function keptSnapshots({ marks = [], dataPoints = [] }: VolumeSet, cutoff: number): readonly string[] {
-  return [...marks, ...dataPoints.filter(({ until }) => until >= cutoff)].flatMap(({ snapshot }) => snapshot ?? []);
+/**
+ * The snapshots that thinning must keep. Undo points that ended before `cutoff` have expired. The snapshot from which
+ * the service went on after a loss is the parent with which the lost changes are measured and copied.
+ */
+export function keptSnapshots(record: VolumeSet, cutoff: number): readonly string[] {
+  const { marks = [], dataPoints = [], earlierLosses = [], loss: latest } = record;
+  const kept = [...marks, ...dataPoints.filter(({ until }) => until >= cutoff), ...earlierLosses, latest];
+  return kept.flatMap((each) => each?.snapshot ?? []);
 }
 
 /** Records that the changes between the base and this epoch are abandoned. */

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { GAP_CAUSES } from '#agent/platform/workloads/sync-gate/calls.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import { loss, mark, serviceName, snapshotId, volumeKind, volumeName } from './records.ts';
+import { loss, mark, serviceName, setAside, snapshotId, volumeKind, volumeName } from './records.ts';
 
 export const isLocal = z.boolean().describe('a new volume is local, unless its service asks for copies');
 export const ageMs = z
@@ -44,6 +44,7 @@ export const volumeView = z.object({
   windowMs,
   loss: loss.nullable().describe('changes that the last failover lost'),
   earlierLosses: z.array(loss).describe('the same for earlier failovers that were not dismissed, oldest first'),
+  setAside: z.array(setAside).optional().describe('the snapshots with the changes that failovers left behind'),
 });
 export type VolumeView = z.infer<typeof volumeView>;
 
@@ -53,6 +54,7 @@ export const snapshotView = z.object({
   label: z.enum(['undo', 'unreplicated']).nullable(),
   nodes: z.array(z.string()),
   isAbandoned: z.boolean().optional().describe('the service went on without its changes'),
+  changedBytes: z.number().optional().describe('of unreplicated changes: the file data that the service went on without'),
   updates: z
     .array(mark.omit({ snapshot: true }))
     .optional()
@@ -206,6 +208,11 @@ export const inventory = z.object({
     }),
   ),
   removed: z.array(ofVolume),
+  setAside: z
+    .array(setAside.pick({ snapshot: true, volumes: true }).extend({ service: serviceName }))
+    .optional()
+    .describe('the snapshots with the changes that failovers left behind'),
+  removedSnapshots: z.array(z.object({ service: z.string(), snapshot: z.string() })).optional(),
 });
 export type Inventory = z.infer<typeof inventory>;
 

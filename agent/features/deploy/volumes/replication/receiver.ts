@@ -1,13 +1,13 @@
 /** Manages the copy on a node that is not the holder: receives snapshots, tracks their age, and serves them. */
 import { join } from 'node:path';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
-import { handOver } from '#core/node/block-pool.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { formatBytes } from '#core/terminal/size.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { completeStandbysOf } from '../lease/completeness.ts';
 import { lossesOf } from '../model/describe.ts';
 import type { Renewal, Report } from '../public/schemas.ts';
+import { isSetAside } from '../model/set-aside.ts';
+import { requireSpace, whileSpaceLasts } from './space-guard.ts';
 import { packFolder } from '../storage/folders.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LocalSet } from '../sets/local-set.ts';
@@ -17,7 +17,6 @@ import { parseSnapshot, type Snapshot } from '../public/snapshot-id.ts';
 import { newestOf } from '../model/snapshots.ts';
 import { readIfSmall } from '../storage/stream-log.ts';
 
-const SPACE_CHECK_BYTES = 16 * 1_024 * 1_024;
 const LOG_AGE_MS_MAX = LIMITS.checkpointMsMax + LIMITS.stallMsMax;
 
 interface Announced {
@@ -117,9 +116,11 @@ export class Receiver {
    * later transfer is short.
    */
   #isLeftOnDevice(): boolean {
-    const { parts, record, self } = this.#set;
+    const { parts, record, copy, self } = this.#set;
     const { members } = parts.platform;
+    const isOnlyHere = (id: string): boolean => isSetAside(id) && !(record.setAside ?? []).some(({ snapshot }) => snapshot === id);
     const isNeeded =
+      copy.snapshots.some(isOnlyHere) ||
       [record.holder, ...record.standbys].includes(self) || lossesOf(record).some(({ node }) => node === self);
     return isRemote(members.self()) && !isNeeded && members.get(record.holder)?.liveness === 'up';
   }
@@ -155,7 +156,7 @@ export class Receiver {
       const { snapshot, logAfter } = request;
       await copy.loadLists();
       if (this.#isReplayDue()) await this.#replay();
-      await this.#requireSpace('small');
+      await requireSpace(parts, 'small');
       if (logAfter === undefined) await this.#apply(snapshot, until(signal, upload), confirm);
       else await this.#log(snapshot, logAfter, until(signal, upload), confirm);
       this.#match(snapshot, request, startedAt);
@@ -168,10 +169,10 @@ export class Receiver {
     if (record.holder !== node) throw refused(`${nameOf(parts, node)} does not hold the volumes of ${service}`);
   }
 
-  /** Streams a snapshot to the holder, for a restore. Throws unless `to` is the holder. */
+  /** Streams a snapshot to the holder, for a restore. A standby gets only changes that were set aside. */
   send(to: string, snapshot: string, parent: string | undefined): AsyncIterable<Uint8Array> {
-    const { copy } = this.#set;
-    this.requireHolder(to);
+    const { copy, record } = this.#set;
+    if (!isSetAside(snapshot) || !record.standbys.includes(to)) this.requireHolder(to);
     return this.#afterReplay(snapshot, () =>
       copy.send(
         snapshot,
@@ -207,7 +208,7 @@ export class Receiver {
     if (damage.length === 0 && copy.snapshots.includes(id)) return;
     const hadLog = copy.logged.length > 0;
     const received = { bytes: 0 };
-    await copy.receive(id, this.#whileSpaceLasts(upload, received), confirm, [record.base]).catch((error: unknown) => {
+    await copy.receive(id, whileSpaceLasts(parts, upload, received), confirm, [record.base]).catch((error: unknown) => {
       // The logged streams have the same changes, and may not apply either.
       this.#replayAt = 0;
       throw error;
@@ -240,29 +241,6 @@ export class Receiver {
   #newest(): string | undefined {
     const { logged, snapshots } = this.#set.copy;
     return logged.at(-1) ?? newestOf(snapshots)?.id;
-  }
-
-  /**
-   * Passes a stream through, and throws when free space runs low. A copy must not fill the disk that this node's own
-   * services write to, nor keep the other copies from receiving their changes.
-   */
-  async *#whileSpaceLasts(stream: AsyncIterable<Uint8Array>, received: { bytes: number }): AsyncGenerator<Uint8Array> {
-    let checkAt: number = LIMITS.smallTransferBytes;
-    for await (const piece of stream) {
-      received.bytes += piece.length;
-      if (received.bytes > checkAt) {
-        await this.#requireSpace('large');
-        checkAt = received.bytes + SPACE_CHECK_BYTES;
-      }
-      yield handOver(piece);
-    }
-  }
-
-  async #requireSpace(transfer: 'large' | 'small'): Promise<void> {
-    const { parts, self } = this.#set;
-    const { freeBytes, reserveBytes } = await parts.pool.measure();
-    const neededBytes = transfer === 'large' ? 2 * reserveBytes : reserveBytes;
-    if (freeBytes < neededBytes) throw refused(`${nameOf(parts, self)} has only ${formatBytes(freeBytes)} free`);
   }
 
   #match(snapshot: string | null, { epoch, ageMs, wall }: Announced, now: number): void {

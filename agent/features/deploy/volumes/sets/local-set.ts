@@ -339,14 +339,15 @@ export class LocalSet {
    */
   async retireLives(passedOn: readonly string[] = [], label: Label = 'unreplicated'): Promise<void> {
     const { platform } = this.parts;
-    const { epoch, base, waitMs } = this.record;
+    const { epoch, base, waitMs, forks = [] } = this.record;
+    const continued = [base, ...forks.map((fork) => fork.base), ...passedOn];
     for (const past of this.copy.lives.filter((each) => each < epoch)) {
       // The successor may still fetch these changes.
       if (waitMs > 0 && past === epoch - 1) continue;
       await this.revoke();
       await this.#correctLoss(past);
       await this.#reportDivergence(past);
-      const kept = await this.copy.retire(past, [base, ...passedOn], platform.clock.now().wall, label);
+      const kept = await this.copy.retire(past, continued, platform.clock.now().wall, label);
       const text = `the unreplicated changes to the volumes of ${this.service} are kept on ${platform.members.self().name} as snapshot ${kept ?? ''}`;
       if (kept !== undefined && label === 'unreplicated')
         platform.node.record({ code: 'VOLUME_CHANGES_KEPT', severity: 'warning', text });

@@ -1,4 +1,5 @@
 /** Finds and describes volumes. It reads the local copy of the store, so it needs no quorum. */
+import * as z from 'zod';
 import { isFault } from '#core/errors/fault.ts';
 import type { Inventory, Report, SnapshotView, Usage, VolumeView } from '../public/schemas.ts';
 import { isBoundToDevices } from '../lease/device-lease.ts';
@@ -181,6 +182,7 @@ export async function inventoryOf(parts: Parts): Promise<Inventory> {
     .list('', { limit: 1 })
     .catch((error: unknown) => (isFault(error) ? undefined : Promise.reject(error)));
   const { entries } = parts.platform.store.at(KEYS.removed, removal).local.list('');
+  const removedSnapshots = parts.platform.store.at(KEYS.removedSnapshots, z.boolean()).local.list('');
   return {
     volumes: allOf(parts).flatMap(({ service, record }) =>
       Object.entries(record.volumes).map(([name, kind]) => ({
@@ -195,6 +197,13 @@ export async function inventoryOf(parts: Parts): Promise<Inventory> {
         isOrphaned: memberOf(parts, record.holder) === undefined,
       })),
     ),
+    setAside: allOf(parts).flatMap(({ service, record: { setAside = [] } }) =>
+      setAside.map(({ snapshot, volumes }) => ({ service, snapshot, volumes })),
+    ),
+    removedSnapshots: removedSnapshots.entries.map(({ key }) => ({
+      service: key.slice(0, key.indexOf('.')),
+      snapshot: key.slice(key.indexOf('/') + 1),
+    })),
     removed: entries.flatMap(({ value: { service, volumes } }) => volumes.map((name) => ({ service, name }))),
   };
 }
@@ -236,12 +245,15 @@ async function viewsOf(parts: Parts, { service, record, names }: Found): Promise
     windowMs: record.volumes[name] === 'local' ? undefined : windowMs,
     loss: record.loss && named(record.loss),
     earlierLosses: record.earlierLosses?.map(named) ?? [],
+    setAside: record.setAside?.map((each) => ({ ...each, node: nameOf(parts, each.node) })),
   }));
 }
 
 export async function listSnapshots(parts: Parts, { service, record }: Found): Promise<SnapshotView[]> {
   const copies = await snapshotsByNode(parts, service, record);
-  return [...new Set(copies.flatMap(({ ids }) => ids))]
+  const { setAside = [] } = record;
+  // Changes that were set aside are listed even while no reachable node has them.
+  return [...new Set([...copies.flatMap(({ ids }) => ids), ...setAside.map(({ snapshot }) => snapshot)])]
     .map(parseSnapshot)
     .sort(compareSnapshots)
     .map((snapshot) => ({
@@ -249,6 +261,7 @@ export async function listSnapshots(parts: Parts, { service, record }: Found): P
       at: snapshot.at,
       label: snapshot.label,
       nodes: copies.filter(({ ids }) => ids.includes(snapshot.id)).map(({ node }) => nameOf(parts, node)),
+      changedBytes: setAside.find((each) => each.snapshot === snapshot.id)?.bytes ?? undefined,
       isAbandoned: isAbandoned(snapshot, record.forks),
       updates: (record.marks ?? [])
         .filter((mark) => mark.snapshot === snapshot.id)

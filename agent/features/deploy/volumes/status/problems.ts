@@ -5,9 +5,7 @@ import { fact, met, type Obligation, pending } from '#agent/platform/health/obli
 import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import {
   beforeRepair,
-  dismissal,
   move,
-  oldCopy,
   preparation,
   rescue,
   show,
@@ -18,7 +16,8 @@ import type { Problem, Spare } from '#agent/platform/health/health.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
-import { describeDamage, describeLoss, lossesOf } from '../model/describe.ts';
+import { describeDamage } from '../model/describe.ts';
+import { lossProblems, unreplicatedOn } from './losses.ts';
 import { canMove } from '../holder/holder.ts';
 import { acceptsLoss } from '../lease/completeness.ts';
 import { NO_COMPLETE_STANDBY } from '../model/describe-wait.ts';
@@ -27,7 +26,7 @@ import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LocalVolumes } from '../node/local-volumes.ts';
 import { substituteOf } from '../sets/node-set-holders.ts';
 import { canReplicate, isDiskHung, isOnline, memberOf, nameOf, type Parts } from '../sets/parts.ts';
-import { isEmpty, type LostWrites, type VolumeSet } from '../public/records.ts';
+import { isEmpty, type VolumeSet } from '../public/records.ts';
 import { whyPinned } from '../sets/views.ts';
 import { isBoundToDevices } from '../lease/device-lease.ts';
 import { usableCopies } from '../sets/placement.ts';
@@ -37,11 +36,6 @@ import { lowSpace } from '../space/space-problems.ts';
 import { isNodeSet, serviceOfSet } from '../public/node-sets.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { mayBeAway } from '#agent/platform/peers/absence.ts';
-
-interface ServiceLoss {
-  readonly service: string;
-  readonly loss: LostWrites;
-}
 
 /** The free space below which the pool counts as full, because btrfs refuses writes before its free space is zero. */
 const FULL_BYTES = 8 * 1_024 * 1_024;
@@ -131,16 +125,9 @@ export class Problems {
   list(): readonly Problem[] {
     // The nodes at the main site report the problems of the whole mesh.
     const entries = isRemote(this.#parts.platform.members.self()) ? [] : this.#parts.sets.local.list('').entries;
-    // While it waits, the successor may still fetch the changes.
-    const losses = entries.flatMap(({ key: service, value }) =>
-      lossesOf(value)
-        .filter((loss) => value.waitMs === 0 || loss !== value.loss)
-        .map((loss) => ({ service, loss })),
-    );
-    const lostOn = (node: string): readonly ServiceLoss[] => losses.filter(({ loss }) => loss.node === node);
     const ofMesh = [
       ...entries.flatMap(({ key, value }) => [...this.#waiting(key, value), ...this.#unprotected(key, value)]),
-      ...losses.map(({ service, loss }) => this.#lost(service, loss, lostOn(loss.node))),
+      ...lossProblems(this.#parts, entries),
     ];
     return [
       ...ofMesh.map((each): Problem => ({ ...each, scope: 'mesh' })),
@@ -151,38 +138,6 @@ export class Problems {
       ...this.#lagging(),
       ...this.#disk(),
     ];
-  }
-
-  /** Returns the problem for one loss. All losses in `ofNode` share a summary line, and one command dismisses them. */
-  #lost(service: string, loss: LostWrites, ofNode: readonly ServiceLoss[]): Problem {
-    const parts = this.#parts;
-    const node = nameOf(parts, loss.node);
-    const byService = Map.groupBy(ofNode, (each) => each.service);
-    const totalsMs = [...byService.values()].map((own) => own.reduce((sum, each) => sum + each.loss.maxMs, 0));
-    const seconds = Math.ceil(Math.max(...totalsMs) / 1_000);
-    const dismiss = dismissal(parts, [...byService.keys()]);
-    const extent = ofNode.some((each) => each.loss.until === null) ? '' : `, up to ${String(seconds)} seconds of them`;
-    const snapshots = remedy('reads', `volume snapshots ${service}`, ['volumes.snapshots', { volume: service }]);
-    const forAll = byService.size > 1 ? advise` To do without those of every app, run ${dismiss}.` : '';
-    // A restore of that snapshot would set aside everything written since the failover.
-    const get = `robonet volume get ${service}/VOLUME PATH --snapshot ID`;
-    let advice = advise`${snapshots} lists them as unreplicated, unless they were lost with a disk. Copy the files that you miss from the newest with \`${get}\`, then run ${dismissal(parts, [service])}.${forAll}`;
-    if (memberOf(parts, loss.node) === undefined)
-      advice = advise`Check the latest data, then run ${dismiss}.${oldCopy(parts, service, node)}`;
-    else if (!isOnline(parts, loss.node))
-      advice = advise`If ${node} returns with the same system, it tells what was lost. To do without that, run ${dismiss}.`;
-    return {
-      code: 'VOLUME_CHANGES_LOST',
-      severity: loss.isAccepted === true ? 'warning' : 'critical',
-      // The subject includes the period, so that a period which a pinned holder reports later raises a new alert.
-      subject: [service, loss.since, loss.until].join(' ').trim(),
-      service,
-      text: `service ${service} failed over and ${describeLoss({ ...loss, node })}`,
-      summary: `failed over, and may lack the last changes made on ${node}${extent}`,
-      plain: { data: `The last changes made on ${node} may be lost${extent}.` },
-      dependsOn: [fact('online', loss.node), fact('disk', loss.node)],
-      ...advice,
-    };
   }
 
   /**
@@ -528,19 +483,6 @@ function lastStandbyCopy(parts: Parts, name: string, { holder, standbys }: Volum
 
 export function holdingsOn(parts: Parts, node: string): readonly Holding[] {
   return [...volumesOn(parts, node), ...unreplicatedOn(parts, node)];
-}
-
-/**
- * Returns the changes that a failover lost and that only this former holder still has. They count until the owner
- * dismisses the loss.
- */
-function unreplicatedOn(parts: Parts, node: string): readonly Holding[] {
-  return parts.sets.local.list('').entries.flatMap(({ key: name, value }): Holding[] => {
-    if (!lossesOf(value).some((loss) => loss.node === node)) return [];
-    const text = `any unreplicated changes of ${name} from before its failover stay on ${nameOf(parts, node)}`;
-    const next = `Copy the files that you miss with \`robonet volume get\`, then run \`robonet volume dismiss ${name}\`.`;
-    return [{ kind: 'snapshot', name, text, blocks: false, folder: name, next }];
-  });
 }
 
 /**

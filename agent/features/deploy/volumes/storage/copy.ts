@@ -258,6 +258,11 @@ export class Copy {
     return this.#disk.difference(this.#path, first, second);
   }
 
+  /** Returns the bytes that the snapshot `id` has and the snapshot `earlier` lacks. */
+  changesSince(earlier: string, id: string): Promise<number> {
+    return this.#disk.difference(this.#path, id, earlier);
+  }
+
   async drop(ids: readonly string[]): Promise<void> {
     const paths = ids.map((id) => `snapshots/${id}`);
     if (ids.length > 0) await this.#change(this.#disk.drop(this.#path, paths));

@@ -1,6 +1,8 @@
 /** An app's data, and the versions and snapshots that it can return to. */
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { restoreVolumes } from '#agent/features/deploy/volumes/public/data-changes.ts';
+import { removeVolumes } from '#agent/features/deploy/volumes/public/space-changes.ts';
+import { formatBytes } from '#core/terminal/size.ts';
 import type { HistoryEntry, ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { SnapshotView } from '#agent/features/deploy/volumes/public/schemas.ts';
 import { stepSentences } from '#agent/features/cluster/changes/public/wording.ts';
@@ -115,12 +117,16 @@ export async function snapshotsTable({ api }: PanelRequest, { name: app, spec }:
   const lists = await Array.fromAsync(new Set(volumes.map(({ service }) => service)), async (name) =>
     (await api.call('volumes.snapshots', { volume: name })).map((snapshot) => ({ name, ...snapshot })),
   );
-  const snapshots = lists.length > 1 ? lists.flat().sort((a, b) => a.at - b.at) : lists.flat();
+  const byTime = lists.length > 1 ? lists.flat().sort((a, b) => a.at - b.at) : lists.flat();
+  // Changes that were set aside come first in the table, because they wait for the owner.
+  const snapshots = byTime.toSorted((a, b) => Number(a.label === 'unreplicated') - Number(b.label === 'unreplicated'));
   const rows = snapshots.toReversed().map(({ name, ...snapshot }): Row => {
     const input = { volume: name, snapshot: snapshot.id };
     const restore = changeAction(api, restoreVolumes, input, { label: 'Restore', warnings: hostPathWarnings(spec) });
     const occasion = name === app ? occasionOf(snapshot) : `${occasionOf(snapshot) ?? ''} on ${snapshot.nodes.join()}`;
-    return { cells: [{ value: snapshot.at, unit: 'date' }, occasion], actions: [restore] };
+    const look = { label: 'Delete', danger: true };
+    const removal = snapshot.label === 'unreplicated' ? [changeAction(api, removeVolumes, input, look)] : [];
+    return { cells: [{ value: snapshot.at, unit: 'date' }, occasion], actions: [restore, ...removal] };
   });
   return {
     kind: 'table',
@@ -132,7 +138,8 @@ export async function snapshotsTable({ api }: PanelRequest, { name: app, spec }:
   };
 }
 
-function occasionOf({ label, updates = [] }: SnapshotView): string | null {
+function occasionOf({ label, updates = [], changedBytes }: SnapshotView): string | null {
+  if (changedBytes !== undefined) return `${formatBytes(changedBytes)} of changes that a failover lost`;
   if (updates.length > 0) return 'before an update';
   return label && { undo: 'before a restore', unreplicated: 'changes that a failover lost' }[label];
 }

@@ -13,6 +13,7 @@ import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from '../format/backup-folder.ts';
 import { type Entry, snapshotOf, totalBytes } from '../model/generations.ts';
+import { isSetAsideName } from '../model/set-aside.ts';
 import { chooseGeneration, type Chosen } from '../format/choose-generation.ts';
 import { LOCAL, referenceOf, volumesOfMesh } from '../run/volume-backup.ts';
 import type { RestoreStep } from '#agent/platform/contract/backup.ts';
@@ -289,7 +290,10 @@ export class VolumeRestore {
     this.#isPartial = generation.isPartial === true;
     this.#time = generation.time ?? undefined;
     this.#reader = new VolumeReader(this.#folder, generation.number);
-    this.#archives = Map.groupBy(generation.entries, ({ name }) => name);
+    this.#archives = Map.groupBy(
+      generation.entries.filter(({ name }) => !isSetAsideName(name)),
+      ({ name }) => name,
+    );
   }
 
   #archiveOf(volume: string): readonly Entry[] {

@@ -13,6 +13,7 @@ import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { ChunkSeries, type SeriesOptions, type SeriesResult } from '../format/chunk-series.ts';
 import type { BackupFolder } from '../format/backup-folder.ts';
 import type { Failure } from '../model/schemas.ts';
+import { isSetAsideName, setAsideFolderOf } from '../model/set-aside.ts';
 import { diskFault } from '../target/disk.ts';
 import { isTargetFault } from '../storage/errors.ts';
 import { type Entry, totalBytes } from '../model/generations.ts';
@@ -63,6 +64,18 @@ function adviceForUncopied(service: string, isOrphaned: boolean, isInBackup: boo
   return `\`robonet status\` shows whether another node has a copy. ${restore}To do without that data, run ${removal}.`;
 }
 
+/**
+ * Whether the owner has deleted the unreplicated changes of this entry, or their volumes. A restored mesh merely lacks
+ * them, so the backup has the only copy.
+ */
+function isGivenUp(name: string, inventory: MeshVolumes, allowsShrink: boolean): boolean {
+  const { setAside = [], removedSnapshots = [], removed } = inventory;
+  const isEntryOf = (kept: { service: string; snapshot: string }): boolean => name.startsWith(setAsideFolderOf(kept));
+  if (setAside.some(isEntryOf)) return false;
+  const [, service] = name.split('/');
+  return allowsShrink || removedSnapshots.some(isEntryOf) || removed.some((volume) => volume.service === service);
+}
+
 export class VolumeBackup {
   readonly #client: AgentClient;
   readonly #context: WorkContext;
@@ -80,7 +93,8 @@ export class VolumeBackup {
   /** Copies all volumes as a new generation. Undefined if neither the mesh nor the backup has a volume. */
   async run(options: SeriesOptions): Promise<VolumeResult | undefined> {
     const folder = this.#folder;
-    const { volumes, removed } = await volumesOfMesh(this.#client, this.#context);
+    const inventory = await volumesOfMesh(this.#client, this.#context);
+    const { volumes, removed } = inventory;
     if (volumes.length === 0 && (await folder.numbers()).length === 0) return undefined;
     const series = await ChunkSeries.open(this.#client, this.#context, folder, options);
     this.#series = series;
@@ -124,7 +138,23 @@ export class VolumeBackup {
         });
       }
     }
-    for (const name of earlier.keys()) {
+    const missed = [...offline, ...failed.map(({ name }) => name)];
+    for (const kept of inventory.setAside?.filter(({ service }) => !missed.includes(service)) ?? [])
+      try {
+        for (const [name, entries] of await this.#copySetAside(kept, series)) next.set(name, entries);
+      } catch (cause) {
+        this.#context.signal.throwIfAborted();
+        if (isTargetFault(cause)) throw cause;
+        const { service, snapshot } = kept;
+        failed.push({
+          name: setAsideFolderOf(kept),
+          cause: `the unreplicated changes of ${service} in ${snapshot} could not be copied: ${messageOf(cause)}`,
+          next: `Check \`robonet volume snapshots ${service}\`. If no node has them any more, run \`robonet volume remove ${service} --snapshot ${snapshot}\`.`,
+        });
+      }
+    for (const name of earlier.keys().filter(isSetAsideName))
+      if (isGivenUp(name, inventory, options.allowsShrink)) next.delete(name);
+    for (const name of earlier.keys().filter((each) => !isSetAsideName(each))) {
       if (volumes.some((volume) => referenceOf(volume) === name)) continue;
       if (options.allowsShrink || removed.some((volume) => referenceOf(volume) === name)) next.delete(name);
       else {
@@ -147,7 +177,7 @@ export class VolumeBackup {
       ...result,
       entries,
       imported,
-      names: [...next.keys()],
+      names: [...next.keys()].filter((name) => !isSetAsideName(name)),
       bytes: totalBytes(entries),
       failed,
       inconsistent,
@@ -212,6 +242,22 @@ export class VolumeBackup {
     }
     for (const { name } of local) await copy(name);
     return { archives, isConsistent: before === undefined || before === (await this.#fingerprint(service)) };
+  }
+
+  /** Copies the volumes of a snapshot with unreplicated changes, each with the exclusions of its volume. */
+  async #copySetAside(kept: NonNullable<MeshVolumes['setAside']>[number], series: ChunkSeries): Promise<Map<string, Entry[]>> {
+    const { service, snapshot } = kept;
+    const folder = setAsideFolderOf(kept);
+    const excludes = this.#excludes.flatMap((path) =>
+      path.startsWith(`${service}/`) ? folder + path.slice(service.length + 1) : [],
+    );
+    const archives = new Map<string, Entry[]>();
+    for (const volume of kept.volumes) {
+      const name = folder + volume;
+      const files = { name, path: name, etag: snapshot, source: { service, volume, snapshot }, excludes };
+      archives.set(name, await series.copyFiles(files, () => this.#export(`${service}/${volume}`, snapshot)));
+    }
+    return archives;
   }
 
   /** Returns a value that changes when the service's local volumes change. */

@@ -1,0 +1,98 @@
+/** The problems of changes that a failover has lost: one for each loss, with its date and its snapshot. */
+import type { Problem } from '#agent/platform/health/health.ts';
+import { fact } from '#agent/platform/health/obligation.ts';
+import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
+import type { Holding } from '#agent/platform/workloads/workloads.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import { describeLoss, lossesOf } from '../model/describe.ts';
+import { describeSetAside, setAsideOf } from '../model/set-aside.ts';
+import type { LostWrites, SetAside, VolumeSet } from '../public/records.ts';
+import { isOnline, memberOf, nameOf, type Parts } from '../sets/parts.ts';
+import { dismissal, oldCopy } from './advice.ts';
+
+interface ServiceLoss {
+  readonly service: string;
+  readonly loss: LostWrites;
+  readonly kept: SetAside | undefined;
+  /** True if the service has other undismissed losses too. */
+  readonly hasOthers: boolean;
+}
+
+export function lossProblems(parts: Parts, entries: readonly { key: string; value: VolumeSet }[]): readonly Problem[] {
+  const losses = entries.flatMap(({ key: service, value: record }) =>
+    lossesOf(record)
+      // While it waits, the successor may still fetch the changes.
+      .filter((loss) => record.waitMs === 0 || loss !== record.loss)
+      .map((loss, _, all): ServiceLoss => ({ service, loss, kept: setAsideOf(record, loss), hasOthers: all.length > 1 })),
+  );
+  return losses.map((each) => {
+    const alike = losses.filter((other) => other.loss.node === each.loss.node && sharesLine(other));
+    return problemOf(parts, each, sharesLine(each) ? alike : [each]);
+  });
+}
+
+/** Whether a loss shares one line with those of the other apps that its node ran. Such a line names no snapshot. */
+const sharesLine = ({ kept, hasOthers }: ServiceLoss): boolean => kept === undefined && !hasOthers;
+
+function problemOf(parts: Parts, lost: ServiceLoss, alike: readonly ServiceLoss[]): Problem {
+  const { service, loss, kept } = lost;
+  const node = nameOf(parts, loss.node);
+  const since = formatTimestamp(Math.min(...alike.map((each) => each.loss.since)));
+  const seconds = Math.ceil(Math.max(...alike.map((each) => each.loss.maxMs)) / 1_000);
+  const extent = alike.some((each) => each.loss.until === null) ? '' : `, up to ${String(seconds)} seconds of them`;
+  const place = kept === undefined ? '' : `. They are in ${describeSetAside(kept)}`;
+  const data =
+    kept === undefined
+      ? `The last changes made on ${node} may be lost${extent}.`
+      : `The changes made on ${node} after ${since} were set aside, and are kept as a snapshot.`;
+  return {
+    code: 'VOLUME_CHANGES_LOST',
+    severity: loss.isAccepted === true ? 'warning' : 'critical',
+    // The subject includes the period, so that a period which a pinned holder reports later raises a new alert.
+    subject: [service, loss.since, loss.until].join(' ').trim(),
+    service,
+    text: `service ${service} failed over and ${describeLoss({ ...loss, node })}${place}`,
+    ...(sharesLine(lost) && { summary: `failed over, and may lack the changes made on ${node} after ${since}${extent}` }),
+    plain: { data },
+    dependsOn: [fact('online', loss.node), fact('disk', loss.node)],
+    ...adviceFor(parts, lost, alike),
+  };
+}
+
+function adviceFor(parts: Parts, { service, loss, kept, hasOthers }: ServiceLoss, alike: readonly ServiceLoss[]): Advice {
+  const node = nameOf(parts, loss.node);
+  const dismissOwn = dismissal(parts, [service]);
+  const dismissAll = dismissal(
+    parts,
+    alike.map((each) => each.service),
+  );
+  if (kept !== undefined) {
+    // A restore of that snapshot would set aside everything written since the failover.
+    const volume = kept.volumes.length === 1 ? kept.volumes.join() : 'VOLUME';
+    const get = `robonet volume get ${service}/${volume} PATH --snapshot ${kept.snapshot}`;
+    const when = hasOthers ? `When you have done that for each loss of ${service}, run` : 'Then run';
+    return advise`Copy the files that you miss with \`${get}\`. ${when} ${dismissOwn}. The snapshot stays until you delete it.`;
+  }
+  if (memberOf(parts, loss.node) === undefined)
+    return advise`Check the latest data, then run ${dismissAll}.${oldCopy(parts, service, node)}`;
+  if (!isOnline(parts, loss.node))
+    return advise`If ${node} returns with the same system, it tells what was lost. To do without that, run ${dismissAll}.`;
+  const snapshots = remedy('reads', `volume snapshots ${service}`, ['volumes.snapshots', { volume: service }]);
+  const get = `robonet volume get ${service}/VOLUME PATH --snapshot ID`;
+  const forAll = alike.length > 1 ? advise` To do without those of every app, run ${dismissAll}.` : '';
+  return advise`${snapshots} lists them as unreplicated, unless they were lost with a disk. Copy the files that you miss from each such snapshot with \`${get}\`, then run ${dismissOwn}.${forAll}`;
+}
+
+/**
+ * Returns the changes that a failover lost and that only this former holder may still have. They count until another
+ * node has a copy, or the owner dismisses the loss.
+ */
+export function unreplicatedOn(parts: Parts, node: string): readonly Holding[] {
+  return parts.sets.local.list('').entries.flatMap(({ key: name, value: record }): Holding[] => {
+    const isOnlyHere = (loss: LostWrites): boolean => loss.node === node && setAsideOf(record, loss) === undefined;
+    if (!lossesOf(record).some(isOnlyHere)) return [];
+    const text = `any unreplicated changes of ${name} from before its failover stay on ${nameOf(parts, node)}`;
+    const next = `Leave the node on until they have been copied, or do without them with \`robonet volume dismiss ${name}\`.`;
+    return [{ kind: 'snapshot', name, text, blocks: false, folder: name, next }];
+  });
+}
