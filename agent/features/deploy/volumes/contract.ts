@@ -563,6 +563,8 @@ export const contract = {
   events: {
     VOLUME_MOVED: "a service's volumes have a new holder, or were restored, imported or removed",
     VOLUME_CHANGES_LOST: 'a standby took over, and lacks the last changes of the former holder',
+    VOLUME_DEVICE_APPEARED:
+      "another node has a device with the name of a service's, while the service's node cannot be reached",
     VOLUME_CHANGES_KEPT: 'a former holder has kept its unreplicated changes as a snapshot',
     VOLUME_LEASE_ENDED:
       'a service was paused, because its node was cut off or too slow to renew the lease of its volumes',

@@ -116,8 +116,8 @@ test('a takeover keeps the losses that were not dismissed', () => {
     'takeover',
     undefined,
   ]);
-  const many = Array.from({ length: 30 }, (_, since) => ({ ...first, since }));
-  expect(lossesOf(many.reduce(withLoss, set))).toEqual(many.slice(-10));
+  const many = Array.from({ length: 70 }, (_, since) => ({ ...first, since }));
+  expect(lossesOf(many.reduce(withLoss, set))).toEqual(many.slice(-50));
 });
 
 test('a restore chooses the nearest snapshot of any node', () => {

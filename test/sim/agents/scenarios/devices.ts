@@ -6,6 +6,7 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { plugStick, stickPath } from '#test/kit/usb-stick.ts';
 import { IMAGE } from '../app.ts';
 import type { SimMachine } from '../machine.ts';
+import { confirmMovedDevice } from '../moved-device.ts';
 import { inject } from '../faults.ts';
 import { FACTS_FOLDER } from '../os/facts.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
@@ -275,6 +276,7 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(await status(world), /app1 is out of reach/);
     unplug();
     unplug = plug(b, 'mine');
+    assert(await confirmMovedDevice(world));
     await runsOn(b, 25_000);
     await outage;
     await sleep(20_000);
@@ -282,6 +284,7 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(10_000);
     unplug();
     plug(a, 'mine');
+    assert(await confirmMovedDevice(world));
     await runsOn(a, 25_000);
   },
 

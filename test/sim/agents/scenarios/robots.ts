@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { plugStick, stickPath } from '#test/kit/usb-stick.ts';
 import { type App, writesMissingFrom } from '../app.ts';
 import type { SimMachine } from '../machine.ts';
+import { confirmMovedDevice } from '../moved-device.ts';
 import { inject } from '../faults.ts';
 import { FACTS_FOLDER } from '../os/facts.ts';
 import { now, sleep } from '../os/time.ts';
@@ -32,11 +33,10 @@ class Stick {
 }
 
 /** The container `web` gets the first device, and `db` a second one. */
-async function deploy(world: World, owner: Owner, first: string, second?: string, isManual = false): Promise<App> {
+async function deploy(world: World, owner: Owner, first: string, second?: string): Promise<App> {
   const app = world.addApp();
   let compose = app.nextCompose('good').replace('    depends_on', `    devices: ['${first}:/dev/motors']\n$&`);
   if (second !== undefined) compose = compose.replace('  db:\n', `$&    devices: ['${second}:/dev/lidar']\n`);
-  if (isManual) compose += 'x-robonet: {failover: manual}\n';
   app.nextCompose = () => compose;
   await sleep(4_000);
   assert(await owner.deploy(app));
@@ -102,6 +102,27 @@ async function keepsItsApp(world: World, nodes: number, device: string, isEdge =
   assert.match(out, /app1 is out of reach/);
 }
 
+async function keepsFromTwin(world: World, serial: string, isKnown = false): Promise<void> {
+  const owner = await Owner.setUp(world, 3, 0);
+  const [a, b, c] = world.machines;
+  new Stick(serial, b);
+  const app = await deploy(world, owner, stickPath(serial));
+  if (isKnown) new Stick(serial, c);
+  await sleep(40_000);
+  const reconnect = cutOff(world, b);
+  await neverPauses(app, sleep(30_000));
+  if (!isKnown) new Stick(serial, c);
+  await neverPauses(app, sleep(60_000));
+  const { out } = await world.robonet('status', a);
+  assert.match(out, /c now has .* may be a second device[^]*Only if you have moved the device/);
+  assert.doesNotMatch(out, /app1 is down/);
+  assert.equal(await holderOf(a), 'b');
+  reconnect();
+  await neverPauses(app, sleep(30_000));
+  assert.deepEqual(app.lost, []);
+  assert.doesNotMatch((await world.robonet('status', a)).out, /second device/);
+}
+
 async function movesInAnyOrder(world: World, device: string, steps: number): Promise<void> {
   const owner = await Owner.setUp(world, 3, 0);
   const { machines } = world;
@@ -126,6 +147,7 @@ async function movesInAnyOrder(world: World, device: string, steps: number): Pro
       );
     }
     await sleep(pick([500, 4_000, 15_000, 35_000]));
+    await confirmMovedDevice(world, 0);
   }
   await Promise.all(faults.values());
   end();
@@ -151,6 +173,7 @@ export const scenarios: Record<string, Scenario> = {
     b.killAgent();
     await sleep(15_000);
     stick.moveTo(c);
+    assert(await confirmMovedDevice(world));
     await runsOn(world, app, c);
     b.powerCut();
     stick.moveTo(b);
@@ -173,6 +196,7 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(80_000);
     assert.equal(await holderOf(a), 'b');
     stick.moveTo(c);
+    assert(await confirmMovedDevice(world));
     await runsOn(world, app, c);
     assert.deepEqual(app.lost, []);
     await reboot;
@@ -197,28 +221,9 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(await holderOf(a), 'b');
   },
 
-  async 'a second stick with the same serial number brings the ordinary lease back (long)'(world) {
-    const owner = await Owner.setUp(world, 3, 0);
-    const [, b, c] = world.machines;
-    new Stick('mine', b);
-    const app = await deploy(world, owner, stickPath('mine'));
-    new Stick('mine', c);
-    await sleep(40_000);
-    void inject(world, 'unplug', b, 90_000);
-    await runsOn(world, app, c);
-    await sleep(20_000);
-  },
-
-  async 'a manual failover keeps the app from a twin that appears while its node is cut off'(world) {
-    const owner = await Owner.setUp(world, 3, 0);
-    const [a, b, c] = world.machines;
-    new Stick('mine', b);
-    const app = await deploy(world, owner, stickPath('mine'), undefined, true);
-    cutOff(world, b);
-    new Stick('mine', c);
-    await neverPauses(app, sleep(60_000));
-    assert.equal(await holderOf(a), 'b');
-  },
+  'a twin that appears while the node is cut off makes no second writer': (world) => keepsFromTwin(world, 'mine'),
+  'nor does one with a serial number that many sticks have': (world) => keepsFromTwin(world, '0001'),
+  'nor does one that was seen before (long)': (world) => keepsFromTwin(world, 'mine', true),
 
   'links are cut and a stick moves in random order': (world) => movesInAnyOrder(world, stickPath('mine'), 12),
   'the same with many steps (long)': (world) => movesInAnyOrder(world, stickPath('mine'), 40),

@@ -1,6 +1,7 @@
 /** Changes that a failover has set aside are copied, backed up and named, and stay until the owner deletes them. */
 import assert from 'node:assert/strict';
 import { type App, HEAD_FILE, writesMissingFrom } from '../app.ts';
+import { largeFile } from '../fakes/file-sizes.ts';
 import { inject } from '../faults.ts';
 import type { SimMachine } from '../machine.ts';
 import { sleep } from '../os/time.ts';
@@ -23,7 +24,13 @@ async function loseWrites(world: World, times: number): Promise<{ owner: Owner; 
   for (let time = 0; time < times; time += 1) {
     await world.must(`volume move ${app.name} --to ${former.name}`);
     await sleep(15_000);
-    await inject(world, 'unplug', former, 40_000);
+    const outage = inject(world, 'unplug', former, 40_000);
+    await sleep(1_000);
+    former
+      .programs(app.name)[0]
+      .context.volumes.get('/data')
+      .write(`upload-${time}`, largeFile(3 * 1_024 ** 2));
+    await outage;
     await sleep(40_000);
   }
   return { owner, app, former };
@@ -35,8 +42,8 @@ export const scenarios: Record<string, Scenario> = {
     const { out } = await world.robonet('status');
     const lines = out.split('\n').filter((line) => line.includes('failed over'));
     assert.equal(lines.length, 2, out);
-    for (const line of lines) assert.match(line, /after \d{4}-.* snapshot \S+-unreplicated \([1-9].* of changes\)/);
-    assert.match(await world.must('volume snapshots app1'), /-unreplicated .* [1-9][\d.]* \w?B +a, b, c +unrepl/);
+    for (const line of lines) assert.match(line, /after \d{4}-.* snapshot \S+-unreplicated \(3(\.0)? MiB of changes\)/);
+    assert.match(await world.must('volume snapshots app1'), /-unreplicated .* 3(\.0)? MiB +a, b, c +unrepl/);
 
     assert(await owner.retire(former));
     const named = new Set(out.match(SET_ASIDE));

@@ -1,8 +1,11 @@
 /** An undo never takes back real work by itself. The check `undo-keeps-work` runs throughout. */
 import assert from 'node:assert/strict';
+import { endUpdateAction } from '#agent/features/interfaces/ui/apps/changes.ts';
+import { noticeOf } from '#agent/features/interfaces/ui/panels/problems.ts';
 import { inject } from '../faults.ts';
 import { Inbox } from '../inbox.ts';
 import { sleep } from '../os/time.ts';
+import { press } from '../page.ts';
 import { Owner } from '../owner.ts';
 import type { Scenario, World } from '../world.ts';
 
@@ -66,6 +69,27 @@ export const scenarios: Record<string, Scenario> = {
     inbox.mayRewind = true;
     await world.must('app rollback inbox --with-data --yes');
     assert.equal(inbox.state, '1');
+  },
+
+  async 'the page ends a trial, and offers both choices'(world) {
+    const inbox = await deployed(world, 1);
+    const slow = inbox.deploy('hangs', { healthcheck: { test: 'true', start_period: '1h' } });
+    await sleep(20_000);
+    await press(world, (api) => endUpdateAction(api, { name: 'inbox' }), {});
+    await slow;
+    assert.equal(inbox.state, '1 spoilt');
+    for (const [index, label] of ['Go back with the present data', 'Go back with the earlier data'].entries()) {
+      await inbox.deploy('hangs');
+      await sleep(5_000);
+      const { problems } = await world.machines[0].api('status.checked');
+      const problem = problems.find(({ code }) => code === 'SERVICE_UPDATE_FAILED');
+      const { confirmed } = inbox;
+      inbox.isFetching = index === 0;
+      inbox.mayRewind = index === 1;
+      await press(world, (api) => noticeOf(api, problem).actions.find((action) => action.label === label), {});
+      const stored = Number(inbox.program.context.volumes.get('/data').read('messages'));
+      assert.equal(stored < confirmed, index === 1);
+    }
   },
 
   async 'a corrected version starts on the data of the failed one'(world) {

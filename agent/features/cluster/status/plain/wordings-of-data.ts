@@ -31,6 +31,7 @@ export const DATA_WORDINGS: Wordings = {
   DATA_DISK_LOSS: ['{text}', 'What could not be read is missing on the new disk.'],
 
   VOLUME_WAITING: ['{apps} cannot get at {its|their} data', UNKNOWN],
+  VOLUME_DEVICE_APPEARED: ['{text}', UNKNOWN],
   VOLUME_UNAVAILABLE: [
     'The data disk of {nodes} is full or not working',
     CANNOT_SAVE,

@@ -239,7 +239,7 @@ export class Problems {
       const absentDevice = followedDevicesOf(spec).find(isAbsent);
       // A remote device, a node that may be away, and a node with the app's device run the app without their link.
       const runsAlone = (node: string): boolean =>
-        isRemote(nodes.find(node)) || mayBeAway(platform, node) || absentDevice !== undefined;
+        isRemote(nodes.find(node)) || mayBeAway(platform, node) || followedDevicesOf(spec).length > 0;
       const mayStillRun = placed.length === 0 && replicas.some(({ node }) => runsAlone(node));
       const links = {
         ...(mayStillRun && { isUnreachable: true, plain: { headline: `${name} is out of reach` } }),

@@ -401,9 +401,7 @@ export class Holder {
    * no standby takes over by itself, so its syncs need not wait for the next agent.
    */
   async pause(): Promise<void> {
-    // The longer lease would only delay the takeover after a shutdown, when the owner moves the devices.
-    const awaitsDevices = this.#followsDevices() && !this.#mayHaveFence;
-    if (needsNoLease(this.#set.record) || awaitsDevices) return;
+    if (needsNoLease(this.#set.record) || !this.#mayPause) return;
     await this.#set.write((record) => ({ ...withCompleteStandbys(record, []), isPaused: true }));
     this.syncs.applyGate();
   }
@@ -430,6 +428,11 @@ export class Holder {
     return isBoundToDevices(record) && !lease.lacksDevices
       ? new Wait('lease', 'waiting until no other node can still be running it with its devices')
       : new Wait('quorum', 'waiting for a quorum to confirm that this node holds its volumes');
+  }
+
+  /** Devices renew the lease without the agent. A longer lease would only delay their move after a shutdown. */
+  get #mayPause(): boolean {
+    return !this.#followsDevices();
   }
 
   #followsDevices(): boolean {
@@ -518,14 +521,15 @@ export class Holder {
     const staysHere = isManual || standbys.length === 0 || !canMove(record);
     const devices = staysHere && terms.unawareHolders.length === 0 ? [] : terms.devices;
     const failover = { ...(isManual && { isManual }), ...(plan?.acceptsLoss === true && { acceptsLoss: true }) };
-    const isPinned = staysHere || devices.length > 0 || !mayFailOver;
+    // A device on another node may be a twin, so only the owner has a standby take over.
+    const isPinned = staysHere || this.#followsDevices() || devices.length > 0 || !mayFailOver;
     return {
       ...withTerms(record, { ...terms, devices }),
       ...(plan !== undefined && copies > 1 && { policy: { on: plan.on, copies, ...failover } }),
       standbys,
       waitMs: 0,
       isPinned,
-      isPaused: parts.platform.signal.aborted,
+      isPaused: parts.platform.signal.aborted && this.#mayPause,
     };
   }
 

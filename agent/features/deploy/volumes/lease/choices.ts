@@ -17,11 +17,6 @@ export function isRecent({ ageMs, windowMs = LIMITS.roundMs }: Pick<StandbyCopy,
   return ageMs !== null && ageMs <= LIMITS.takeoverAgeMsMax + windowMs - LIMITS.roundMs;
 }
 
-/** Whether the copy was recent enough for an automatic takeover `agoMs` ago. */
-export function wasRecent({ ageMs, windowMs }: Pick<StandbyCopy, 'ageMs' | 'windowMs'>, agoMs: number): boolean {
-  return isRecent({ ageMs: ageMs === null ? null : ageMs - agoMs, windowMs });
-}
-
 /**
  * Whether the reachable voters keep a quorum without any one of the nodes that have the volumes. If not, a lease gains
  * nothing when the holder fails, or stops the service when a standby does.

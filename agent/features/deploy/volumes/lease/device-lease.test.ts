@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { identifiesOneDevice } from '../holder/device-terms.ts';
 import { Lease } from './lease.ts';
-import { haveDevicesMoved } from '../sets/placement.ts';
+import { canFollowDevices } from '../sets/placement.ts';
 
 const record = { holder: 'a', epoch: 1, waitMs: 0, standbys: ['b'], isPinned: true, devices: ['motors'] };
 
@@ -53,8 +53,8 @@ test('the device renews nothing once a write without it may have taken effect', 
 
 test('a node with the device of a newer definition does not replace the holder of the old one', () => {
   const plans = (devices) => new Map([['db', { candidates: ['b'], devices }]]);
-  expect(haveDevicesMoved({ plans: plans(['motors']) }, 'db', record)).toBe(true);
-  expect(haveDevicesMoved({ plans: plans(['other']) }, 'db', record)).toBe(false);
+  expect(canFollowDevices({ plans: plans(['motors']) }, 'db', record)).toBe(true);
+  expect(canFollowDevices({ plans: plans(['other']) }, 'db', record)).toBe(false);
 });
 
 test.each([

@@ -37,7 +37,7 @@ export function bindingDuringWrite(
   return devices.length === 0 ? undefined : { ...present, devices };
 }
 
-/** Adds to the record of an automatic takeover the holder that it replaces. */
+/** Adds the replaced holder to the record of a takeover that follows its devices. */
 export function withUnawareHolder(next: VolumeSet, before: VolumeSet): VolumeSet {
   return isBoundToDevices(before)
     ? { ...next, unawareHolders: [...(before.unawareHolders ?? []), before.holder] }

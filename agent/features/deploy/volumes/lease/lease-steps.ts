@@ -1,6 +1,5 @@
 /** The next step of a holder that keeps its lease, and of a standby that may take over. Pure. */
-import { type StandbyCopy, wasRecent } from './choices.ts';
-import { isBoundToDevices } from './device-lease.ts';
+import { isRecent, type StandbyCopy } from './choices.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { VolumeSet } from '../public/records.ts';
 import { newestOf } from '../model/snapshots.ts';
@@ -52,20 +51,10 @@ export interface Survey {
   readonly copies: readonly StandbyCopy[];
 }
 
-export interface DeviceFacts {
-  /** A reachable node other than the holder has all of the service's devices, and those of the record. */
-  readonly haveMoved: boolean;
-  /**
-   * How long the holder has sent no changes. The owner takes time to move a device, which does not count towards a
-   * copy's age.
-   */
-  readonly waitedMs: number;
-}
-
 export interface StandbyFacts {
   readonly self: string;
   readonly now: number;
-  readonly record: Pick<VolumeSet, 'devices' | 'isDegraded' | 'isPaused' | 'isPinned' | 'standbys'>;
+  readonly record: Pick<VolumeSet, 'isDegraded' | 'isPaused' | 'isPinned' | 'standbys'>;
   readonly revision: number;
   /** This agent has read the record with a quorum, so it can promise. */
   readonly isCurrent: boolean;
@@ -73,8 +62,6 @@ export interface StandbyFacts {
   readonly isWanted: boolean;
   /** The standbys whose takeover would lose no more than the service allows. */
   readonly eligible: readonly string[];
-  /** The facts about the service's hardware devices. Undefined for a service that follows no device. */
-  readonly devices?: DeviceFacts | undefined;
   /**
    * The holder's state. `failed`: it has left the mesh, or reports that its disk has failed. Otherwise the failure
    * detector's verdict.
@@ -96,23 +83,18 @@ export function decideStandby(facts: StandbyFacts): StandbyStep {
   const { self, record, revision, survey } = facts;
   if (!record.standbys.includes(self)) return { kind: 'none' };
   if (!facts.isCurrent) return { kind: 'read' };
-  if (!facts.isWanted || !facts.eligible.includes(self) || !mayReplaceHolder(facts)) return { kind: 'none' };
+  if (!facts.isWanted || !facts.eligible.includes(self) || record.isPinned || record.isPaused) return { kind: 'none' };
   // The fence of a holder whose agent waits for its disk still renews the lease, whatever the failure detector says.
   const isSilent = facts.silenceMs >= LIMITS.silenceMsMin && !facts.isReconnecting;
   if (facts.holder !== 'failed' && !isSilent) return { kind: 'none' };
   if (survey?.revision !== revision) return { kind: 'survey' };
   const copies = survey.copies.filter(({ node }) => facts.eligible.includes(node));
-  const rank = successorsAmong(copies, facts.devices?.waitedMs).indexOf(self);
+  const rank = successorsAmong(copies).indexOf(self);
   const dueAt = lostAt(facts, survey);
   if (rank < 0 || dueAt === undefined) return { kind: 'none' };
   // Standbys can disagree about the order, so the others follow the preferred one after a while.
   const ms = dueAt + rank * LIMITS.successorStepMs - facts.now;
   return ms > 0 ? { kind: 'prepare', ms } : { kind: 'take-over', ifRevision: revision };
-}
-
-function mayReplaceHolder({ record, devices }: StandbyFacts): boolean {
-  if (devices === undefined) return !record.isPinned && !record.isPaused;
-  return devices.haveMoved && (!record.isPinned || isBoundToDevices(record));
 }
 
 /** Returns the time at which the holder counts as lost unless it renews its lease. Undefined if it may be working. */
@@ -128,8 +110,8 @@ function lostAt({ record, holder, silenceMs, now }: StandbyFacts, survey: Survey
 }
 
 /** The nodes that have the newest of the recent copies, in the given order. */
-function successorsAmong(copies: readonly StandbyCopy[], waitedMs = 0): readonly string[] {
-  const recent = copies.filter((copy) => wasRecent(copy, waitedMs));
+function successorsAmong(copies: readonly StandbyCopy[]): readonly string[] {
+  const recent = copies.filter(isRecent);
   const best = newestOf(recent.flatMap(({ newest }) => newest?.id ?? []));
   return recent.flatMap(({ node, newest }) => (newest !== undefined && newest.id === best?.id ? [node] : []));
 }

@@ -29,5 +29,7 @@ export function branchPointOf(snapshot: string, ids: readonly string[], { forks 
 }
 
 export function describeSetAside({ snapshot, bytes }: Pick<SetAside, 'bytes' | 'snapshot'>): string {
-  return `the snapshot ${snapshot}${bytes === null ? '' : ` (${formatBytes(bytes)} of changes)`}`;
+  if (bytes === null) return `the snapshot ${snapshot}`;
+  const size = bytes === 0 ? 'only changes to names, attributes or empty files' : `${formatBytes(bytes)} of changes`;
+  return `the snapshot ${snapshot} (${size})`;
 }

@@ -139,8 +139,8 @@ export const volumeSet = z.object({
    */
   isPinned: z.boolean(),
   /**
-   * The service's hardware devices that exist only once. If the record is pinned, they renew the holder's lease, and a
-   * standby may take over once another node has them.
+   * The service's hardware devices that exist only once. If the record is pinned, they renew the holder's lease, and the
+   * owner may have a standby take over once another node has them.
    */
   devices: z.array(z.string()).readonly().optional(),
   /** The service's device names that two nodes have had at the same time. */

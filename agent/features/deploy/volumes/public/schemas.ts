@@ -54,7 +54,10 @@ export const snapshotView = z.object({
   label: z.enum(['undo', 'unreplicated']).nullable(),
   nodes: z.array(z.string()),
   isAbandoned: z.boolean().optional().describe('the service went on without its changes'),
-  changedBytes: z.number().optional().describe('of unreplicated changes: the file data that the service went on without'),
+  changedBytes: z
+    .number()
+    .optional()
+    .describe('of unreplicated changes: the file data that the service went on without'),
   updates: z
     .array(mark.omit({ snapshot: true }))
     .optional()

@@ -118,10 +118,12 @@ export class Receiver {
   #isLeftOnDevice(): boolean {
     const { parts, record, copy, self } = this.#set;
     const { members } = parts.platform;
-    const isOnlyHere = (id: string): boolean => isSetAside(id) && !(record.setAside ?? []).some(({ snapshot }) => snapshot === id);
+    const isOnlyHere = (id: string): boolean =>
+      isSetAside(id) && !(record.setAside ?? []).some(({ snapshot }) => snapshot === id);
     const isNeeded =
       copy.snapshots.some(isOnlyHere) ||
-      [record.holder, ...record.standbys].includes(self) || lossesOf(record).some(({ node }) => node === self);
+      [record.holder, ...record.standbys].includes(self) ||
+      lossesOf(record).some(({ node }) => node === self);
     return isRemote(members.self()) && !isNeeded && members.get(record.holder)?.liveness === 'up';
   }
 

@@ -60,7 +60,8 @@ async function copySetAside(set: LocalSet): Promise<void> {
   if (lacking.length === 0) return;
   // A node that has the only copy may be offline.
   const available = (await snapshotsByNode(set.parts, set.service, record)).flatMap(({ ids }) => ids);
-  for (const { snapshot } of lacking) if (available.includes(snapshot)) await fetchSnapshot(set, snapshot, { sparesDisk: true });
+  for (const { snapshot } of lacking)
+    if (available.includes(snapshot)) await fetchSnapshot(set, snapshot, { sparesDisk: true });
 }
 
 /** Fetches a former holder's snapshot, and lists it in the record. Runs on the holder. */
@@ -73,7 +74,9 @@ export async function acceptSetAside(set: LocalSet, node: string, offered: Offer
   // A write would end the wait for the former holder's last changes.
   const isHolding = record.holder === self && record.waitMs === 0;
   if (!mayHaveHeld || !isPast || !hasRoom || !isHolding || isRemoved(set, snapshot))
-    throw refused(`${nameOf(parts, self)} does not take the snapshot ${snapshot} of ${service} from ${nameOf(parts, node)}`);
+    throw refused(
+      `${nameOf(parts, self)} does not take the snapshot ${snapshot} of ${service} from ${nameOf(parts, node)}`,
+    );
   await fetchSnapshot(set, snapshot, { sparesDisk: true });
   await set.write((now) => {
     const { setAside = [] } = now;
@@ -87,17 +90,20 @@ async function offer(set: LocalSet, snapshot: string): Promise<void> {
   const offered = await measure(set, snapshot);
   if (record.holder === self) return acceptSetAside(set, self, offered);
   const options = { signal: parts.platform.signal, timeoutMs: LIMITS.setAsideCopyMsMax };
-  await parts.platform.rpc.call(record.holder, 'volumes.set-aside', { service, ...offered }, options).catch((error: unknown) => {
-    // The snapshot stays here until the holder's agent has been updated.
-    if (!isUnsupportedByPeer(error)) throw error;
-  });
+  await parts.platform.rpc
+    .call(record.holder, 'volumes.set-aside', { service, ...offered }, options)
+    .catch((error: unknown) => {
+      // The snapshot stays here until the holder's agent has been updated.
+      if (!isUnsupportedByPeer(error)) throw error;
+    });
 }
 
 async function measure({ parts, copy, record }: LocalSet, snapshot: string): Promise<Offer> {
   const { disk } = parts.pool;
   const path = copy.snapshotPath(snapshot);
   const volumes: string[] = [];
-  for (const name of volumesOfKind(record, 'replicated')) if (await disk.hasVolume(join(path, name))) volumes.push(name);
+  for (const name of volumesOfKind(record, 'replicated'))
+    if (await disk.hasVolume(join(path, name))) volumes.push(name);
   const branchPoint = branchPointOf(snapshot, copy.snapshots, record);
   const bytes = await (branchPoint === undefined ? disk.size(path) : copy.changesSince(branchPoint, snapshot));
   return { snapshot, volumes, bytes };

@@ -2,6 +2,7 @@
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Instant } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { isBoundToDevices } from '../lease/device-lease.ts';
 import { canFailOver } from '../lease/choices.ts';
 import { canReplicate, isAbsent, nameOf, type Parts, reportOf } from './parts.ts';
 import type { VolumeSet } from '../public/records.ts';
@@ -22,12 +23,20 @@ export function hasVotersForFailover(
   );
 }
 
-/** Whether a reachable node other than the holder could run the service, and has the devices that the record names. */
-export function haveDevicesMoved(parts: Parts, service: string, record: VolumeSet): boolean {
+/** Returns a reachable node other than the holder that could run the service, and has devices with the names of its. */
+export function nodeWithDevices(parts: Parts, service: string, record: VolumeSet): string | undefined {
   const { candidates = [], awaitingDevice = [], devices = [] } = parts.plans.get(service) ?? {};
-  const isElsewhere = candidates.some((node) => node !== record.holder && !awaitingDevice.includes(node));
   // A definition that names another device is no evidence about the device that the holder has.
-  return isElsewhere && (record.devices ?? []).every((name) => devices.includes(name));
+  if (devices.length === 0 || record.devices?.some((name) => !devices.includes(name)) === true) return undefined;
+  return candidates.find((node) => node !== record.holder && !awaitingDevice.includes(node));
+}
+
+/**
+ * Whether a takeover is safe while the holder may be running, if the owner confirms that the devices were moved. The
+ * holder's lease has then ended with them.
+ */
+export function canFollowDevices(parts: Parts, service: string, record: VolumeSet): boolean {
+  return isBoundToDevices(record) && nodeWithDevices(parts, service, record) !== undefined;
 }
 
 export interface UsableCopy {
@@ -50,7 +59,8 @@ export async function usableCopies(parts: Parts, service: string, record: Volume
       ? []
       : [{ node, newest, ageMs, askedAt, windowMs }];
   };
-  const standbys = record.standbys.filter((node) => candidates.includes(node) && canReplicate(parts, node));
+  // Among equal copies, the order of the candidates puts a node with the service's devices first.
+  const standbys = candidates.filter((node) => record.standbys.includes(node) && canReplicate(parts, node));
   const copies = (await Promise.all(standbys.map(copyOn))).flat();
   return copies.sort((a, b) => compareSnapshots(b.newest, a.newest));
 }

@@ -2,7 +2,6 @@
 import * as z from 'zod';
 import { isFault } from '#core/errors/fault.ts';
 import type { Inventory, Report, SnapshotView, Usage, VolumeView } from '../public/schemas.ts';
-import { isBoundToDevices } from '../lease/device-lease.ts';
 import { notFound } from '../public/errors.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import {
@@ -99,7 +98,9 @@ export const lacksCompleteStandby = (record: VolumeSet): boolean =>
  */
 export function whyPinned(parts: Parts, service: string, record: VolumeSet): string | null {
   const [local] = volumesOfKind(record, 'local');
-  if (isBoundToDevices(record)) return `it moves only with ${(record.devices ?? []).join(' and ')}`;
+  const devices = record.devices ?? servicePlanOf(parts, service)?.devices ?? [];
+  if (devices.length > 0 && record.isPinned && record.standbys.length > 0)
+    return `it moves only with ${devices.join(' and ')}`;
   if (local === undefined && record.standbys.length > 0) return record.isPinned ? whyStandbysWait(parts, record) : null;
   if (local === undefined) return whyNoStandby(parts, service, record);
   if (servicePlanOf(parts, service)?.volumes[local]?.copies === 1) return `${local} has opted out of copies`;

@@ -7,7 +7,7 @@ import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margi
 import { isProtected } from '#agent/platform/definitions/protected-services.ts';
 import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { isOnline, memberOf, nameOf, type Parts } from '../sets/parts.ts';
-import { hasVotersForFailover } from '../sets/placement.ts';
+import { canFollowDevices, hasVotersForFailover } from '../sets/placement.ts';
 import type { VolumeSet } from '../public/records.ts';
 import { namesakeOf, substituteOf } from '../sets/node-set-holders.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -80,7 +80,9 @@ export function rescue(
   if (newest !== undefined && beforeRepair(parts).includes(newest))
     return { next: `let ${newest} adopt the quorum repair, after which its copy can be used` };
   const lacksVoters = offline.includes(holder) && !hasVotersForFailover(parts, { holder, standbys: [] });
-  if (newest !== undefined && memberOf(parts, holder) !== undefined && (isPinned || lacksVoters)) {
+  const followsDevices = canFollowDevices(parts, service, record);
+  const needsOverride = (isPinned && !followsDevices) || lacksVoters;
+  if (newest !== undefined && memberOf(parts, holder) !== undefined && needsOverride) {
     const name = nameOf(parts, holder);
     const step = { ...takeOver(parts, holder, newest), assumesOff: [...new Set([name, ...assumesOff])] };
     return advise`switch ${offline.includes(holder) ? 'it' : name} off and run ${step}`;
@@ -98,7 +100,7 @@ export function rescue(
     'discards',
     `volume move ${service} --to ${newest} --accept-loss`,
     ['volumes.move', { volume: service, to: newest, acceptLoss: true }],
-    { role: roleFor(parts, [service]), assumesOff },
+    { role: roleFor(parts, [service]), assumesOff: followsDevices ? [] : assumesOff },
   );
   return advise`use the newest copy with ${useCopy}`;
 }

@@ -18,12 +18,19 @@ interface ServiceLoss {
   readonly hasOthers: boolean;
 }
 
+const UNSYNCED = '. None of them had been synced, so a power cut could lose them anywhere';
+
 export function lossProblems(parts: Parts, entries: readonly { key: string; value: VolumeSet }[]): readonly Problem[] {
   const losses = entries.flatMap(({ key: service, value: record }) =>
     lossesOf(record)
       // While it waits, the successor may still fetch the changes.
       .filter((loss) => record.waitMs === 0 || loss !== record.loss)
-      .map((loss, _, all): ServiceLoss => ({ service, loss, kept: setAsideOf(record, loss), hasOthers: all.length > 1 })),
+      .map((loss, _, all): ServiceLoss => ({
+        service,
+        loss,
+        kept: setAsideOf(record, loss),
+        hasOthers: all.length > 1,
+      })),
   );
   return losses.map((each) => {
     const alike = losses.filter((other) => other.loss.node === each.loss.node && sharesLine(other));
@@ -40,6 +47,7 @@ function problemOf(parts: Parts, lost: ServiceLoss, alike: readonly ServiceLoss[
   const since = formatTimestamp(Math.min(...alike.map((each) => each.loss.since)));
   const seconds = Math.ceil(Math.max(...alike.map((each) => each.loss.maxMs)) / 1_000);
   const extent = alike.some((each) => each.loss.until === null) ? '' : `, up to ${String(seconds)} seconds of them`;
+  const unsynced = alike.every((each) => each.loss.isUnsynced === true) ? UNSYNCED : '';
   const place = kept === undefined ? '' : `. They are in ${describeSetAside(kept)}`;
   const data =
     kept === undefined
@@ -47,19 +55,25 @@ function problemOf(parts: Parts, lost: ServiceLoss, alike: readonly ServiceLoss[
       : `The changes made on ${node} after ${since} were set aside, and are kept as a snapshot.`;
   return {
     code: 'VOLUME_CHANGES_LOST',
-    severity: loss.isAccepted === true ? 'warning' : 'critical',
+    severity: loss.isAccepted === true || loss.isUnsynced === true ? 'warning' : 'critical',
     // The subject includes the period, so that a period which a pinned holder reports later raises a new alert.
     subject: [service, loss.since, loss.until].join(' ').trim(),
     service,
-    text: `service ${service} failed over and ${describeLoss({ ...loss, node })}${place}`,
-    ...(sharesLine(lost) && { summary: `failed over, and may lack the changes made on ${node} after ${since}${extent}` }),
+    text: `service ${service} failed over and ${describeLoss({ ...loss, node })}${unsynced}${place}`,
+    ...(sharesLine(lost) && {
+      summary: `failed over, and may lack the changes made on ${node} after ${since}${extent}${unsynced}`,
+    }),
     plain: { data },
     dependsOn: [fact('online', loss.node), fact('disk', loss.node)],
     ...adviceFor(parts, lost, alike),
   };
 }
 
-function adviceFor(parts: Parts, { service, loss, kept, hasOthers }: ServiceLoss, alike: readonly ServiceLoss[]): Advice {
+function adviceFor(
+  parts: Parts,
+  { service, loss, kept, hasOthers }: ServiceLoss,
+  alike: readonly ServiceLoss[],
+): Advice {
   const node = nameOf(parts, loss.node);
   const dismissOwn = dismissal(parts, [service]);
   const dismissAll = dismissal(

@@ -3,20 +3,13 @@ import { followRemedy } from '#agent/features/cluster/status/public/follow-remed
 import { worstFirst } from '#agent/features/cluster/status/public/report.ts';
 import { fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
 import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
-import {
-  beforeRepair,
-  move,
-  preparation,
-  rescue,
-  show,
-  takeOver,
-  adviceForLostNodeSet,
-} from './advice.ts';
+import { beforeRepair, move, preparation, rescue, show, takeOver, adviceForLostNodeSet } from './advice.ts';
 import type { Problem, Spare } from '#agent/platform/health/health.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { describeDamage } from '../model/describe.ts';
+import { movedDevicesProblem } from './moved-devices.ts';
 import { lossProblems, unreplicatedOn } from './losses.ts';
 import { canMove } from '../holder/holder.ts';
 import { acceptsLoss } from '../lease/completeness.ts';
@@ -28,8 +21,7 @@ import { substituteOf } from '../sets/node-set-holders.ts';
 import { canReplicate, isDiskHung, isOnline, memberOf, nameOf, type Parts } from '../sets/parts.ts';
 import { isEmpty, type VolumeSet } from '../public/records.ts';
 import { whyPinned } from '../sets/views.ts';
-import { isBoundToDevices } from '../lease/device-lease.ts';
-import { usableCopies } from '../sets/placement.ts';
+import { nodeWithDevices, usableCopies } from '../sets/placement.ts';
 import type { Sizes } from '../space/sizes.ts';
 import { ageOfCopy } from '../takeover/spare.ts';
 import { lowSpace } from '../space/space-problems.ts';
@@ -55,6 +47,8 @@ export class Problems {
 
   /** For each service whose holder is in trouble, the name of the standby with the newest usable copy. A service has no entry until its copies were compared. */
   readonly #newest = new Map<string, string | undefined>();
+  /** For each such service, another node that had its devices when the copies were compared. */
+  readonly #withDevices = new Map<string, string | undefined>();
   /**
    * What could replace the data of each service whose holder is in trouble: the newest copy with its age, a backup, or
    * nothing.
@@ -77,11 +71,14 @@ export class Problems {
         set.damage.length > 0;
       if (!isInTrouble || isRemote(parts.platform.members.self())) {
         this.#newest.delete(set.service);
+        this.#withDevices.delete(set.service);
         this.#spares.delete(set.service);
         continue;
       }
+      const withDevices = nodeWithDevices(parts, set.service, set.record);
       const [copy] = await usableCopies(parts, set.service, set.record);
       this.#newest.set(set.service, copy && nameOf(parts, copy.node));
+      this.#withDevices.set(set.service, withDevices);
       if (copy === undefined || !canMove(set.record)) {
         const hasBackup = parts.platform.restoreAdvice(set.service, 'lost') !== undefined;
         this.#spares.set(set.service, { kind: hasBackup ? 'backup' : 'none' });
@@ -158,6 +155,10 @@ export class Problems {
     this.#offlineSince.delete(service);
     if (isOnline(parts, record.holder) || isEmpty(record)) return [];
     this.#offlineSince.set(service, since);
+    const isWanted = parts.plans.get(service)?.use === 'running' && memberOf(parts, record.holder) !== undefined;
+    const nodes = { other: this.#withDevices.get(service), newest: this.#newest.get(service) };
+    const question = isWanted ? movedDevicesProblem(parts, service, record, nodes) : undefined;
+    if (question !== undefined) return now - since < LIMITS.silenceMsMin ? [] : [question];
     if (now - since < (needsNoLease(record) ? LIMITS.silenceMsMin : LIMITS.waitingGraceMs)) return [];
     if (memberOf(parts, record.holder) === undefined) return [this.#orphaned(service, record)];
     // It may be running there, and no other node could take it over.
@@ -178,7 +179,7 @@ export class Problems {
         { ...problem, isOutage: false, severity: 'warning', text, summary: `not running, with volumes on ${holder}` },
       ];
     }
-    const why = (isBoundToDevices(record) ? null : whyPinned(parts, service, record)) ?? whyNoTakeover(record);
+    const why = whyPinned(parts, service, record) ?? whyNoTakeover(record);
     const mayStillRun = needsNoLease(record) && memberOf(parts, record.holder)?.liveness === 'down';
     const doubt = mayStillRun ? `. If ${holder} has only lost its network, the service still runs there` : '';
     const text = `service ${service} waits for ${holder}, which holds its volumes: ${why}${doubt}`;
@@ -461,8 +462,7 @@ export class Problems {
 /** Returns why no standby has taken over, although the voters and the app's settings allow it. */
 function whyNoTakeover(record: VolumeSet): string {
   if (record.isPaused) return 'its agent stopped without handing them over';
-  const isOldOnly = acceptsLoss(record) || isBoundToDevices(record);
-  return isOldOnly ? 'no reachable copy is known to be recent enough' : NO_COMPLETE_STANDBY;
+  return acceptsLoss(record) ? 'no reachable copy is known to be recent enough' : NO_COMPLETE_STANDBY;
 }
 
 function waitingFor(service: string, node: string): Omit<Problem, 'text' | 'next'> {

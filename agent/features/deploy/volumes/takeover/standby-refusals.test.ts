@@ -5,7 +5,13 @@ import { Standby } from './standby.ts';
 /** The standby `b` of the holder `a` in epoch 2. */
 function standbyOf(
   changes = {},
-  { members = ['a', 'b', 'c'], snapshots = ['2-1-10'], freeBytes = 1_000, hasFailed = true } = {},
+  {
+    members = ['a', 'b', 'c'],
+    snapshots = ['2-1-10'],
+    freeBytes = 1_000,
+    hasFailed = true,
+    awaitingDevice = ['b'],
+  } = {},
 ) {
   const record = {
     epoch: 2,
@@ -40,12 +46,17 @@ function standbyOf(
     recheckDamage: vi.fn(),
     parts: {
       platform: {
-        members: { list: () => members.map((aid) => ({ aid, name: aid })), hasFailed: () => hasFailed },
+        members: {
+          list: () => members.map((aid) => ({ aid, name: aid })),
+          hasFailed: () => hasFailed,
+          self: () => ({ name: 'b' }),
+        },
         clock: { now: () => ({ wall: 60_000 }) },
         node: { record: vi.fn(), credentials: { findRemoved: () => undefined } },
       },
       sets: { local: new Map([['db', entry]]) },
       promises: { issue },
+      plans: new Map([['db', { candidates: ['b'], devices: ['stick'], awaitingDevice }]]),
       pool: {
         budget: { windowMs: () => 2_000, charge: vi.fn() },
         measure: async () => ({ freeBytes, reserveBytes: 100 }),
@@ -194,7 +205,19 @@ test("the owner's word overrides a pin only if the holder is down and every volu
 });
 
 test('a standby sends its snapshots to no node but the holder', () => {
-  expect(() => standbyOf().standby.receiver.send('c', '2-1-10')).toThrow('c does not hold');
+  const { receiver } = standbyOf().standby;
+  expect(() => receiver.send('c', '2-1-10')).toThrow('c does not hold');
+  expect(() => receiver.send('d', '1-1-10-unreplicated')).toThrow('does not hold');
+});
+
+test('the owner confirms a move without switching the holder off only if another node has its unique device', async () => {
+  const bound = { isPinned: true, devices: ['stick'] };
+  const moved = { awaitingDevice: [] };
+  await expect(standbyOf(bound).standby.takeOver(2)).rejects.toThrow('may still be running');
+  await expect(standbyOf({ isPinned: true }, moved).standby.takeOver(2)).rejects.toThrow('may still be running');
+  const { standby, swap } = standbyOf(bound, moved);
+  await standby.takeOver(2);
+  expect(swap).toHaveBeenCalledWith(7, expect.objectContaining({ holder: 'b', unawareHolders: ['a'] }));
 });
 
 test.each([

@@ -5,19 +5,19 @@
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
-import { type StandbyCopy, wasRecent } from '../lease/choices.ts';
+import { isRecent, type StandbyCopy } from '../lease/choices.ts';
 import { acceptsLoss, COMPLETE_LAG_MS_MAX, completeStandbysOf } from '../lease/completeness.ts';
-import { isBoundToDevices, withUnawareHolder } from '../lease/device-lease.ts';
-import { decideStandby, type DeviceFacts, type StandbyFacts, type Survey } from '../lease/lease-steps.ts';
+import { withUnawareHolder } from '../lease/device-lease.ts';
+import { decideStandby, type StandbyFacts, type Survey } from '../lease/lease-steps.ts';
 import { refused } from '../public/errors.ts';
-import { needsNoLease, takenOver, termsOf, type Versioned, withLoss } from '../lease/lease.ts';
+import { takenOver, termsOf, type Versioned, withLoss } from '../lease/lease.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LocalSet } from '../sets/local-set.ts';
 import { isAbsent, memberOf, nameOf, reportOf } from '../sets/parts.ts';
 import { newestOf } from '../model/snapshots.ts';
 import type { Renewal, RenewalRequest, Report } from '../public/schemas.ts';
-import { haveDevicesMoved, takeOverCommand } from '../sets/placement.ts';
-import { volumesOfKind } from '../public/records.ts';
+import { canFollowDevices, takeOverCommand } from '../sets/placement.ts';
+import { type VolumeSet, volumesOfKind } from '../public/records.ts';
 import { Receiver } from '../replication/receiver.ts';
 
 export class Standby {
@@ -25,8 +25,6 @@ export class Standby {
   readonly #set: LocalSet;
   /** The epoch whose holder reports that its disk has failed. */
   #brokenEpoch: number | undefined;
-  /** When the holder last renewed its lease without reporting a failed disk. */
-  #soundAt = 0;
   #finalSnapshot: string | undefined;
 
   constructor(set: LocalSet) {
@@ -46,7 +44,6 @@ export class Standby {
     const { entry, lease, parts, guard, service } = this.#set;
     const isFromHolder = entry.value.holder === from && entry.value.epoch === request.epoch;
     if (isFromHolder) this.#brokenEpoch = request.isBroken ? request.epoch : undefined;
-    if (isFromHolder && !request.isBroken) this.#soundAt = sinceBoot();
     if (isFromHolder) this.#finalSnapshot = request.finalSnapshot;
     const terms = termsOf(entry.value);
     const promiseToFence = (): boolean => {
@@ -95,7 +92,8 @@ export class Standby {
   }
 
   /**
-   * Takes over at the owner's request. Returns the time after which changes are lost. `isHolderOff` overrides a pin.
+   * Takes over at the owner's request. Returns the time after which changes are lost. `isHolderOff` overrides a pin. If
+   * another node has the devices that renew the holder's lease, the request confirms that they were moved.
    */
   takeOver(epoch: number, isHolderOff = false): Promise<number> {
     const { parts, service } = this.#set;
@@ -103,7 +101,8 @@ export class Standby {
       const { holder, isPinned } = entry.value;
       if (entry.value.epoch !== epoch)
         throw refused(`the volumes of ${service} have just moved to ${nameOf(parts, holder)}`);
-      if (isPinned && memberOf(parts, holder) !== undefined) this.#requireOverride(isHolderOff);
+      const needsOverride = isPinned && memberOf(parts, holder) !== undefined && !this.#followsDevices(entry.value);
+      if (needsOverride) this.#requireOverride(isHolderOff);
       return this.#replaceHolder(entry, false);
     });
   }
@@ -123,7 +122,6 @@ export class Standby {
       isCurrent: lease.isCurrent,
       isWanted: parts.plans.get(this.#set.service)?.use === 'running' || hasFinalSnapshot,
       eligible: hasFinalSnapshot ? record.standbys : this.#eligible(now),
-      devices: this.#observeDevices(),
       holder: hasFailed ? 'failed' : liveness,
       silenceMs: lease.silenceMs(now),
       isReconnecting: parts.leases.isReconnecting,
@@ -133,18 +131,11 @@ export class Standby {
 
   #eligible(now: number): readonly string[] {
     const { record, lease, self } = this.#set;
-    if (acceptsLoss(record) || isBoundToDevices(record)) return record.standbys;
+    if (acceptsLoss(record)) return record.standbys;
     // A holder without a quorum cannot take this node off the list. A failed disk has accepted no writes meanwhile.
     const lagMs = (this.receiver.ageMs ?? Infinity) - lease.silenceMs(now);
     const hasKeptUp = lagMs <= COMPLETE_LAG_MS_MAX || this.#brokenEpoch === record.epoch;
     return completeStandbysOf(record).filter((node) => node !== self || hasKeptUp);
-  }
-
-  #observeDevices(): DeviceFacts | undefined {
-    const { parts, service, record } = this.#set;
-    const { devices = [] } = parts.plans.get(service) ?? {};
-    if (devices.length === 0) return undefined;
-    return { haveMoved: haveDevicesMoved(parts, service, record), waitedMs: sinceBoot() - this.#soundAt };
   }
 
   async #survey(): Promise<Survey> {
@@ -181,8 +172,7 @@ export class Standby {
       // The disk or the quorum may have taken long, and a promise changes no revision.
       const facts = this.#observe(survey);
       const isDue = entry.revision === ifRevision && decideStandby(facts).kind === 'take-over';
-      if (isDue && wasRecent(this.receiver.report(), facts.devices?.waitedMs ?? 0))
-        await this.#replaceHolder(entry, true);
+      if (isDue && isRecent(this.receiver.report())) await this.#replaceHolder(entry, true);
     });
   }
 
@@ -201,10 +191,10 @@ export class Standby {
     const name = nameOf(parts, self);
     if (newest === undefined || !value.standbys.includes(self))
       throw refused(`${name} has no copy of the volumes of ${service}`);
-    assert(!isAutomatic || !needsNoLease(value), 'only the owner overrides a pin');
+    assert(!isAutomatic || !value.isPinned, 'only the owner overrides a pin');
     const { ageMs, since } = this.receiver.lagOf(newest);
     const taken = takenOver(value, self, newest.id);
-    const next = isAutomatic ? withUnawareHolder(taken, value) : taken;
+    const next = this.#followsDevices(value) ? withUnawareHolder(taken, value) : taken;
     // The former holder may write until its lease ends.
     const maxMs = Math.max(next.waitMs, ageMs + next.waitMs - lease.beforeTakeover(value, sinceBoot()));
     guard.confirm();
@@ -219,8 +209,8 @@ export class Standby {
       ...(!isAutomatic && { isAccepted: true }),
       ...(isAutomatic && completeStandbysOf(value).includes(self) && { isUnsynced: true }),
     };
-    // An owner who asks for this copy may not want the holder's. A holder with devices reports its own loss.
-    const mayFetch = isAutomatic && !isLossless && !isBoundToDevices(value);
+    // An owner who asks for this copy may not want the holder's.
+    const mayFetch = isAutomatic && !isLossless;
     this.#set.succession = mayFetch ? { epoch: next.epoch, loss } : undefined;
     this.#set.replacedRevision = revision;
     await this.#set.swap(revision, isLossless ? next : withLoss(next, loss));
@@ -231,6 +221,10 @@ export class Standby {
       text: `${name} takes over the volumes of ${service} from ${nameOf(parts, value.holder)}${cause}`,
     });
     return since;
+  }
+
+  #followsDevices(record: VolumeSet): boolean {
+    return canFollowDevices(this.#set.parts, this.#set.service, record);
   }
 
   #requireOverride(isHolderOff: boolean): void {

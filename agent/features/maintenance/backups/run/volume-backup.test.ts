@@ -12,7 +12,7 @@ import { VolumeRestore } from '../restore/volume-restore.ts';
 import { errors } from '../storage/errors.ts';
 import { LocalStorage } from '../storage/local-storage.ts';
 
-let folder, contents, removed;
+let folder, contents, removed, ofSnapshots;
 beforeEach(() => {
   folder = new BackupFolder(
     new LocalStorage(mkdtempSync(join(tmpdir(), 'volume-backup-'))),
@@ -20,6 +20,7 @@ beforeEach(() => {
   );
   contents = { data: 'one', files: 'two' };
   removed = [];
+  ofSnapshots = {};
 });
 afterEach(() => rmSync(folder.path, { recursive: true }));
 
@@ -28,7 +29,11 @@ const client = {
   call: async (method) =>
     method === 'volumes.checkpoint'
       ? JSON.stringify(contents)
-      : { volumes: Object.keys(contents).map((name) => ({ service: 'db', name, kind: 'replicated' })), removed },
+      : {
+          volumes: Object.keys(contents).map((name) => ({ service: 'db', name, kind: 'replicated' })),
+          removed,
+          ...ofSnapshots,
+        },
   async *stream(method, { volume }) {
     if (method === 'backups.restic') throw new Fault(errors.resticUnavailable, 'no node has restic');
     yield Buffer.from(contents[volume.slice('db/'.length)]);
@@ -67,6 +72,20 @@ test('damaged chunks are copied again although the volume is unchanged, and thos
   rmSync(first);
   contents = { data: 'three', files: 'four' };
   expect(await run()).toMatchObject({ lostChunks: 1 });
+});
+
+test('changes that were set aside stay in the backup of a restored mesh, until the owner deletes them', async () => {
+  const kept = { service: 'db', snapshot: '1-2-3-unreplicated' };
+  const namesAfter = async (inventory) => {
+    ofSnapshots = inventory;
+    const { entries, names, failed } = await run();
+    expect([names, failed]).toEqual([['db/data', 'db/files'], []]);
+    return entries.map(({ name }) => name);
+  };
+  const name = '_set-aside/db/1-2-3-unreplicated/data';
+  expect(await namesAfter({ setAside: [{ ...kept, volumes: ['data'] }] })).toContain(name);
+  expect(await namesAfter({})).toContain(name);
+  expect(await namesAfter({ removedSnapshots: [kept] })).not.toContain(name);
 });
 
 test('a volume leaves the backup only with a record of its removal, or by choice', async () => {

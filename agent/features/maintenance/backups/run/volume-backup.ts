@@ -245,7 +245,10 @@ export class VolumeBackup {
   }
 
   /** Copies the volumes of a snapshot with unreplicated changes, each with the exclusions of its volume. */
-  async #copySetAside(kept: NonNullable<MeshVolumes['setAside']>[number], series: ChunkSeries): Promise<Map<string, Entry[]>> {
+  async #copySetAside(
+    kept: NonNullable<MeshVolumes['setAside']>[number],
+    series: ChunkSeries,
+  ): Promise<Map<string, Entry[]>> {
     const { service, snapshot } = kept;
     const folder = setAsideFolderOf(kept);
     const excludes = this.#excludes.flatMap((path) =>
