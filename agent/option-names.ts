@@ -25,7 +25,6 @@ declare module '#core/node/command-line/invocation.ts' {
     dismiss: true;
     door: true;
     downgrade: true;
-    drill: true;
     dryRun: true;
     env: true;
     erase: true;
@@ -85,13 +84,11 @@ declare module '#core/node/command-line/invocation.ts' {
     repeatable: true;
     replace: true;
     reportOnly: true;
-    request: true;
     restart: true;
     restored: true;
     resume: true;
     rollback: true;
     rotate: true;
-    scheduled: true;
     self: true;
     sign: true;
     silent: true;
