@@ -118,7 +118,7 @@ test('features open databases and saved JSON through platform.state', () => {
   ).toEqual([]);
 });
 
-test('features take their loops and semaphores from the platform', () => {
+test('features define no loops or locks of their own', () => {
   const ownClass = /\bclass (?:\w*Loop|\w*Semaphore|\w*Mutex|\w*Lock|Queue|Wakeup)\b/;
   expect([...sources, ...libraries].filter(([, text]) => ownClass.test(text)).map(([path]) => path)).toEqual([]);
 });

@@ -1,35 +1,5 @@
 /** Limits on concurrent work. */
 
-/** Admits waiters in order. With a size of 1, it runs work one after another. */
-export class Semaphore {
-  #free: number;
-  readonly #waiting: (() => void)[] = [];
-
-  constructor(size: number) {
-    this.#free = size;
-  }
-
-  async acquire(): Promise<void> {
-    if (this.#free > 0) this.#free -= 1;
-    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
-  }
-
-  release(): void {
-    const next = this.#waiting.shift();
-    if (next === undefined) this.#free += 1;
-    else next();
-  }
-
-  async run<Value>(work: () => Promise<Value>): Promise<Value> {
-    await this.acquire();
-    try {
-      return await work();
-    } finally {
-      this.release();
-    }
-  }
-}
-
 /** Runs work with the same key one after another. */
 export class KeyedLock {
   readonly #tails = new Map<string, Promise<unknown>>();

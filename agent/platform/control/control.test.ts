@@ -1,5 +1,4 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Semaphore } from './concurrency.ts';
 import { ControlLoop } from './control-loop.ts';
 
 beforeEach(() => {
@@ -42,21 +41,4 @@ test('a step that returns null ends the loop', async () => {
   const step = vi.fn(async () => null);
   await new ControlLoop(step, new AbortController().signal).ended;
   expect(step).toHaveBeenCalledTimes(1);
-});
-
-test('a semaphore of one runs work in order, and goes on after a failure', async () => {
-  const semaphore = new Semaphore(1);
-  const ended = [];
-  const results = Promise.allSettled(
-    [30, 20, 10].map((ms) =>
-      semaphore.run(async () => {
-        await pause(ms);
-        ended.push(ms);
-        if (ms === 20) throw new Error('failed');
-      }),
-    ),
-  );
-  await vi.runAllTimersAsync();
-  expect((await results).map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled']);
-  expect(ended).toEqual([30, 20, 10]);
 });

@@ -1,4 +1,5 @@
 /** One run of an operation on this node, until it ends or the node must give it up. Each write of its progress checks that it is still this node's. */
+import { Mutex } from 'async-mutex';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { errorReport, messageOf } from '#core/node/command-line/report.ts';
@@ -8,7 +9,6 @@ import type { CommandView } from '#mesh/ledger/command-view.ts';
 import { validate } from '../codec/validate.ts';
 import type { ApiCaller } from '../contract/contract.ts';
 import type { Call, OperationEvent } from '../contract/operation.ts';
-import { Semaphore } from '../control/concurrency.ts';
 import type { Platform, StepContext } from '../feature.ts';
 import { systemClock } from '../time/clock.ts';
 import { errors } from './errors.ts';
@@ -46,7 +46,7 @@ export class Attempt {
   readonly #aborting = new AbortController();
   readonly #signal: AbortSignal;
   readonly #obstacle = new Obstacle();
-  readonly #oneWrite = new Semaphore(1);
+  readonly #oneWrite = new Mutex();
   /** Why the author's rights ended during a step. */
   #revocation: Fault | undefined;
   #patienceMs: Millis = LIMITS.patienceMs;
@@ -283,7 +283,7 @@ export class Attempt {
   }
 
   #write(change: Partial<Progress>): Promise<void> {
-    return this.#oneWrite.run(async () => {
+    return this.#oneWrite.runExclusive(async () => {
       for (;;) {
         const operation = this.#current();
         const isSame = Object.entries(change).every(([key, value]) => operation.progress[key as 'state'] === value);

@@ -1,8 +1,8 @@
 /** Starts, resumes and cancels operations on this node. */
+import { Mutex } from 'async-mutex';
 import { randomBytes } from 'node:crypto';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { Semaphore } from '../control/concurrency.ts';
 import { validate } from '../codec/validate.ts';
 import { describePrincipal, type Principal } from '../contract/principal.ts';
 import { USE_ADMIN_KEY } from '../policy/touches.ts';
@@ -28,7 +28,7 @@ const newId = (): string => randomBytes(6).toString('hex');
 export class Control {
   readonly #parts: RunnerParts;
   readonly #runner: Runner;
-  readonly #oneStart = new Semaphore(1);
+  readonly #oneStart = new Mutex();
 
   constructor(parts: RunnerParts, runner: Runner) {
     this.#parts = parts;
@@ -118,7 +118,7 @@ export class Control {
         records.keep(id, own);
         await keepPrivate(platform, id, privateData);
       }
-      await this.#oneStart.run(async () => {
+      await this.#oneStart.runExclusive(async () => {
         for (;;) {
           const unchanged = kind.isLocal === true ? undefined : await records.sync();
           this.#refuseRivals(id, progress);

@@ -2,10 +2,10 @@
  * Pauses and counts the data that a service's private network exchanges with anything outside it. Paused packets are
  * dropped, so TCP retransmits them. The rules outlive the agent and the service's network, but not a reboot.
  */
+import { Mutex } from 'async-mutex';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { MINUTE } from '#core/time/time.ts';
-import { Semaphore } from '../control/concurrency.ts';
 import type { Port } from '../machine/machine.ts';
 import { trafficTableOf } from './container-network.ts';
 import { runAsRoot } from './root-script.ts';
@@ -85,7 +85,7 @@ add rule ${table} output oifname @bridges fib saddr type local ct status dnat ju
 class NftablesTraffic implements OutsideTraffic {
   readonly #runDirectory: string;
   /** Serializes rule changes, so that none overtakes one that has passed its deadline. */
-  readonly #inOrder = new Semaphore(1);
+  readonly #inOrder = new Mutex();
 
   constructor(runDirectory: string) {
     this.#runDirectory = runDirectory;
@@ -98,7 +98,7 @@ class NftablesTraffic implements OutsideTraffic {
   }
 
   pause(service: string): Promise<void> {
-    return this.#inOrder.run(async () => {
+    return this.#inOrder.runExclusive(async () => {
       const bridgeFile = join(this.#runDirectory, 'containers', service, 'bridge');
       const bridge = existsSync(bridgeFile) ? readFileSync(bridgeFile, 'utf8').trim() : '';
       writeFileSync(this.#markerOf(service), 'paused');
@@ -107,7 +107,7 @@ class NftablesTraffic implements OutsideTraffic {
   }
 
   resume(service: string): Promise<void> {
-    return this.#inOrder.run(async () => {
+    return this.#inOrder.runExclusive(async () => {
       if (this.stateOf(service) !== 'paused') return;
       await runAsRoot({ script: 'nft "$1"', words: [resumptionOf(trafficTableOf(service))] });
       writeFileSync(this.#markerOf(service), 'counted');
@@ -115,7 +115,7 @@ class NftablesTraffic implements OutsideTraffic {
   }
 
   unwatch(service: string): Promise<void> {
-    return this.#inOrder.run(async () => {
+    return this.#inOrder.runExclusive(async () => {
       if (this.stateOf(service) === 'unwatched') return;
       const removal = removalOf(trafficTableOf(service));
       await runAsRoot({ script: 'nft "$1" || ! nft list tables >/dev/null 2>&1', words: [removal] });

@@ -2,6 +2,7 @@
  * Keeps clients from a service's containers during an update. Packets are dropped, not refused, so TCP retransmits
  * them, and connections continue when the hold ends. The rules outlive the agent, but not a reboot.
  */
+import { Mutex } from 'async-mutex';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isIP, isIPv4 } from 'node:net';
 import { join } from 'node:path';
@@ -10,7 +11,6 @@ import { hostPortsIn } from './listening.ts';
 import { runAsRoot } from './root-script.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { Port } from '../machine/machine.ts';
-import { Semaphore } from '../control/concurrency.ts';
 
 export interface Hold {
   /** Which connections are paused. `new` lets open connections finish. */
@@ -98,7 +98,7 @@ class NftablesHolds implements PortHolds {
   /** The nftables rules that were last applied, by service. */
   readonly #applied = new Map<string, string>();
   /** Serializes rule changes, so that a release cannot overtake an `apply` that has passed its deadline. */
-  readonly #inOrder = new Semaphore(1);
+  readonly #inOrder = new Mutex();
 
   constructor(runDirectory: string) {
     this.#runDirectory = runDirectory;
@@ -109,7 +109,7 @@ class NftablesHolds implements PortHolds {
   }
 
   apply(service: string, hold: Hold): Promise<void> {
-    return this.#inOrder.run(async () => {
+    return this.#inOrder.runExclusive(async () => {
       const known = read(this.#markerOf(service)).match(/\d+/g)?.map(Number) ?? [];
       const hostPorts = [...new Set([...known, ...(hold.usesHostNetwork ? await hostPortsIn(service, 'any') : [])])];
       const rules = rulesOf(service, hold, hostPorts, this.#gatewayOf(service));
@@ -122,7 +122,7 @@ class NftablesHolds implements PortHolds {
 
   async release(service: string): Promise<void> {
     if (!this.isActive(service)) return;
-    await this.#inOrder.run(async () => {
+    await this.#inOrder.runExclusive(async () => {
       this.#applied.delete(service);
       await runAsRoot({ script: 'nft "$1" || ! nft list tables >/dev/null 2>&1', words: [removalOf(service)] });
       rmSync(this.#markerOf(service), { force: true });

@@ -1,10 +1,10 @@
 /** Root shells that run one command after another, because starting a unit takes more CPU time than most commands do. */
+import { Mutex } from 'async-mutex';
 import { randomBytes } from 'node:crypto';
 import { systemClock } from '../time/clock.ts';
 import { SECOND } from '#core/time/time.ts';
 import { quoted } from './container-arguments.ts';
 import { type RootUnit, scriptError, startRootUnit } from './root-unit.ts';
-import { Semaphore } from '../control/concurrency.ts';
 
 /** How long an idle root shell is kept. It is longer than the time between two snapshots of a busy volume. */
 const IDLE_MS = 5 * SECOND;
@@ -69,7 +69,7 @@ export class RootShells {
   /** The idle shells, most recently used last. That one is reused first, so that the others expire. */
   readonly #idle: RootShell[] = [];
   /** One shell starts at a time, so that most commands of a burst find one that has become idle. */
-  readonly #beginning = new Semaphore(1);
+  readonly #beginning = new Mutex();
   #busyCount = 0;
   #lastStartMs = 0;
   #onRelease: (() => void) | undefined;
@@ -139,7 +139,9 @@ export class RootShells {
       throw new Error('an argument of a script contains a NUL character');
     const mark = randomBytes(16).toString('hex');
     const begin = (): Promise<RootShell> => this.#begin(command, mark);
-    const shell = await (this.#idle.length > 0 ? begin() : this.#beginning.run(() => this.#awaitIdle().then(begin)));
+    const shell = await (this.#idle.length > 0
+      ? begin()
+      : this.#beginning.runExclusive(() => this.#awaitIdle().then(begin)));
     let result: string | undefined;
     try {
       yield* shell.readUntil(mark);

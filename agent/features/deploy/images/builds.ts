@@ -2,11 +2,11 @@
  * Builds an image on one node of each architecture, and joins the results in an index. It sets no tag, so a failed
  * build changes nothing.
  */
+import { Mutex } from 'async-mutex';
 import { createReadStream } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { meetsNeeds } from '#agent/platform/peers/selection.ts';
 import { CONTAINERS_SKILL, localImage } from '#agent/platform/workloads/containers.ts';
@@ -56,7 +56,7 @@ export class Builds {
   readonly #platform: Platform;
   readonly #library: Library;
   /** Allows one build at a time, because all builds use the same file for their context. */
-  readonly #turn = new Semaphore(1);
+  readonly #turn = new Mutex();
 
   constructor(platform: Platform, library: Library) {
     this.#platform = platform;

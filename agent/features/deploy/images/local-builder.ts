@@ -1,10 +1,10 @@
 /** Builds images with this node's Podman, one at a time, and stores the layers that the mesh lacks. */
+import { Mutex } from 'async-mutex';
 import { createHash } from 'node:crypto';
 import { createReadStream, statSync } from 'node:fs';
 import { mkdir, readFile, rm, statfs, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { StreamContext } from '#agent/platform/contract/contract.ts';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { BuildOrder } from '#agent/platform/workloads/containers.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -49,7 +49,7 @@ export class LocalBuilder {
   readonly #platform: Platform;
   readonly #library: Library;
   readonly #local: LocalImages;
-  readonly #turn = new Semaphore(1);
+  readonly #turn = new Mutex();
   readonly #results = new BuildResults();
   /** The path of an empty folder whose modification time records when the build cache was created. */
   readonly #cacheMark: string;
@@ -70,7 +70,7 @@ export class LocalBuilder {
     const onOutput = (text: string): Promise<void> => writer.write({ text }).catch(() => undefined);
     const built = workloads.track(
       { kind: 'task', name: 'build', principal },
-      this.#turn.run(() => this.#build(order, context, onOutput)),
+      this.#turn.runExclusive(() => this.#build(order, context, onOutput)),
     );
     void Promise.allSettled([built]).then(() => writer.close().catch(() => undefined));
     try {
@@ -84,7 +84,7 @@ export class LocalBuilder {
 
   /** Deletes the build cache if it is old or the disk is nearly full. */
   collect(): Promise<void> {
-    return this.#turn.run(() => this.#trimCache());
+    return this.#turn.runExclusive(() => this.#trimCache());
   }
 
   async #trimCache(): Promise<void> {

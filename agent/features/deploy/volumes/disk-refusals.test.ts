@@ -77,7 +77,7 @@ describe('the pool', () => {
       workloads: { services: { hasSystemd: () => true } },
       clock: { sleep: async () => undefined },
     });
-    const receiving = { set: { disk: { run: () => new Promise(() => {}) } } };
+    const receiving = { set: { disk: { runExclusive: () => new Promise(() => {}) } } };
     const relocation = relocationOf({ platform, pool: stub() }, { all: () => [receiving] });
     await expect(relocation.whileStopped(copy, vi.fn())).rejects.toThrow('is receiving a large copy');
     expect(copy).not.toHaveBeenCalled();
@@ -110,7 +110,7 @@ test.each([
   const space = { isCrowded, freeBytes: 0, reserveBytes: 1e8 };
   const pool = { space, disk: stub({ mountState: () => 'rw' }), measure: async () => ({ isCrowded: staysCrowded }) };
   const copy = { isLoaded: true, snapshots: ['1-1-0', '1-2-0', '1-3-0'], drop: vi.fn() };
-  const set = { copy, record: {}, disk: { run: (work) => work() }, keptOnFullDisk: () => [] };
+  const set = { copy, record: {}, disk: { runExclusive: (work) => work() }, keptOnFullDisk: () => [] };
   const platform = stub({ members, clock: { mono: () => 0, wall: () => 0 } });
   const sizes = stub({ differenceIn: () => async () => 1e9 });
   await new Reclaimer({ platform, pool }, stub({ all: () => [{ set }] }), sizes).makeRoom();
@@ -292,7 +292,7 @@ test.each([
 ])('a whole copy that %s is deleted only if it is known to be unused', async (_, state, hasFailed, deletions) => {
   const copy = { isLoaded: true, hasUnusedWhole: true, snapshots: [], nested: [], dropUnusedWhole: vi.fn(), ...state };
   await new Nesting().round([
-    { copy, record: {}, self: 'a', disk: { run: (work) => work() }, parts: { pool: { hasFailed } } },
+    { copy, record: {}, self: 'a', disk: { runExclusive: (work) => work() }, parts: { pool: { hasFailed } } },
   ]);
   expect(copy.dropUnusedWhole).toHaveBeenCalledTimes(deletions);
 });
@@ -333,7 +333,7 @@ test.each([
     self: 'a',
     record: RECORD,
     copy: { livePath: () => '/live' },
-    disk: { run: (work) => work() },
+    disk: { runExclusive: (work) => work() },
   });
   const removals = new Removals(parts);
   await removals.carryOut(set);

@@ -2,9 +2,9 @@
  * This node's update of packages, on a schedule or by `update-packages`. Each phase is saved, so a restarted agent
  * continues it.
  */
+import { Mutex } from 'async-mutex';
 import { quorumSurvives } from '#agent/features/cluster/members/public/rollout/rule.ts';
 import { dueOf } from '#agent/features/work/workflows/public/timing.ts';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { isOftenAway } from '#agent/platform/peers/absence.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
@@ -56,7 +56,7 @@ export class NodeUpdate {
   readonly #trial: SystemTrial;
   readonly #steps: NodeSteps;
   /** Serializes `advance` and `review`, which both decide whether to keep the updated system. */
-  readonly #oneAtATime = new Semaphore(1);
+  readonly #oneAtATime = new Mutex();
   #state: State | undefined;
 
   constructor(platform: Platform, records: Records) {
@@ -159,7 +159,7 @@ export class NodeUpdate {
 
   /** Performs the update's current phase, and saves the resulting state. */
   advance(signal: AbortSignal): Promise<void> {
-    return this.#oneAtATime.run(async () => {
+    return this.#oneAtATime.runExclusive(async () => {
       const state = this.#state;
       if (state === undefined || hasEnded(state)) return;
       if (await this.#isPostponed(state, signal)) return;
@@ -182,7 +182,7 @@ export class NodeUpdate {
     const { machine, signal } = this.#platform;
     const state = this.#state;
     if (state === undefined || !hasEnded(state) || machine.use(PACKAGES).isUpgrading()) return;
-    await this.#oneAtATime.run(async () => {
+    await this.#oneAtATime.runExclusive(async () => {
       const rejection = await this.#trial.judge(signal);
       if (rejection === undefined || this.#state !== state) return;
       // The schedule may have changed since, so the failure is reported like that of `update-packages`.

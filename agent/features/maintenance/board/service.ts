@@ -1,5 +1,5 @@
+import { Mutex } from 'async-mutex';
 import { readPageBytes, USUAL_PAGE_BYTES } from '#agent/lib/facts/machine.ts';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { bootLoaderProblems } from './boot-loader.ts';
@@ -22,12 +22,12 @@ export async function start(platform: Platform): Promise<Service<'board'>> {
   const { clock, machine, members, rpc } = platform;
   const { facts } = await platform.use('hardware');
   const board = machine.use(BOARD);
-  const queue = new Semaphore(1);
+  const queue = new Mutex();
   let interfaces: readonly BoardInterface[] = [];
   let readAt = -Infinity;
 
   const report = (ageMsMax: number): Promise<NodeInterfaces> =>
-    queue.run(async () => {
+    queue.runExclusive(async () => {
       if (clock.mono() - readAt >= ageMsMax) {
         interfaces = await board.list();
         readAt = clock.mono();
@@ -57,7 +57,7 @@ export async function start(platform: Platform): Promise<Service<'board'>> {
     highRiskCommands: {
       'board.change': async (change) => {
         describeChange(await report(0), change);
-        await queue.run(async () => {
+        await queue.runExclusive(async () => {
           readAt = -Infinity;
           for (const name of change.enable) await board.set(name, true);
           for (const name of change.disable) await board.set(name, false);

@@ -2,8 +2,8 @@
  * Tracks and mounts the disks that are plugged in. The agent mounts its own disks by their UUID, so the boot depends on
  * none of them.
  */
+import { Mutex } from 'async-mutex';
 import * as z from 'zod';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Choice, ChosenDisk } from '#agent/platform/state/data-disk.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
@@ -33,7 +33,7 @@ export class Mounts {
   /** The file that lists, by the UUID of each replaced disk, the services whose volumes that disk held. */
   readonly #abandoned: StateFile;
   readonly #backupDisks: StateFile;
-  readonly #queue = new Semaphore(1);
+  readonly #queue = new Mutex();
   #devices: readonly Device[] = [];
   #last: { readonly state: string; readonly at: number } | undefined;
 
@@ -75,7 +75,7 @@ export class Mounts {
    */
   refresh(ageMsMax = Infinity): Promise<void> {
     const { clock, dataDisk, stateDirectory } = this.#platform;
-    return this.#queue.run(async () => {
+    return this.#queue.runExclusive(async () => {
       const attached = attachedDisks(stateDirectory);
       const wanted = this.#wanted();
       const presence = wanted.map((disk) => dataDisk.isPresent(disk));

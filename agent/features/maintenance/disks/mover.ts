@@ -1,7 +1,7 @@
 /** Stores this node's one move, and gives the operation `disks.move` its steps. */
+import { Mutex } from 'async-mutex';
 import { randomBytes } from 'node:crypto';
 import type { Operations } from '#agent/features/cluster/operations/contract.ts';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform, StepContext } from '#agent/platform/feature.ts';
 import { isOpen, type OperationView } from '#agent/platform/operations/view.ts';
 import { type ChosenDisk, describeDisk, type DiskMove, type MoveRequest } from '#agent/platform/state/data-disk.ts';
@@ -26,9 +26,9 @@ export class Mover {
   readonly #mounts: Mounts;
   readonly #losses: Losses;
   /** Serializes everything that writes the stored move. */
-  readonly #queue = new Semaphore(1);
+  readonly #queue = new Mutex();
   /** Serializes storing a move and starting its operation, so that no other start comes between the two. */
-  readonly #starts = new Semaphore(1);
+  readonly #starts = new Mutex();
   #operations: Operations | undefined;
   /** The ID of the stored move whose operation was last started or found. */
   #started: string | undefined;
@@ -66,8 +66,8 @@ export class Mover {
       if ((dataDisk.move?.to?.path ?? null) === request.path) return;
       throw refusal('this node is already moving its data', 'Wait, or run `robonet store disk --cancel`.');
     }
-    await this.#starts.run(async () => {
-      await this.#queue.run(() => this.#store(request, device));
+    await this.#starts.runExclusive(async () => {
+      await this.#queue.runExclusive(() => this.#store(request, device));
       await this.#run();
     });
   }
@@ -77,7 +77,7 @@ export class Mover {
    * state.
    */
   adopt(): Promise<void> {
-    return this.#starts.run(async () => {
+    return this.#starts.runExclusive(async () => {
       const { move } = this.#platform.dataDisk;
       if (move === null || this.#started === move.id) return;
       const operations = await this.#useOperations();
@@ -88,7 +88,7 @@ export class Mover {
   }
 
   resume(): Promise<void> {
-    return this.#starts.run(() => this.#run());
+    return this.#starts.runExclusive(() => this.#run());
   }
 
   /** Starts or resumes the stored move's operation, and cancels any other open move operation. */
@@ -127,7 +127,7 @@ export class Mover {
    */
   async onCancel(id: string): Promise<void> {
     const { dataDisk } = this.#platform;
-    await this.#queue.run(async () => {
+    await this.#queue.runExclusive(async () => {
       const { move } = dataDisk;
       if (move?.id !== id || move.vacated !== undefined) return;
       await abandon(this.#platform, move);
@@ -144,7 +144,7 @@ export class Mover {
 
   async perform(step: MoveStep, context: Context): Promise<void> {
     const { clock, dataDisk } = this.#platform;
-    const isDone = await this.#queue.run(async () => {
+    const isDone = await this.#queue.runExclusive(async () => {
       const { move } = dataDisk;
       if (move?.id !== context.input.move) return true;
       return step === 'copy' ? this.#copy(move, context) : this.#clean(move);

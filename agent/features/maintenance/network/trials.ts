@@ -1,6 +1,6 @@
 /** Tries new settings on this node. The node decides alone, because it may be cut off. */
+import { Mutex } from 'async-mutex';
 import { randomUUID } from 'node:crypto';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -17,7 +17,7 @@ import { type Reach, rescueVerdict, type Verdict, verdictOf } from './model/verd
 export class Trials {
   readonly #platform: Platform;
   readonly #network: NetworkCalls;
-  readonly #oneStart = new Semaphore(1);
+  readonly #oneStart = new Mutex();
   /**
    * The trial that this agent is running, or that the system could not begin. If undefined, the system's record
    * applies.
@@ -35,7 +35,7 @@ export class Trials {
 
   /** Throws what `start` would refuse, and changes nothing. An open trial only delays a change, and distorts the checks. */
   check(change: Change): Promise<void> {
-    return this.#oneStart.run(async () => {
+    return this.#oneStart.runExclusive(async () => {
       if (change.kind === 'add-wifi' || (await this.last())?.state === 'open') return;
       const { name } = this.#platform.members.self();
       const reach = await this.#reach(this.#peers(), []);
@@ -45,7 +45,7 @@ export class Trials {
 
   /** Starts a trial of the change, and returns before the network changes. Repeating an ID does nothing. */
   start(id: string, change: Change, password: string | undefined): Promise<void> {
-    return this.#oneStart.run(async () => {
+    return this.#oneStart.runExclusive(async () => {
       const { members, log } = this.#platform;
       const { name } = members.self();
       const last = await this.last();
@@ -66,7 +66,7 @@ export class Trials {
    */
   async tryDhcp(link: string, before: Probe): Promise<string | undefined> {
     const id = randomUUID();
-    await this.#oneStart.run(async () => {
+    await this.#oneStart.runExclusive(async () => {
       if ((await this.last())?.state === 'open') return;
       await this.#run(id, { kind: 'address', interface: link, fixed: null }, { ...before, peers: [] }, rescueVerdict);
     });

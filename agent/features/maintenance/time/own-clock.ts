@@ -1,7 +1,7 @@
 /** This node's clock, and what has set it since the boot. */
+import { Mutex } from 'async-mutex';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -24,7 +24,7 @@ export class OwnClock {
   /** The file of the clock's record. It is in the run folder, so it outlives the agent but not the boot. */
   readonly #file: StateFile;
   /** Serializes readings and changes of the clock, because a reading during a change would mistake it for a jump. */
-  readonly #inTurn = new Semaphore(1);
+  readonly #inTurn = new Mutex();
   #record: z.infer<typeof record>;
 
   constructor({ machine, state, runDirectory }: Platform) {
@@ -35,7 +35,7 @@ export class OwnClock {
   }
 
   read(): Promise<Reading> {
-    return this.#inTurn.run(async () => {
+    return this.#inTurn.runExclusive(async () => {
       const hasServer = await this.#system.hasServer();
       const hasJumped = this.#differsFrom(this.#record.bootedAt);
       // Should the server go away, the clock still counts as confirmed.
@@ -52,7 +52,7 @@ export class OwnClock {
    * admin has just set it.
    */
   follow({ wall, uptimeMs }: Reading, stepMs: Millis): Promise<boolean> {
-    return this.#inTurn.run(async () => {
+    return this.#inTurn.runExclusive(async () => {
       if (uptimeMs < this.#record.heldUntil || this.#differsFrom(wall - uptimeMs)) return false;
       if (stepMs !== 0) await this.#system.set(wall - uptimeMs + stepMs);
       const isStillAdmins = this.#record.source === 'admin' && Math.abs(stepMs) <= LIMITS.driftStepMs;
@@ -63,7 +63,7 @@ export class OwnClock {
 
   /** Sets the clock at an admin's request. Throws if the node has restarted since the time was given. */
   set(name: string, { boot, bootedAt }: ClockSetting): Promise<void> {
-    return this.#inTurn.run(async () => {
+    return this.#inTurn.runExclusive(async () => {
       if (this.#system.control() === 'none') throw refusal(`the clock of ${name} belongs to its host`);
       if (this.#system.boot().id !== boot) throw refusal(`${name} has restarted since the time was given`);
       await this.#system.set(bootedAt);

@@ -1,4 +1,5 @@
 /** Requests between storage nodes, multiplexed over one stream per node and access right. */
+import { Semaphore } from 'async-mutex';
 import * as z from 'zod';
 import type { StreamContext } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -7,7 +8,6 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { releaseBlock } from '#core/node/block-pool.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { Channel } from './channel.ts';
 import { type Input, type Message, type Method, type Output, REQUESTS } from './engine/protocol.ts';
 import type { StorageNode } from './engine/storage-node.ts';

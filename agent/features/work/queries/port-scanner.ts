@@ -3,10 +3,10 @@
  * an intruder may hide one. The requesting node therefore also probes the address of its link to that node
  * (port-probe.ts), and has another member probe its own ports. A member can only be asked to probe the requesting node.
  */
+import { Semaphore } from 'async-mutex';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { isIP, isIPv4 } from 'node:net';
 import * as z from 'zod';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -88,7 +88,7 @@ export class PortScanner {
     if (host === null)
       throw new Fault(ERROR_CODE.noLinkToPeer, 'it has no link to that node, so the address is unknown');
     const open = await Promise.all(
-      tried.map((port) => this.#semaphore.run(async () => ((await answersAt(host, port)) ? [port] : []))),
+      tried.map((port) => this.#semaphore.runExclusive(async () => ((await answersAt(host, port)) ? [port] : []))),
     );
     return { host, open: open.flat() };
   }

@@ -2,6 +2,7 @@
  * Runs a backup drill: starts an isolated copy of an app on data from a backup, checks the copy, and removes it. The
  * copy is not a service of the mesh.
  */
+import { Mutex } from 'async-mutex';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { startPeriodOf } from '../public/containers.ts';
@@ -13,7 +14,6 @@ import type { ServiceSpec } from '../public/spec.ts';
 import { versionOf } from '../public/versions.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { CONTAINER_DATA } from '#agent/platform/workloads/systemd-driver.ts';
 import type { ServiceWorkload } from '#agent/platform/workloads/workloads.ts';
@@ -49,7 +49,7 @@ interface Result {
 export class Drills {
   readonly #parts: Parts;
   readonly #paths: HostPaths;
-  readonly #oneAtATime = new Semaphore(1);
+  readonly #oneAtATime = new Mutex();
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -73,7 +73,7 @@ export class Drills {
   }
 
   runHere(request: Request, upload: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<Result> {
-    return this.#oneAtATime.run(async () => {
+    return this.#oneAtATime.runExclusive(async () => {
       try {
         await this.#remove();
         return { ok: true, text: await this.#startAndCheck(request, new PartReader(upload), signal) };
@@ -87,7 +87,7 @@ export class Drills {
 
   /** Removes the containers and files that a crash during a drill left behind. */
   removeLeftovers(): Promise<void> {
-    return this.#oneAtATime.run(() => this.#remove());
+    return this.#oneAtATime.runExclusive(() => this.#remove());
   }
 
   async #startAndCheck({ name, bytes }: Request, upload: PartReader, signal: AbortSignal): Promise<string> {

@@ -1,5 +1,5 @@
+import { Semaphore } from 'async-mutex';
 import { hash, scrypt } from 'node:crypto';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { memoryBudget } from '#core/node/memory-budget.ts';
 
 const HASH_BYTES = 6;
@@ -15,7 +15,7 @@ const derivations = new Semaphore(memoryBudget().keyDerivationsMax);
  */
 export async function slowHash(content: string, salt: string): Promise<string> {
   const key = hash('sha256', `${salt}\0${content}`);
-  const result = cache.get(key) ?? (await derivations.run(() => derive(content, salt)));
+  const result = cache.get(key) ?? (await derivations.runExclusive(() => derive(content, salt)));
   if (cache.size >= CACHED_MAX) cache.clear();
   cache.set(key, result);
   return result;

@@ -2,9 +2,9 @@
  * Stops an app that fills a disk of this node or exceeds a volume's limit. While the free space is steady, each folder
  * is measured once a day.
  */
+import { Semaphore } from 'async-mutex';
 import { join } from 'node:path';
 import { growthOf, steadyGrowthOf, Trends } from '#agent/features/deploy/volumes/public/trends.ts';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { IMAGES_FOLDER } from '#agent/platform/workloads/image-storage.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -183,7 +183,7 @@ export class DiskGuard {
   #startMeasuring(watched: Watched): void {
     const queue = (watched.last?.growth.tookMs ?? 0) < QUICK_MS ? this.#quickQueue : this.#slowQueue;
     watched.triedAt = this.#parts.platform.clock.mono();
-    this.#start(measuring(watched.folder), () => queue.run(() => this.#measure(watched)));
+    this.#start(measuring(watched.folder), () => queue.runExclusive(() => this.#measure(watched)));
   }
 
   async #measure(watched: Watched): Promise<void> {

@@ -1,4 +1,5 @@
 /** The leader's controller: it assigns replicas and ends deployments. Every write is a compare-and-swap. */
+import { Mutex } from 'async-mutex';
 import { isDeepStrictEqual } from 'node:util';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Entry } from '#mesh/store/types.ts';
@@ -16,7 +17,6 @@ import {
   type PlacedReplica,
 } from '../records/records.ts';
 import { versionOf, isGlobal, isPrivileged, withdraws } from '../public/versions.ts';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { NodeReport, ReplicaStatus } from '../public/schemas.ts';
 import { endFallback, recordOutcome } from '../deployment/outcomes.ts';
@@ -54,7 +54,7 @@ export class Scheduler {
   readonly #postponements: Postponements;
   readonly #memory = new MemoryUse();
   /** Serializes decisions, because each must see the ports and the memory that the previous decision has taken. */
-  readonly #decisions = new Semaphore(1);
+  readonly #decisions = new Mutex();
   /** The services that ran as defined under these layouts, and needed no step. */
   readonly #settled = new WeakMap<Placed, Set<string>>();
   /** When each node was last seen online. */
@@ -117,7 +117,9 @@ export class Scheduler {
 
     const verdicts: Verdicts = new Map();
     for (;;) {
-      const { hosts, interruptions } = await this.#decisions.run(() => this.#assign(entry, responses, verdicts));
+      const { hosts, interruptions } = await this.#decisions.runExclusive(() =>
+        this.#assign(entry, responses, verdicts),
+      );
       if (hosts !== undefined) await ask(hosts);
       else if (interruptions !== undefined) await this.#postponements.ask(name, interruptions, verdicts);
       else break;

@@ -1,15 +1,15 @@
+import { Mutex } from 'async-mutex';
 import { open, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { LogCalls } from './calls.ts';
 
 export function linuxLogs(): LogCalls {
   // A hung disk must not take all the threads with which the agent also writes its own state.
-  const queue = new Semaphore(1);
+  const queue = new Mutex();
   return {
-    readLog: (path) => queue.run(() => read(path).catch(emptyIfAbsent)),
-    writeLog: (path, offset, bytes) => queue.run(() => write(path, offset, bytes)),
-    deleteLog: (path) => queue.run(() => rm(path, { force: true })),
+    readLog: (path) => queue.runExclusive(() => read(path).catch(emptyIfAbsent)),
+    writeLog: (path, offset, bytes) => queue.runExclusive(() => write(path, offset, bytes)),
+    deleteLog: (path) => queue.runExclusive(() => rm(path, { force: true })),
   };
 }
 

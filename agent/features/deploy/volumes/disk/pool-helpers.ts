@@ -1,9 +1,9 @@
 /** Long-lived root processes for the pool, which save starting a systemd unit and several processes for each change. */
+import { Mutex } from 'async-mutex';
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 import { batched } from '#agent/platform/control/batched.ts';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { type RootUnit, startRootUnit } from '#agent/platform/workloads/root-unit.ts';
 import { releaseIfHandedOver } from '#core/node/block-pool.ts';
@@ -77,13 +77,13 @@ export class PoolHelpers {
   #idleReceivers: Helper[] = [];
   readonly #startTimes = new Map<Promise<unknown>, number>();
   #watcher: Watcher | undefined;
-  readonly #watcherQueue = new Semaphore(1);
+  readonly #watcherQueue = new Mutex();
   /**
    * Reads a subvolume's change counters, in batches. If that fails, the caller compares with btrfs-progs instead, which
    * report what is wrong.
    */
   readonly #read = batched((paths: readonly string[]) =>
-    this.#watcherQueue.run(() => this.timed(this.#readAll(paths))).catch(() => []),
+    this.#watcherQueue.runExclusive(() => this.timed(this.#readAll(paths))).catch(() => []),
   );
 
   /** Whether a call that is normally quick has waited for seconds. */
@@ -128,7 +128,7 @@ export class PoolHelpers {
    */
   async stopIdle(): Promise<void> {
     await Promise.all(this.#idleReceivers.splice(0).map((receiver) => receiver.stop()));
-    await this.#watcherQueue.run(async () => this.#watcher?.helper.stop());
+    await this.#watcherQueue.runExclusive(async () => this.#watcher?.helper.stop());
   }
 
   async #readAll(paths: readonly string[]): Promise<readonly (Reading | undefined)[]> {

@@ -167,7 +167,7 @@ export class HeldSyncs {
     };
     await this.#untilNoneLacks({
       lacking: () => (snapshot === undefined ? this.#awaited : []),
-      work: () => attempts.start(() => set.disk.run(take)),
+      work: () => attempts.start(() => set.disk.runExclusive(take)),
       limitMs: () => (this.#isDiskFailing ? LIMITS.failingDiskSyncMsMax : LIMITS.syncSnapshotMsMax),
     });
     return snapshot;

@@ -59,7 +59,7 @@ function setOf({ record: fields = {}, copy = {}, disk = {}, rpc = async () => ({
     lease: stub({ hasWritten: () => true, mayStart: () => true }),
     guard: stub({ awaited: () => [] }),
     fence: stub({ isStopping: false, unit: 'fence' }, calls, 'fence'),
-    disk: { run: async (work) => work() },
+    disk: { runExclusive: async (work) => work() },
     read: async () => ({ value: record }),
     write: async () => void calls.push('write'),
     edit: (change) => set.write(change),

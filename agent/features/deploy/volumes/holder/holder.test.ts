@@ -54,7 +54,7 @@ function restarted(own, standby, pool = {}, guard = {}) {
     guard: { onResponse: vi.fn(), review: vi.fn(), supersededBy: vi.fn(), awaited: () => [], ...guard },
     delegate: vi.fn(),
     noteSnapshots: vi.fn(),
-    disk: { run: (work) => work() },
+    disk: { runExclusive: (work) => work() },
     fence,
     ...{ applyLease: vi.fn(), retireLives: vi.fn(), publish: vi.fn(), edit: write, write, read },
   });

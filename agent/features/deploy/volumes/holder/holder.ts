@@ -88,7 +88,7 @@ export class Holder {
     const { record, disk, parts, service } = this.#set;
     if (!isReplicated(record) || record.waitMs > 0) return;
     try {
-      await disk.run(async () => {
+      await disk.runExclusive(async () => {
         if (this.#set.record.epoch !== this.epoch) return;
         await openLive(this.#set);
         const isIdle = !this.#mayHaveFence && parts.plans.get(service)?.use !== 'running' && record.standbys.length > 0;
@@ -164,7 +164,7 @@ export class Holder {
   async folderOf(name: string): Promise<string> {
     const kind = this.#set.record.volumes[name];
     if (kind === undefined) throw refused(`${this.#set.service} has no volume ${name}`);
-    if (kind === 'replicated') await this.#set.disk.run(() => openLive(this.#set));
+    if (kind === 'replicated') await this.#set.disk.runExclusive(() => openLive(this.#set));
     return pathOf(this.#set, name, kind);
   }
 
@@ -174,7 +174,7 @@ export class Holder {
       await this.renewal.step().catch(() => undefined); // reported below
     return (
       this.#obstacle() ??
-      this.#set.disk.run(async () => {
+      this.#set.disk.runExclusive(async () => {
         const paths = this.#obstacle() ?? (await prepare(this.#set, volumes));
         if (paths instanceof Wait) return paths;
         if (!isReplicated(this.#set.record)) return { paths };
@@ -215,7 +215,7 @@ export class Holder {
       if (!this.#set.record.standbys.includes(to)) await this.#set.write((record) => this.#wanted(record));
       // The second pass sends what was written during a long first one.
       for (let pass = 0; pass < 2 && !this.#set.fence.isStopping; pass += 1) {
-        await disk.run(() => this.#snapshot()).then(() => this.replicator.flushPatiently(to));
+        await disk.runExclusive(() => this.#snapshot()).then(() => this.replicator.flushPatiently(to));
         if (pass === 0) await this.#verifyCopyOn(to);
       }
       const afterCopy = await checkHolds();
@@ -267,7 +267,7 @@ export class Holder {
     };
     const beginStopped = (): Promise<void> => this.#whileStopped(async () => begin(await this.snapshotOfStopped()));
     if (restore === undefined) {
-      const hasBegun = await set.disk.run(async () => {
+      const hasBegun = await set.disk.runExclusive(async () => {
         if ((await this.#findNested()).length > 0) return false;
         await begin(await this.#snapshot());
         return true;
@@ -356,7 +356,7 @@ export class Holder {
    * nested subvolumes.
    */
   checkpoint(): Promise<string> {
-    return this.#set.disk.run(async () => {
+    return this.#set.disk.runExclusive(async () => {
       const isOnTrial = this.#set.record.trial?.epoch === this.epoch;
       const nested = isOnTrial ? [] : await this.#findNested();
       // No comparison shows a change within a nested subvolume.
@@ -600,7 +600,7 @@ export class Holder {
     this.#isStopped = true;
     try {
       await set.parts.platform.workloads.services.stop(set.workload);
-      return await set.disk.run(async () => {
+      return await set.disk.runExclusive(async () => {
         if (keepsFence) return work();
         set.isClosed = true;
         if (set.hasSystemd && isReplicated(set.record)) await set.fence.revoke();

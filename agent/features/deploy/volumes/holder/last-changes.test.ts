@@ -9,7 +9,7 @@ function formerHolder({ record, copy, damage = [] } = {}) {
     record: { holder: 'b', epoch: 2, base: '1-5-0', waitMs: 12_000, volumes: {}, ...record },
     copy: { load: vi.fn(), lives: [1], snapshots: ['1-5-0', '1-6-0'], ...copy },
     parts: { pool: { stalledMs: 0 }, platform: { members: { list: () => members } } },
-    disk: { run: (work) => work() },
+    disk: { runExclusive: (work) => work() },
     snapshotOfPast: vi.fn(async () => '1-7-0'),
   };
 }

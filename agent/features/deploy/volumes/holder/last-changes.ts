@@ -35,7 +35,7 @@ export async function sealLastChanges(set: LocalSet, successor: string, epoch: n
   // This needs no disk. The service cannot start here in the successor's epoch.
   if (set.record.epoch === epoch && set.record.base === set.finalSnapshot) return set.finalSnapshot;
   if (isDiskHung(parts) || set.damage.length > 0) throw refused(`the disk of ${name} has failed`);
-  return set.disk.run(async () => {
+  return set.disk.runExclusive(async () => {
     const { record } = set;
     if (record.holder !== successor || record.epoch !== epoch || record.waitMs === 0)
       throw refused(`${nameOf(parts, successor)} is not taking over the volumes of ${service}`);

@@ -1,6 +1,6 @@
 /** How the holder of one epoch keeps its lease. */
+import { Mutex } from 'async-mutex';
 import { isDeepStrictEqual } from 'node:util';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -30,7 +30,7 @@ export class LeaseRenewal {
   #overdueAt = -Infinity;
   /** The revision for which promises last renewed the lease. */
   #renewedRevision: number | undefined;
-  readonly #steps = new Semaphore(1);
+  readonly #steps = new Mutex();
   /** When a standby was last offline. */
   #offlineAt = -Infinity;
 
@@ -107,7 +107,7 @@ export class LeaseRenewal {
 
   /** Ends a takeover's wait, keeps the record up to date, and renews the lease through the quorum while a standby does not respond. */
   step(): Promise<void> {
-    return this.#steps.run(async () => {
+    return this.#steps.runExclusive(async () => {
       await this.#set.publish();
       while (this.#set.record.epoch === this.#epoch) {
         const step = decideRenewal(this.#observe());

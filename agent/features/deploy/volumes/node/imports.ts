@@ -106,7 +106,7 @@ class Import {
   async takeOver(): Promise<Earlier> {
     const set = this.#set;
     this.#requireAbsentHolder();
-    const earlier = await set.disk.run(async () => {
+    const earlier = await set.disk.runExclusive(async () => {
       await this.#stage(null);
       const found = await this.#earlier(null);
       const { value, revision } = await set.read();
@@ -117,7 +117,7 @@ class Import {
       return found;
     });
     await awaitFormerLease(set);
-    await set.disk.run(() => finishImport(set));
+    await set.disk.runExclusive(() => finishImport(set));
     return earlier;
   }
 

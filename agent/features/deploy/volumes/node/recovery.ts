@@ -1,9 +1,9 @@
 /** Offers the volumes that an earlier installation has left on a disk, and copies them into the mesh. */
+import { Mutex } from 'async-mutex';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import * as z from 'zod';
 import { lossesOf } from '../model/describe.ts';
 import { notFound, refused } from '../public/errors.ts';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import type { FoundVolumes } from '../public/schemas.ts';
@@ -32,7 +32,7 @@ export class Recovery {
   readonly #local: LocalVolumes;
   /** The file that lists the folders which were recovered, and so are no longer offered. */
   readonly #recovered: StateFile;
-  readonly #mount = new Semaphore(1);
+  readonly #mount = new Mutex();
   #offered: readonly string[] = [];
 
   constructor(parts: Parts, local: LocalVolumes) {
@@ -68,7 +68,7 @@ export class Recovery {
     const folders = await findOldFolders(platform);
     const found: FoundVolumes[] = [];
     for (const folder of folders) {
-      await this.#mount.run(async () => {
+      await this.#mount.runExclusive(async () => {
         try {
           found.push(...(await this.#recoverFolder(folder, named, dryRun, found)));
         } finally {

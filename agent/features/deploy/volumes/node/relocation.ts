@@ -47,7 +47,7 @@ export function relocationOf({ platform, pool }: Parts, local: LocalVolumes): Vo
       return hasMended;
     },
     untilIdle: async (signal) => {
-      await Promise.all(local.all().map(({ set }) => set.disk.run(() => Promise.resolve())));
+      await Promise.all(local.all().map(({ set }) => set.disk.runExclusive(() => Promise.resolve())));
       while (isBusy()) await clock.sleep(SECOND, { signal });
     },
     whileStopped: async (copy, commit) => {
@@ -55,7 +55,7 @@ export function relocationOf({ platform, pool }: Parts, local: LocalVolumes): Vo
       const standbys: Hold[] = [];
       const holders: Hold[] = [];
       for (const { set, holder } of local.all())
-        if (holder === undefined) standbys.push((work) => set.disk.run(work));
+        if (holder === undefined) standbys.push((work) => set.disk.runExclusive(work));
         else holders.push((work) => holder.whileStopped('moving to another disk', work));
       const overdue = clock.sleep(LOCK_WAIT_MS, { ref: false });
       const change = (): Promise<void> => copy().then(() => pool.changeFolder(commit));

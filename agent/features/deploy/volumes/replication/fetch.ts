@@ -18,7 +18,7 @@ export async function fetchSnapshot(
   snapshot: string,
   { signal = parts.platform.signal, sparesDisk = false }: Options = {},
 ): Promise<void> {
-  await disk.run(() => copy.load());
+  await disk.runExclusive(() => copy.load());
   if (copy.snapshots.includes(snapshot)) return;
   const source = (await snapshotsByNode(parts, service, record)).find(({ ids }) => ids.includes(snapshot));
   if (source === undefined) throw notFound(`no reachable node has the snapshot ${snapshot}`);
@@ -28,7 +28,7 @@ export async function fetchSnapshot(
     const stream = streams.open(source.node, 'volumes.send', { service, snapshot, parent }, { signal });
     await copy.receive(snapshot, sparesDisk ? whileSpaceLasts(parts, stream) : stream, () => undefined, copy.snapshots);
   };
-  await disk.run(async () => {
+  await disk.runExclusive(async () => {
     const common = source.ids.filter((id) => copy.snapshots.includes(id));
     // A later snapshot may be from another branch of the history, and then differs by the changes of both.
     const earlier = common.filter((id) => compareSnapshots(parseSnapshot(id), parseSnapshot(snapshot)) < 0);

@@ -20,7 +20,7 @@ export class Nesting {
     for (const set of sets) {
       const { copy, disk, parts } = set;
       if (!copy.isLoaded || parts.pool.hasFailed) continue;
-      if (copy.hasUnusedWhole) await disk.run(() => copy.dropUnusedWhole());
+      if (copy.hasUnusedWhole) await disk.runExclusive(() => copy.dropUnusedWhole());
       const snapshot = copy.snapshots.at(-1);
       const last = this.#searches.get(set);
       const isTooSoon = copy.nested.length > 0 && sinceBoot() - (last?.at ?? -Infinity) < LIMITS.nestedRecheckMs;

@@ -98,7 +98,7 @@ export class Receiver {
     const { parts, copy, disk, self } = this.#set;
     const { standbys } = this.#set.record;
     if (!standbys.includes(self) && !parts.pool.exists) return;
-    await disk.run(async () => {
+    await disk.runExclusive(async () => {
       const noteFailure = (error: unknown): never => {
         this.#failure = messageOf(error);
         throw error;
@@ -154,7 +154,7 @@ export class Receiver {
     this.#receiving?.abort(new Error('the holder has started another transfer'));
     this.#receiving = new AbortController();
     const { signal } = this.#receiving;
-    await disk.run(async () => {
+    await disk.runExclusive(async () => {
       const { snapshot, logAfter } = request;
       await copy.loadLists();
       if (this.#isReplayDue()) await this.#replay();
@@ -191,7 +191,7 @@ export class Receiver {
 
   async *#afterReplay(snapshot: string, read: () => AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     const { copy, disk } = this.#set;
-    if (copy.logged.includes(snapshot)) await disk.run(() => this.#replay(snapshot));
+    if (copy.logged.includes(snapshot)) await disk.runExclusive(() => this.#replay(snapshot));
     yield* read();
   }
 

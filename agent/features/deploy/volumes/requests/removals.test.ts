@@ -21,7 +21,7 @@ async function carryOut({ local = {}, agreed = {}, lives = [2] }) {
     self: 'a',
     record,
     copy: { snapshots: SNAPSHOTS, lives, drop },
-    disk: { run: (work) => work() },
+    disk: { runExclusive: (work) => work() },
     read: () => Object.assign(record, agreed),
   });
   return { snapshots: drop.mock.calls.flat(2), folders: deleteFolder.mock.calls.flat(2) };

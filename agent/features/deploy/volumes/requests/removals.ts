@@ -112,7 +112,7 @@ export class Removals {
         (id) => copy.snapshots.includes(id) && !isNeeded(set, id),
       );
     if (due().length > 0) {
-      await disk.run(() => copy.drop(due()));
+      await disk.runExclusive(() => copy.drop(due()));
       await onFreed?.();
     }
 
@@ -122,7 +122,7 @@ export class Removals {
       const isDue = (): boolean =>
         set.record.holder === set.self && set.record.epoch === epoch && !Object.hasOwn(set.record.volumes, name);
       if (this.#done.has(revision) || !isDue() || !volumeName.safeParse(name).success) continue;
-      await disk.run(async () => {
+      await disk.runExclusive(async () => {
         // The volume may have been created again since the local copy of the store was written.
         await set.read();
         if (this.#parts.pool.exists) await copy.load();

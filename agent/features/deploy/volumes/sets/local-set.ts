@@ -1,7 +1,7 @@
 /** What the holder's and the standby's side share for one service on this node: the record, the lease, the fence and the copy. */
+import { Mutex } from 'async-mutex';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { UNDO_KEPT_MS } from '#agent/platform/definitions/undo-points.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { fenceOf, type ServiceFence, sinceBoot } from '#agent/platform/workloads/fence.ts';
@@ -66,7 +66,7 @@ export class LocalSet {
   readonly copy: Copy;
   readonly guard: TakeoverGuard;
   /** The disk queue, which serializes everything that changes the copy or the folders. */
-  readonly disk = new Semaphore(1);
+  readonly disk = new Mutex();
   /** While true, the fence gets no lease. */
   isClosed = false;
   /** Files of this node's copy that cannot be read. */
@@ -84,13 +84,13 @@ export class LocalSet {
   #lastSnapshot: { readonly id: string | undefined; readonly by: number } | undefined;
   #fence: { readonly workload: string; readonly calls: ServiceFence } | undefined;
   #isFenceAdopted = false;
-  readonly #checks = new Semaphore(1);
+  readonly #checks = new Mutex();
   #isRevoking = false;
   /** The deadline that the fence was last given, unless that had already passed. */
   #fencedAt = Infinity;
-  readonly #writes = new Semaphore(1);
+  readonly #writes = new Mutex();
   readonly #edits: LocalEdits;
-  readonly #publications = new Semaphore(1);
+  readonly #publications = new Mutex();
   readonly #devices: DeviceWatch;
   readonly #pin: StateFile;
   #isPinSaved: boolean;
@@ -178,8 +178,8 @@ export class LocalSet {
    * Reads these files, or all if none is given, and returns the damaged files. Do not call this on the `disk` queue.
    */
   findDamage(files: readonly string[]): Promise<readonly string[]> {
-    return this.#checks.run(async () => {
-      const isPrepared = await this.disk.run(async () => {
+    return this.#checks.runExclusive(async () => {
+      const isPrepared = await this.disk.runExclusive(async () => {
         const path = this.currentPath;
         if (path !== undefined) await this.copy.prepareCheck(path);
         return path !== undefined;
@@ -211,7 +211,7 @@ export class LocalSet {
 
   /** Changes the record for an update of the service. A sole writer saves the change locally, and needs no quorum. */
   async edit(change: (record: VolumeSet) => VolumeSet): Promise<void> {
-    const isDone = await this.#writes.run(async () => {
+    const isDone = await this.#writes.runExclusive(async () => {
       // Another node may replace an empty record, unless it is this node's own set.
       const mayBeReplaced = isEmpty(this.record) && !isNodeSet(this.service);
       if (!this.isSoleWriter || mayBeReplaced) return false;
@@ -223,7 +223,7 @@ export class LocalSet {
 
   /** Writes this node's edits to the store. It changes nothing else, so it may take effect late or twice. */
   publish(): Promise<void> {
-    return this.#publications.run(async () => {
+    return this.#publications.runExclusive(async () => {
       if (this.#edits.lackedBy(this.#stored) === undefined) return;
       await this.read();
       const edits = this.#edits.lackedBy(this.#stored);
@@ -239,7 +239,7 @@ export class LocalSet {
 
   /** Changes the record with a compare-and-swap, as its holder. `change` may throw. */
   write(change: (record: VolumeSet) => VolumeSet): Promise<void> {
-    return this.#writes.run(async () => {
+    return this.#writes.runExclusive(async () => {
       await this.publish();
       const { value, revision } = await this.read();
       if (value.holder !== this.self || this.lease.waitLeftMs(value, sinceBoot()) > 0)

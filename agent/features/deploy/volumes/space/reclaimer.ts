@@ -69,7 +69,7 @@ export class Reclaimer {
     await this.#trimNow();
     if (!(await pool.measure()).isCrowded) return;
     const { set, range } = choice;
-    await set.disk.run(() => {
+    await set.disk.runExclusive(() => {
       const kept = this.#keptOf(set);
       return set.copy.drop(snapshotsIn(set.copy.snapshots, range, set.record.forks).filter((id) => !kept.includes(id)));
     });

@@ -1,5 +1,5 @@
 /** The disk space of this node's volumes and snapshots. */
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
+import { Semaphore } from 'async-mutex';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -100,7 +100,7 @@ export class Sizes {
     this.#differences.set(set, known);
     return async (id, other) => {
       const pair = `${id} ${other}`;
-      const bytes = known.get(pair) ?? (await disk.run(() => copy.difference(id, other)));
+      const bytes = known.get(pair) ?? (await disk.runExclusive(() => copy.difference(id, other)));
       known.set(pair, bytes);
       return bytes;
     };
@@ -110,7 +110,7 @@ export class Sizes {
     const { clock, log } = this.#parts.platform;
     if (clock.mono() < (this.#validUntil.get(key) ?? -Infinity)) return;
     this.#validUntil.set(key, Infinity);
-    await this.#queue.run(async () => {
+    await this.#queue.runExclusive(async () => {
       const startedAt = clock.mono();
       this.#failed.delete(key);
       await measure().catch((error: unknown) => {

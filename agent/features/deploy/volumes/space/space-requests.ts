@@ -95,7 +95,7 @@ export async function deleteFile(
   if (!(await disk.hasEntry(folder, path)))
     throw notFound(`${service}/${name} has no file ${path}`, "Give its path from the volume's top.");
   if (dryRun) return null;
-  return set.disk.run(async () => {
+  return set.disk.runExclusive(async () => {
     const { epoch, trial, volumes, waitMs } = set.record;
     if (epoch !== holder.epoch || trial !== undefined || waitMs > 0)
       throw refused(`${service} is being moved or updated`, 'Try again when that has ended.');

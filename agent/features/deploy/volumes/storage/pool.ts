@@ -1,7 +1,7 @@
 /** Where this node keeps volumes: a folder on the data disk, and in it a btrfs file system for those that are replicated. */
+import { Mutex } from 'async-mutex';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { describeDisk } from '#agent/platform/state/data-disk.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -47,7 +47,7 @@ export class Pool {
   space: Space | undefined;
   readonly #platform: Platform;
   readonly #location: StateFile;
-  readonly #queue = new Semaphore(1);
+  readonly #queue = new Mutex();
   #folder: string | undefined;
   /** The folder whose file system is mounted. */
   #opened: string | undefined;
@@ -152,7 +152,7 @@ export class Pool {
 
   /** Unmounts the pool, and runs `change` before anything can mount it again. No service may run. */
   changeFolder(change: () => void): Promise<void> {
-    return this.#queue.run(async () => {
+    return this.#queue.runExclusive(async () => {
       this.#opened = undefined;
       this.mounts = this.mounts + 1;
       for (let attempt = 0; this.isUsed && this.disk.mountState() !== undefined; attempt += 1) {
@@ -189,7 +189,7 @@ export class Pool {
   /** Mounts the pool if needed. Throws unless the file system is then writable. */
   async open(): Promise<void> {
     if (this.#opened === undefined)
-      await this.#queue.run(async () => this.#opened ?? this.#mountAndGrow(this.folder()));
+      await this.#queue.runExclusive(async () => this.#opened ?? this.#mountAndGrow(this.folder()));
     if (this.hasFailed)
       throw unavailable(
         'the disk that holds volumes is full or has failed',
@@ -199,7 +199,7 @@ export class Pool {
 
   /** Mounts a failed file system again, and gives the image whatever its disk has gained. It starts no process if there is nothing to do. */
   maintain(): Promise<void> {
-    return this.#queue.run(async () => {
+    return this.#queue.runExclusive(async () => {
       if (!this.isUsed) return;
       const { freeBytes, reserveBytes } = await this.measure();
       const folder = this.#opened;

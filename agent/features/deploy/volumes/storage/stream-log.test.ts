@@ -1,6 +1,6 @@
+import { Mutex } from 'async-mutex';
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { faultlessHost } from '#test/sim/agents/fakes/host.ts';
 import { bytesOf } from '#test/sim/agents/fakes/volume-archives.ts';
 import { FakeVolumeDisk } from '#test/sim/agents/fakes/volume-disk.ts';
@@ -38,7 +38,7 @@ async function standby(last) {
   const receiver = new Receiver({
     self: 'b',
     damage: [],
-    disk: new Semaphore(1),
+    disk: new Mutex(),
     parts: { pool, platform },
     copy,
     record,

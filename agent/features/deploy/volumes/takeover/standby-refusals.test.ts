@@ -68,7 +68,7 @@ function standbyOf(
       promise: (own, _, revision) => own.revision === revision,
     },
     copy: { snapshots, logged: [], load: vi.fn(), loadLists: vi.fn(), receive },
-    disk: { run: (work) => work() },
+    disk: { runExclusive: (work) => work() },
   };
   return { standby: new Standby(set), set, record, snapshots, swap, entry, issue };
 }

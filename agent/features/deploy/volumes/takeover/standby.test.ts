@@ -37,7 +37,7 @@ test.each([
     },
     lease: { promise: () => true, beforeTakeover: () => 0 },
     copy: { snapshots: ['1-1-0'], logged: [], load: vi.fn() },
-    disk: { run: (work) => work() },
+    disk: { runExclusive: (work) => work() },
   });
   standby.renew('a', { epoch: 1, revision: 1, newest: '1-1-0', ageMs: 500, wall: 70_000, isBroken: false });
   expect(await standby.takeOver(1)).toBe(69_500);

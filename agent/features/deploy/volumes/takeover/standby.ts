@@ -164,7 +164,10 @@ export class Standby {
   async #prepare(ms: number): Promise<void> {
     const { copy, disk } = this.#set;
     this.receiver.interrupt('the holder is unreachable');
-    await Promise.all([disk.run(() => copy.load()), systemClock.sleep(Math.min(Math.ceil(ms), LIMITS.roundMs))]);
+    await Promise.all([
+      disk.runExclusive(() => copy.load()),
+      systemClock.sleep(Math.min(Math.ceil(ms), LIMITS.roundMs)),
+    ]);
   }
 
   #succeed(ifRevision: number, survey: Survey | undefined): Promise<void> {
@@ -179,7 +182,7 @@ export class Standby {
   /** Runs `work` on the disk queue, with the copy loaded and the record read with a quorum. */
   #withCopy<Result>(work: (entry: Versioned) => Promise<Result>): Promise<Result> {
     this.receiver.interrupt('this node takes over');
-    return this.#set.disk.run(async () => {
+    return this.#set.disk.runExclusive(async () => {
       await this.#set.copy.load();
       return work(await this.#set.read());
     });

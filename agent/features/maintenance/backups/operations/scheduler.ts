@@ -1,9 +1,9 @@
 /** Decides when this node's schedules run. Each run is an operation. */
+import { Mutex } from 'async-mutex';
 import type { Operations } from '#agent/features/cluster/operations/contract.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import { dueOf } from '#agent/features/work/workflows/public/timing.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { OperationView } from '#agent/platform/operations/view.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -66,7 +66,7 @@ export class Scheduler {
   readonly #operations: Operations;
   readonly #restores: RestoreList;
   readonly #attempts = new Map<string, Attempts>();
-  readonly #oneCheck = new Semaphore(1);
+  readonly #oneCheck = new Mutex();
 
   constructor(platform: Platform, { registry, secrets, operations, restores }: Dependencies) {
     this.#platform = platform;
@@ -93,7 +93,7 @@ export class Scheduler {
 
   /** Starts the runs that are due, and cancels the runs whose schedule no longer allows them. */
   check(): Promise<void> {
-    return this.#oneCheck.run(async () => {
+    return this.#oneCheck.runExclusive(async () => {
       const { members, clock } = this.#platform;
       const own = this.#registry
         .schedules()
@@ -132,7 +132,7 @@ export class Scheduler {
     const schedule = this.ownSchedule(path);
     if (!isDryRun && this.#restores.isReading(path))
       throw new Fault(errors.backupFolderBusy, `a restore is reading ${path}`);
-    const attempts = await this.#oneCheck.run(() => {
+    const attempts = await this.#oneCheck.runExclusive(() => {
       const found = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
       this.#noteEnd(schedule, found);
       if (!isDryRun) Object.assign(found, { nextAt: 0, isRequested: true, wantsDrill: wantsDrill || found.wantsDrill });

@@ -1,10 +1,11 @@
 /** A write makes its chunks durable first and its record last, so no reader sees a partial object. */
+import { Semaphore } from 'async-mutex';
 import { createHash } from 'node:crypto';
 import { Fault } from '#core/errors/fault.ts';
 import { releaseBlock } from '#core/node/block-pool.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { memoryBudget } from '#core/node/memory-budget.ts';
-import { batchesOf, forEachLimited, Semaphore } from '#agent/platform/control/concurrency.ts';
+import { batchesOf, forEachLimited } from '#agent/platform/control/concurrency.ts';
 import type { Context } from './context.ts';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import { OBJECT_LIMITS as LIMITS } from '#agent/features/storage/objects/public/limits.ts';
