@@ -1,4 +1,5 @@
 /** One HTTP request to a receiver or a heartbeat URL. */
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { retryAfterMsOf } from '#core/node/retry-after.ts';
 import type { IncomingMessage } from 'node:http';
 import { type OutgoingRequest, sendOutgoing } from '#core/node/outgoing.ts';
@@ -27,7 +28,7 @@ export async function sendHttp(
       return void response.destroy();
     }
     const { reason, retryAfter } = explanationIn(await startOf(response));
-    const waitMs = retryAfterMsOf(headers, Date.now()) ?? Number(retryAfter) * SECOND;
+    const waitMs = retryAfterMsOf(headers, systemClock.wall()) ?? Number(retryAfter) * SECOND;
     const hint = statusCode >= 300 && statusCode <= 399 ? 'redirects are not followed; use the final address' : reason;
     throw new Refusal(
       `HTTP ${String(statusCode)} ${statusMessage}${hint === '' ? '' : `: ${hint}`}`,

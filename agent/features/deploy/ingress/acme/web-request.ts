@@ -1,4 +1,5 @@
 /** One request to an ACME server or a DNS provider. */
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { retryAfterMsOf } from '#core/node/retry-after.ts';
 import type { IncomingHttpHeaders } from 'node:http';
 import { jsonOf } from '#core/bytes/json.ts';
@@ -60,5 +61,5 @@ export async function webRequest(
 
 /** Returns the delay that `Retry-After` requests, in milliseconds, or 0. */
 export function retryAfterOf({ headers }: WebResponse): number {
-  return retryAfterMsOf(headers, Date.now()) ?? 0;
+  return retryAfterMsOf(headers, systemClock.wall()) ?? 0;
 }
