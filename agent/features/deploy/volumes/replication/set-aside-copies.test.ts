@@ -13,7 +13,7 @@ function holderOf(changes = {}, removed: string[] = []) {
     self: 'a',
     record: { epoch: 2, holder: 'a', standbys: ['b'], waitMs: 0, ...changes },
     copy: { snapshots: [SNAPSHOT, '1-5-50', '2-1-60-unreplicated'], load: vi.fn() },
-    disk: { run: (work) => work() },
+    disk: { runExclusive: (work) => work() },
     write: async (change) => void Object.assign(set.record, change(set.record)),
     parts: {
       plans: new Map(),
