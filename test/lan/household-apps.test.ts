@@ -149,6 +149,7 @@ test('they work after a move, and the broker keeps its address in the client', a
 
 test('they work after a failover', async () => {
   await eventually('robonet app list --check');
+  await eventually(`robonet volume show mqtt --json | grep '"isComplete": *true'`);
   await lan.host('c').powerCut();
   await expectAllToWork();
 });

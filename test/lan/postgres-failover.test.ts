@@ -11,7 +11,7 @@ import { startRegistry } from './stage/registry.ts';
 const NAMES = ['desk', 'a', 'b'];
 const LONG = { timeout: 600_000 };
 const CATEGORIES = 'curl -fsS -m 10 -u admin:hunter22 http://feeds.local/v1/categories';
-const CLIENT = `while sleep 1; do
+const CLIENT = `while sleep 5; do
   title=$(date +%s%3N)
   ${CATEGORIES} --json '{"title": "'$title'"}' && echo $title >>/root/feeds/acknowledged
 done`;
@@ -51,15 +51,6 @@ async function expectNoLoss() {
   await expectStored(await acknowledged());
 }
 
-/** Waits until the standby has everything that was written before the call. */
-async function replicated() {
-  const start = Date.now();
-  await until('the copy has caught up', async () => {
-    const waitedMs = Date.now() - start;
-    return ((await volume()).copies[0]?.ageMs ?? Infinity) < waitedMs;
-  });
-}
-
 test('the example app runs with a standby', LONG, async () => {
   const [desk, ...others] = NAMES.map(lan.host);
   await found(desk);
@@ -79,11 +70,10 @@ test('the example app runs with a standby', LONG, async () => {
   standby = holder === 'a' ? 'b' : 'a';
 });
 
-test('the app fails over with its name and its replicated writes', LONG, async () => {
-  const titles = await acknowledged();
-  await replicated();
-  await lan.host(holder).powerCut();
+test('the app fails over with its name and every acknowledged write', LONG, async () => {
+  await until('the standby is complete', async () => (await volume()).copies[0]?.isComplete);
   await nextWrite();
-  await expectStored(titles);
+  await lan.host(holder).powerCut();
+  await expectNoLoss();
   expect((await volume()).holder).toBe(standby);
 });

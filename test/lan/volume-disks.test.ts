@@ -173,6 +173,7 @@ test('a full standby refuses snapshots and says so, and catches up when it has r
 
 test("when the holder's disk refuses writes, the standby takes over, and the disk is used again once it has room", async () => {
   const [holder, standby] = await holderAndStandby();
+  await eventually(`robonet volume show db --json | grep '"isComplete": *true'`);
   lan.host(holder).ext4.fillUp();
   await sh(`for n in $(seq 30); do head -c 1M /dev/urandom >${DATA}/fill-$n && sync -f ${DATA} || true; done`, holder);
   await eventually(`robonet events --limit 200 | grep 'of db from ${holder}, whose disk has failed'`, standby);

@@ -29,7 +29,14 @@ export interface Plain {
  * `behindMs` before the node that wrote them went offline.
  */
 export type Spare =
-  | { readonly kind: 'copy'; readonly node: string; readonly at: Millis; readonly behindMs?: Millis | undefined }
+  | {
+      readonly kind: 'copy';
+      readonly node: string;
+      readonly at: Millis;
+      readonly behindMs?: Millis | undefined;
+      /** True if it has not taken over because it may lack what the service had synced. */
+      readonly isIncomplete?: boolean | undefined;
+    }
   | { readonly kind: 'backup' | 'none' };
 
 /** Something a person should act on. A critical problem sends an alert. */

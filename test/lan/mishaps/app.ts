@@ -46,7 +46,7 @@ export const APP_USE: FeatureUse = {
     await laptop.writeFile('/srv/site/cgi-bin/notes', SCRIPT);
     await sh(laptop, 'chmod +x site/cgi-bin/notes; robonet app up --yes', 240_000);
   },
-  // Replication is asynchronous, so a record counts as acknowledged once both standbys have it.
+  // The app does not sync, so a record counts as acknowledged once both standbys have it.
   use: async (host, tag) => {
     expect(await request(host, `?${tag}`)).toContain(tag);
     const writtenAt = performance.now();

@@ -83,6 +83,7 @@ test('they are backed up, and their node loses power', async () => {
   await sh('mkdir usb; mount -t tmpfs usb usb; robonet backup run /srv/usb/backup --on a --every 1d --yes');
   await eventually(`robonet backup list --json | grep '"lastGood": *{'`);
   await eventually('robonet app list --check');
+  for (const [name] of apps) await eventually(`robonet volume show ${name} --json | grep '"isComplete": *true'`);
   await lan.host('c').powerCut();
 });
 

@@ -101,7 +101,9 @@ export const scenarios: Record<string, Scenario> = {
         Array.from({ length: count }, () => new Promise((done) => holder.workloads.gates.sync(app.name, done))),
       );
     const before = sequence();
+    const startedAt = now();
     for (let round = 0; round < 40; round += 1) await syncTogether(1);
+    assert(now() - startedAt < 500, `${now() - startedAt} ms`);
     assert.equal(sequence(), before);
     holder.programs(app.name)[0].context.volumes.get('/data').write('note', 'text');
     await syncTogether(40);
@@ -117,6 +119,7 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(await statusOn(world, holder), /app1 .*has just saved more often .*`failover: always`/);
     const status = await expectWait(world, app);
     assert.match(status, /no other node is known to have everything that it has saved.*node take-over a/);
+    assert.match(status, /may lack the last saved changes/);
     app.intervalMs = 5_000;
     await untilComplete(world, holder, 2, 90_000);
   },

@@ -25,7 +25,13 @@ const sentence = z.string().max(TEXT_MAX).optional();
 /** A time or duration in milliseconds, up to the year 9999. */
 const time = z.number().min(0).max(2.5e14);
 const spare = z.union([
-  z.object({ kind: z.literal('copy'), node: z.string().max(TEXT_MAX), at: time, behindMs: time.optional() }),
+  z.object({
+    kind: z.literal('copy'),
+    node: z.string().max(TEXT_MAX),
+    at: time,
+    behindMs: time.optional(),
+    isIncomplete: z.boolean().optional(),
+  }),
   z.object({ kind: z.enum(['backup', 'none']) }),
 ]);
 

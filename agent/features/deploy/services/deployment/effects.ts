@@ -111,7 +111,7 @@ function ports({ name, parts }: Draft, { spec, isUnchanged }: PlannedChange): re
 }
 
 /** An app gets a floating address for its uptime, which waiting for its node would defeat. */
-function floatingAddress({ name, current }: Draft, { spec }: PlannedChange): readonly Effect[] {
+export function floatingAddress({ name, current }: Draft, { spec }: PlannedChange): readonly Effect[] {
   const isNew = spec.publish?.address !== undefined && current?.publish?.address === undefined;
   if (!isNew || spec.volumes === undefined || spec.failover !== undefined) return [];
   const text = `If its node fails, ${name} waits for it unless another node has everything that it has saved. If uptime matters more, as for a DNS filter, set \`failover: always\` under \`x-robonet\`, or choose Failover on its page.`;

@@ -87,6 +87,11 @@ export class Replicator {
   #newest: Mark | undefined;
   /** The last snapshot that a move, an update or a backup asked for. Standbys apply it at once. */
   #requested: string | undefined;
+  /**
+   * The last snapshot that was found equal to the volumes after a sync of the pool. Until then, `wasWritten` can miss a
+   * write through `mmap` or AIO from while the snapshot was taken.
+   */
+  #compared: string | undefined;
 
   constructor(set: LocalSet, epoch: number, renew: (node: string) => Promise<unknown>) {
     this.#renew = renew;
@@ -129,10 +134,13 @@ export class Replicator {
   async snapshotForSync(): Promise<string> {
     const { copy, parts, service } = this.#set;
     const earlier = this.#newest?.id;
-    // Only a change is certain. A write through `mmap` may not show until the sync that is waiting.
-    const isChanged = (await copy.wasWritten(this.#epoch)) === true;
-    const id = await this.#take(undefined, isChanged);
-    if (id === earlier) return id;
+    const isChanged = await copy.wasWritten(this.#epoch, earlier);
+    if (isChanged === false && earlier !== undefined && earlier === this.#compared) return earlier;
+    const id = await this.#take(undefined, isChanged === true);
+    if (id === earlier) {
+      this.#compared = id;
+      return id;
+    }
     this.#pacer.onTaken(sinceBoot());
     parts.pool.budget.charge(service, 'snapshot');
     return id;

@@ -20,7 +20,7 @@ import type { LocalVolumes } from '../node/local-volumes.ts';
 import { substituteOf } from '../sets/node-set-holders.ts';
 import { canReplicate, isDiskHung, isOnline, memberOf, nameOf, type Parts } from '../sets/parts.ts';
 import { isEmpty, type VolumeSet } from '../public/records.ts';
-import { whyPinned } from '../sets/views.ts';
+import { lacksCompleteStandby, whyPinned } from '../sets/views.ts';
 import { nodeWithDevices, usableCopies } from '../sets/placement.ts';
 import type { Sizes } from '../space/sizes.ts';
 import { ageOfCopy } from '../takeover/spare.ts';
@@ -84,7 +84,9 @@ export class Problems {
         this.#spares.set(set.service, { kind: hasBackup ? 'backup' : 'none' });
         continue;
       }
-      this.#spares.set(set.service, ageOfCopy(parts, set.service, set.record, copy));
+      const isIncomplete = lacksCompleteStandby(set.record) && whyPinned(parts, set.service, set.record) === null;
+      const spare = ageOfCopy(parts, set.service, set.record, copy);
+      this.#spares.set(set.service, isIncomplete ? { ...spare, isIncomplete } : spare);
     }
   }
 
