@@ -28,6 +28,7 @@ import { logs } from './features/monitoring/logs/feature.ts';
 import { members } from './features/cluster/members/feature.ts';
 import { metrics } from './features/monitoring/metrics/feature.ts';
 import { network } from './features/maintenance/network/feature.ts';
+import { nodes } from './features/maintenance/nodes/feature.ts';
 import { objects } from './features/storage/objects/feature.ts';
 import { onboarding } from './features/cluster/onboarding/feature.ts';
 import { operations } from './features/cluster/operations/feature.ts';
@@ -87,6 +88,7 @@ export const features: readonly Feature[] = [
   support,
   ingress,
   services,
+  nodes,
   board,
   apps,
   catalog,

@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { features } from '#agent/features.ts';
 import { contractOf } from '#agent/runtime/declarations.ts';
 import { isTest, readTree, typescriptOf } from '#scripts/tidy/source-tree.ts';
+import { featuresFor } from '#agent/platform/feature-names.ts';
 
 const tree = typescriptOf(readTree(resolve(import.meta.dirname, '..')));
 const sources = [...tree].filter(([path]) => path.startsWith('agent/') && !isTest(path));
@@ -53,7 +54,7 @@ test('each change is listed by its feature, under a name of that feature', async
       .reduce((sum, [, text]) => sum + countIn(text, /\b(?:defineChange|methodChange)[(<]/g), 0);
     expect(changes.length, `the changes of ${feature.name}`).toBeGreaterThanOrEqual(declarations);
     expect(
-      changes.map(({ name }) => name).filter((name) => !name.startsWith(`${feature.name}.`) && !(name in api)),
+      changes.map(({ name }) => name).filter((name) => featuresFor(features, name)[0] !== feature && !(name in api)),
     ).toEqual([]);
     names.push(...changes.map(({ name }) => name));
   }

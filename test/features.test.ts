@@ -8,6 +8,7 @@ import { featureText } from '#mesh/approvals/order-text.ts';
 import { importsOf } from '#scripts/tidy/imports.ts';
 import { isTest, readTree, typescriptOf } from '#scripts/tidy/source-tree.ts';
 import { COMMANDS } from './images/feature-commands.ts';
+import { featuresFor } from '#agent/platform/feature-names.ts';
 
 const tree = [...typescriptOf(readTree(resolve(import.meta.dirname, '..')))];
 const sources = tree.filter(([path]) => path.startsWith('agent/features/') && !isTest(path));
@@ -72,7 +73,9 @@ test('an effect that says that nothing was done has the flag changedNothing', ()
 });
 
 test('a prefixed method belongs to the feature it names', () => {
-  expect([...owners].filter(([method, owner]) => method.includes('.') && !method.startsWith(`${owner}.`))).toEqual([]);
+  expect(
+    [...owners].filter(([method, owner]) => method.includes('.') && featuresFor(features, method)[0]?.name !== owner),
+  ).toEqual([]);
 });
 
 test('only the platform starts workloads', () => {

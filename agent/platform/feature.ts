@@ -27,7 +27,7 @@ import type { Policy } from './policy/policy.ts';
 import type { DataLoss } from '#core/errors/loss.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { StartLoop } from './control/loops.ts';
-import type { DataDisk, DataMover } from './state/data-disk.ts';
+import type { DataDisk } from './state/data-disk.ts';
 import type { Health, HealthRegistry, Problem } from './health/health.ts';
 import type { Obligation } from './health/obligation.ts';
 import type { Advice } from './health/remedy.ts';
@@ -111,6 +111,8 @@ export interface Feature {
   readonly name: string;
   /** Features whose contract, methods or interface this one uses. They come earlier in the list. */
   readonly requires: readonly string[];
+  /** Its methods, changes and operation kinds whose documented or stored names begin with another feature's name. */
+  readonly borrowedNames?: readonly string[];
   /** Must give the export `commands` of the feature's commands.ts, which a command loads without this declaration. */
   readonly commands?: (features: LoadFeatures) => readonly CommandGroup[];
   readonly contract?: () => Promise<{ readonly contract: Contract }>;
@@ -139,28 +141,8 @@ export interface Feature {
   readonly appsFor?: (platform: Platform, node: NodeView) => Promise<readonly NodeApp[]>;
   /** Whether the node runs an approved backup schedule, for which it exports and restores the data of protected apps. */
   readonly runsBackups?: (platform: Platform, node: string) => Promise<boolean>;
-  /**
-   * Returns the mover of all of a node's data. It is a hook because its caller, `objects.move`, is in an earlier
-   * feature.
-   */
-  readonly dataMover?: (platform: Platform) => Promise<DataMover>;
-  /**
-   * Streams the file `SERVICE/VOLUME/PATH` of the newest backup as a tar archive. An earlier feature uses this hook for
-   * disk moves.
-   */
-  readonly backedUpFile?: (platform: Platform, path: string, signal: AbortSignal) => AsyncIterable<Uint8Array>;
-  /** Merges a catalogue's changes into an app's Compose file, for the updates of an earlier feature. */
-  readonly catalogUpdate?: (platform: Platform, name: string, compose: string) => Promise<CatalogUpdate | undefined>;
-  /** Reads signed releases, for the network boot of an earlier feature. */
-  readonly releases?: (platform: Platform) => Promise<Releases>;
   /** Loads the steps of the feature's long operations (docs/internals/operations.md). */
   readonly operationKinds?: () => Promise<{ readonly operations: readonly OperationSteps[] }>;
-  /** Moves a service's volumes to a standby, for the operation `leave` of an earlier feature. */
-  readonly moveVolumes?: (
-    platform: Platform,
-    move: { readonly volume: string; readonly to: string },
-    signal: AbortSignal,
-  ) => Promise<unknown>;
   readonly undoable?: readonly UndoableKeys[];
   /** Loads the feature's panels of the web page, when a browser first requests a page. */
   readonly panels?: () => Promise<{ readonly panels: readonly Panel[] }>;
@@ -176,33 +158,6 @@ export interface Feature {
    */
   readonly background?: true | ((platform: Platform, wake: () => void) => (() => void) | undefined);
   readonly service?: () => Promise<{ start(platform: Platform): Promise<AnyService> | AnyService }>;
-}
-
-interface ReleaseFile {
-  readonly file: string;
-  readonly bytes: number;
-  readonly sha256: string;
-}
-
-export interface Releases {
-  /** Returns the release URL that the mesh follows, or else the publisher's. Throws if there is none. */
-  knownUrl(): string;
-  /** Lists the files of the release at `url`. Throws unless its manifest is signed and not older than this agent. */
-  files(url: string, signal: AbortSignal): Promise<readonly ReleaseFile[]>;
-  /** Streams a release file from `offset`. The caller must verify its hash. */
-  read(url: string, file: ReleaseFile, offset: number, signal: AbortSignal): AsyncIterable<Uint8Array>;
-}
-
-export interface CatalogUpdate {
-  readonly compose: string;
-  /** The private variables that the update adds. */
-  readonly variables: Readonly<Record<string, string>>;
-  /** The new image of each container whose image changes, by container name. */
-  readonly images: Readonly<Record<string, string>>;
-  /** Whether anything besides `images` changes. */
-  readonly changesSettings: boolean;
-  /** The fields in which the owner's value stays, although the catalogue's has changed. */
-  readonly kept: readonly string[];
 }
 
 export type { Problem };

@@ -3,6 +3,7 @@ import type { Contract } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { catalogue } from '#core/errors/catalogue.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
+import { featuresFor } from '#agent/platform/feature-names.ts';
 
 type NamedSection = Exclude<keyof Contract, 'settings'>;
 
@@ -25,8 +26,7 @@ export async function findDeclaration<Section extends NamedSection>(
   section: Section,
   name: string,
 ): Promise<Declaration<Section> | undefined> {
-  for (const feature of features) {
-    if (name.includes('.') && !name.startsWith(`${feature.name}.`)) continue;
+  for (const feature of featuresFor(features, name)) {
     const specs = (await contractOf(feature))[section];
     if (specs !== undefined && Object.hasOwn(specs, name))
       return { feature, spec: specs[name] as Declaration<Section>['spec'] };

@@ -25,6 +25,7 @@ export const COMMANDS = {
   objects: ['seq 9000 | robonet store put - numbers/all; robonet store get numbers/all - | tail -1', /9000$/],
   s3: ['robonet store s3', /http/],
   tasks: ['robonet run --on attic -- hostname', /^attic$/m],
+  nodes: ['robonet node drain attic --dry-run', /attic/],
   secrets: [
     "printf hunter22 | robonet secret set token --on attic; robonet run --on attic --secret T=token --yes -- sh -c 'printf %s $T | wc -c'",
     /^8$/m,

@@ -15,6 +15,7 @@ import { type Intent, INTENT_KEYS, type Operation, PROGRESS_KEYS, type Records, 
 import { follows } from './rules.ts';
 import { delegationOf, isSignatureOf } from './signature.ts';
 import type { Ticket } from './view.ts';
+import { featuresFor } from '../feature-names.ts';
 
 export interface Declared {
   readonly feature: Feature;
@@ -43,7 +44,7 @@ export class Mandates {
 
   async declared(kind: string): Promise<Declared> {
     const { features, members } = this.#platform;
-    const feature = features.find(({ name }) => kind.startsWith(`${name}.`));
+    const [feature] = featuresFor(features, kind);
     const steps = (await feature?.operationKinds?.())?.operations.find((each) => each.kind.name === kind);
     if (feature !== undefined && steps !== undefined) return { feature, steps };
     throw new Fault(ERROR_CODE.invalidRequest, `the agent on ${members.self().name} has no operation ${kind}`, {

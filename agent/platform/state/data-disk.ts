@@ -75,13 +75,6 @@ export interface MoveRequest {
   readonly replace: boolean;
 }
 
-export interface DataMover {
-  /**
-   * Moves the data, and yields its progress until the move has ended. Aborting `signal` ends only the progress reports.
-   */
-  move(request: MoveRequest, signal: AbortSignal): AsyncIterable<{ readonly copiedBytes: number }>;
-}
-
 export type DataDiskStatus =
   /** Bulk data is in the state folder. */
   | { readonly kind: 'system' }

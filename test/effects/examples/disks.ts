@@ -2,6 +2,7 @@ import type { Examples } from '../example.ts';
 
 export const api: Examples = {
   'disks.list': { node: 'a' },
+  'objects.move': { path: null },
   'disks.plan': { path: null },
 };
 

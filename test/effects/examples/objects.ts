@@ -42,7 +42,6 @@ export const api: Examples = {
   'objects.dependants': (scene) => ({ node: scene.aid('c') }),
   'objects.disk': {},
   'objects.plan-move': { path: null },
-  'objects.move': { path: null },
   'objects.rebuild': {},
   'objects.watch': example({}, { isEndless: true }),
   'objects.versions': letter,

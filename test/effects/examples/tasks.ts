@@ -24,8 +24,6 @@ export const api: Examples = {
   'task-write': async (scene) => ({ ...(await running(scene)), offset: 0, data: null }),
   'task-cancel': running,
   tasks: {},
-  drain: { node: 'c', isOver: true },
-  'drain-view': { node: 'c' },
 };
 
 export const peer: Examples = {

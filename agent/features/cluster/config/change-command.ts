@@ -1,4 +1,4 @@
-/** The commands that change settings, names and labels. */
+/** The commands that change settings. */
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
@@ -7,17 +7,15 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { changeSettings } from './public/changes.ts';
-import { changeRequestOf, type Wanted } from './public/submit-change.ts';
+import { changeRequestOf } from './public/submit-change.ts';
 import { settingsTable } from './show-command.ts';
-
-const document = 'config-change';
-const asks = 'if-warned';
+import { runSettingsChange, SETTINGS_OUTPUT } from './public/run-change.ts';
 
 export async function setOrUnset(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const [key = '', text] = invocation.arguments;
   const node = invocation.text('node');
   const wanted = { edits: [{ key, text, node, label: invocation.text('label') }] };
-  if (text !== undefined) return change(invocation, context, wanted);
+  if (text !== undefined) return runSettingsChange(invocation, context, wanted);
   let valuesInEffect: readonly string[] = [];
   const run: typeof changeSettings.run = async (resolved, running) => {
     const outcome = await changeSettings.run(resolved, running);
@@ -28,7 +26,7 @@ export async function setOrUnset(invocation: Invocation, context: VerbContext): 
   };
   const input = await changeRequestOf(invocation, context, wanted);
   const print = (): void => context.output.line(...valuesInEffect);
-  return runChange({ ...changeSettings, run }, input, invocation, context, { asks, document, print });
+  return runChange({ ...changeSettings, run }, input, invocation, context, { ...SETTINGS_OUTPUT, print });
 }
 
 export function rollback(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
@@ -37,31 +35,5 @@ export function rollback(invocation: Invocation, context: VerbContext): Promise<
     throw new Fault(ERROR_CODE.invalidCommandLine, `'${printable(version)}' is not a version number`, {
       next: 'See `robonet config history`.',
     });
-  return change(invocation, context, { rollBackTo: version === undefined ? 'previous' : Number(version) });
-}
-
-export function rename(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
-  const [node, value] = invocation.arguments;
-  return change(invocation, context, { edits: [{ node, key: 'name', value }] });
-}
-
-export function label(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
-  const [node, ...words] = invocation.arguments;
-  const edits = words
-    .flatMap((word) => word.split(','))
-    .map((word) => {
-      const [, key, text] = /^([^=]+)(?:=(.*)|-)$/.exec(word) ?? [];
-      if (key === undefined)
-        throw new Fault(
-          ERROR_CODE.invalidCommandLine,
-          `'${printable(word)}' is not a label; expected KEY=VALUE, or KEY- to remove one`,
-        );
-      return { node, key: `labels.${key}`, ...(text === undefined ? { value: null } : { text }) };
-    });
-  return change(invocation, context, { edits });
-}
-
-async function change(invocation: Invocation, context: VerbContext, wanted: Wanted): Promise<ExitCode> {
-  const input = await changeRequestOf(invocation, context, wanted);
-  return runChange(changeSettings, input, invocation, context, { asks, document });
+  return runSettingsChange(invocation, context, { rollBackTo: version === undefined ? 'previous' : Number(version) });
 }

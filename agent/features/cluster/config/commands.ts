@@ -1,5 +1,5 @@
 import { nodeNames } from '#agent/cli/connection.ts';
-import { agentSilent, nodeArgument, notApproved, reasonOption } from '#agent/cli/options.ts';
+import { agentSilent, notApproved, reasonOption } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -103,32 +103,6 @@ export const commands: readonly CommandGroup[] = [
             run: async (invocation, context) => (await import('./change-command.ts')).rollback(invocation, context),
           },
         ],
-      },
-    ],
-  },
-  {
-    parent: 'node',
-    commands: [
-      {
-        name: 'rename',
-        summary: 'give a node another name in the mesh',
-        arguments: [nodeArgument, { form: '<name>', text: 'letters, digits, - and _' }],
-        options: [reasonOption, dryRunOption],
-        examples: [['robonet node rename raspberrypi attic-pi', 'its host name stays the same']],
-        exits,
-        run: async (invocation, context) => (await import('./change-command.ts')).rename(invocation, context),
-      },
-      {
-        name: 'label',
-        summary: 'add, change or remove labels of a node',
-        arguments: [nodeArgument, { form: '<labels...>', text: 'KEY=VALUE to set, KEY- to remove' }],
-        options: [reasonOption, dryRunOption],
-        examples: [
-          ['robonet node label attic-pi room=attic role=camera', 'for --needs and --label'],
-          ['robonet node label attic-pi role-', 'remove one'],
-        ],
-        exits,
-        run: async (invocation, context) => (await import('./change-command.ts')).label(invocation, context),
       },
     ],
   },

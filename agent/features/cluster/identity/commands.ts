@@ -1,5 +1,4 @@
 /** The identity commands. Their handlers load only when they run. */
-import { clientOfOtherMember } from '#agent/cli/other-member.ts';
 import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, nodeArgument, refused } from '#agent/cli/options.ts';
@@ -141,50 +140,4 @@ const identityVerb: VerbSpec = {
   ],
 };
 
-export const commands: readonly CommandGroup[] = [
-  { topic: 'This node', commands: [identityVerb] },
-  {
-    parent: 'node',
-    commands: [
-      {
-        name: 'bar',
-        summary: 'ban a stolen or untrusted node, so that every member refuses it',
-        description:
-          '`robonet node unbar` lifts the ban. To remove a node that you still trust, use `robonet node retire`, or `robonet node forget` if it is dead. To lock out a stolen laptop or phone that has an operator key, use `robonet operator revoke`.',
-        arguments: [nodeArgument],
-        options: [{ flags: '--reason <text>', text: 'shown wherever it is refused' }, dryRunOption],
-        examples: [
-          [
-            'robonet node bar attic-pi --reason "stolen from the shed"',
-            'closes its connections; with a TPM or OTP key, the hardware is banned too',
-          ],
-          ['robonet node bar attic-pi --dry-run', 'show what would happen'],
-        ],
-        exits: [agentSilent, refused, [EXIT.badInput, 'no such node']],
-        run: changeCommand(
-          async () => (await import('./public/changes.ts')).barNode,
-          (invocation) => ({
-            node: invocation.argument(0) ?? '',
-            reason: invocation.text('reason') ?? 'banned by the owner',
-          }),
-          // A ban is urgent and can be lifted, so it asks no question.
-          { asks: () => Promise.resolve(), connect: clientOfOtherMember, document: 'barred' },
-        ),
-      },
-      {
-        name: 'unbar',
-        summary: 'lift the ban of a node',
-        description: 'A node that was banned for signing two conflicting statements stays banned permanently.',
-        arguments: [{ form: '<node>', text: 'name, fingerprint or identity, as `robonet nodes` shows it' }],
-        options: [dryRunOption],
-        examples: [['robonet node unbar attic-pi', 'it is a member again, at trust 0']],
-        exits: [agentSilent, refused, [EXIT.badInput, 'no such node is banned']],
-        run: changeCommand(
-          async () => (await import('./public/changes.ts')).unbarNode,
-          (invocation) => ({ node: invocation.argument(0) ?? '' }),
-          { document: 'unbarred' },
-        ),
-      },
-    ],
-  },
-];
+export const commands: readonly CommandGroup[] = [{ topic: 'This node', commands: [identityVerb] }];

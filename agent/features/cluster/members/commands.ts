@@ -1,21 +1,10 @@
 /** The members commands. Their handlers load only when they run. */
-import { clientOfOtherMember } from '#agent/cli/other-member.ts';
 import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
-import { completer, COMPLETION, localClient, nodeNames } from '#agent/cli/connection.ts';
-import {
-  agentSilent,
-  nodeArgument,
-  notApproved,
-  noStartOption,
-  onlyCopyOptions,
-  parseCount,
-  peerOption,
-  reasonOption,
-  refused,
-} from '#agent/cli/options.ts';
+import { completer, COMPLETION, nodeNames } from '#agent/cli/connection.ts';
+import { agentSilent, noStartOption, parseCount, peerOption, reasonOption, refused } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
-import { type ArgumentSpec, dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
+import { type ArgumentSpec, dryRunOption } from '#core/node/command-line/verb.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { ADMISSION_MODES, TIMINGS, TRUST_PROFILES } from '#mesh/admission/roles.ts';
 
@@ -33,24 +22,7 @@ const cannot = [
   'the request is not pending, was already answered here, or this node cannot vote on it',
 ] as const;
 
-const away: VerbSpec = {
-  name: 'away',
-  summary: 'set how long a node may be offline before that is reported',
-  description:
-    "The time applies to every later absence too. Setting it needs an admin. Without a node's name, the command lists the nodes that may be away.",
-  arguments: [{ form: '[node...]', text: 'names of nodes that do not vote', complete: nodeNames }],
-  options: [
-    { flags: '--for <duration>', text: 'how long the nodes may be offline, such as 7d', parse: parseDuration },
-    { flags: '--undo', text: 'end the allowance, so that an absence is reported as usual', conflicts: ['for'] },
-    dryRunOption,
-  ],
-  examples: [['robonet node away van --for 7d', 'alert only after a week without contact']],
-  exits: [agentSilent, notApproved],
-  run: async (invocation, context) => (await import('./away-command.ts')).runAway(invocation, context),
-};
-
 export const commands: readonly CommandGroup[] = [
-  { parent: 'node', commands: [away] },
   {
     parent: 'requests',
     commands: [
@@ -64,80 +36,6 @@ export const commands: readonly CommandGroup[] = [
         examples: [['robonet requests cancel 3fa9c2d1', 'no further node starts it']],
         exits: [agentSilent, [EXIT.notPermitted, 'it has ended, or is not yours'], [EXIT.badInput, 'no such request']],
         run: async (invocation, context) => (await import('./answer-command.ts')).cancelRequest(invocation, context),
-      },
-    ],
-  },
-  {
-    topic: 'Manage machines',
-    commands: [
-      {
-        name: 'node',
-        summary: 'show one node in detail; let a node in, change it or take it out',
-        arguments: [nodeArgument],
-        options: [{ flags: '--ping <count>', text: 'measure the round-trip time this many times', parse: parseCount }],
-        examples: [
-          ['robonet node attic-pi', 'hardware, skills and health conditions'],
-          ['robonet node attic-pi --ping 20', 'also measure round-trip times'],
-          ['robonet node drain attic-pi', 'before you unplug it for a while'],
-          ['robonet node retire attic-pi', 'remove a working node for good'],
-          ['robonet node forget attic-pi', 'remove a dead node'],
-        ],
-        exits: [agentSilent, [EXIT.badInput, 'no such node']],
-        verbs: [
-          {
-            name: 'forget',
-            summary: 'remove a dead node from the mesh',
-            description:
-              'Use this for a node that will not come back. If the node still works, use `robonet node retire`, which moves its data first. If it was stolen, use `robonet node bar`.',
-            arguments: [nodeArgument],
-            options: [...onlyCopyOptions, dryRunOption],
-            examples: [['robonet node forget attic-pi --dry-run', 'show what would be removed']],
-            exits: [
-              [EXIT.failed, 'the loss of its data was not accepted'],
-              agentSilent,
-              refused,
-              [EXIT.badInput, 'no such node'],
-            ],
-            run: changeCommand(
-              async () => (await import('./public/removal-changes.ts')).forgetNode,
-              (invocation) => ({ node: invocation.argument(0) ?? '', ifCopied: invocation.flag('ifCopied') }),
-              { asks: 'if-warned', connect: clientOfOtherMember, document: 'node' },
-            ),
-          },
-          {
-            name: 'close',
-            summary: 'permanently refuse the old identity of a node that lost its keys',
-            description:
-              'Run this on a voter. Every node then refuses the identity, and lists the date and its replacement. To remove a dead node, `robonet node forget` is enough. For a reinstalled machine, use `robonet node restore`, which also closes the old identity.',
-            arguments: [nodeArgument],
-            options: [
-              { flags: '--replaced-by <node>', text: 'the member that replaced it' },
-              ...onlyCopyOptions,
-              dryRunOption,
-            ],
-            examples: [
-              [
-                'robonet node close attic-pi --replaced-by attic-pi-2',
-                'after the machine rejoined with a new identity',
-              ],
-              [
-                'robonet approve ABCD-EFGH-IJKL-MNOP --replaces attic-pi',
-                'approve the new identity and close the old one in one step',
-              ],
-            ],
-            exits: [agentSilent, refused, [EXIT.badInput, 'no such node']],
-            run: changeCommand(
-              async () => (await import('./public/removal-changes.ts')).closeNode,
-              (invocation) => ({
-                node: invocation.argument(0) ?? '',
-                replacedBy: invocation.text('replacedBy'),
-                ifCopied: invocation.flag('ifCopied'),
-              }),
-              { asks: 'if-warned', connect: clientOfOtherMember, document: 'closed-node' },
-            ),
-          },
-        ],
-        run: async (invocation, context) => (await import('./node-command.ts')).showNode(invocation, context),
       },
     ],
   },
@@ -162,7 +60,7 @@ export const commands: readonly CommandGroup[] = [
           ],
         ],
         exits: [agentSilent, [EXIT.badInput, 'no such node or file; --verify: the document is invalid']],
-        run: async (invocation, context) => (await import('./node-command.ts')).showTrust(invocation, context),
+        run: async (invocation, context) => (await import('./trust-command.ts')).showTrust(invocation, context),
       },
     ],
   },
@@ -242,35 +140,6 @@ export const commands: readonly CommandGroup[] = [
           [EXIT.badInput, 'the invitation cannot be read'],
         ],
         run: async (invocation, context) => (await import('./join-command.ts')).joinMesh(invocation, context),
-      },
-      {
-        name: 'leave',
-        summary: 'take this machine out of its mesh',
-        description:
-          "This node's volumes first move to their standbys, and its vote to another node. After Ctrl-C, the node still finishes leaving. The usual way to remove a node is `robonet node retire`, which also moves its stored files and waits for its tasks.",
-        options: [
-          { flags: '--voters-lost', text: 'leave without a quorum, when most voters are permanently lost' },
-          { flags: '--accept-loss', text: 'leave even if the move of volumes to a standby is refused' },
-          ...onlyCopyOptions,
-          dryRunOption,
-        ],
-        examples: [
-          ['robonet leave', 'leave and notify the other members'],
-          [
-            'robonet leave --voters-lost',
-            'abandon a mesh that lost its quorum; to keep it, use `robonet voters repair`',
-          ],
-        ],
-        exits: [agentSilent, refused],
-        run: changeCommand(
-          async () => (await import('./leave-change.ts')).leaveMesh,
-          (invocation) => ({
-            votersLost: invocation.flag('votersLost'),
-            acceptLoss: invocation.flag('acceptLoss'),
-            ifCopied: invocation.flag('ifCopied'),
-          }),
-          { asks: 'if-warned', connect: localClient, document: 'status' },
-        ),
       },
       {
         name: 'invite',

@@ -1,7 +1,6 @@
-/** The operations that end a membership. */
+/** The operation that removes a voter, which takes two requests. */
 import type { OperationSteps } from '#agent/platform/feature.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
-import { departureSteps } from './departure-steps.ts';
 import { type Removal, removal } from './public/removal.ts';
 import { nextRemovalStep, performRemoval, type RemovalStep } from './public/removal-steps.ts';
 
@@ -12,4 +11,4 @@ const removalSteps: OperationSteps<Removal, StatusView, RemovalStep> = {
   perform: (step, context) => performRemoval(step, context.input, context),
 };
 
-export const operations: readonly OperationSteps[] = [removalSteps, departureSteps];
+export const operations: readonly OperationSteps[] = [removalSteps];

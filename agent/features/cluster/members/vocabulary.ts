@@ -1,6 +1,6 @@
 /** Sentences about trust and invitations. */
 import { counted, listOf, momentWords } from '#agent/platform/contract/answers.ts';
-import { commandFrame, frame, restatedFrame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
+import { commandFrame, frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 
 const MACHINE = 'node, machine, pi, raspberry pi, board, computer, member, device, raspberry, server';
 
@@ -86,46 +86,6 @@ export const vocabulary: Vocabulary = {
       slots: { node: { type: 'node', isRequired: true, isSingle: true } },
       warning: ({ node }) => Promise.resolve(`${node} gets the data and passwords of the apps`),
       command: ({ node }) => ['node', 'confirm', node],
-    }),
-    commandFrame({
-      method: 'forget',
-      commands: ['node forget'],
-      examples: ['remove {node} from the mesh'],
-      verbs: 'remove, forget, kick, evict, drop, take, delete, retire, decommission, throw, boot',
-      nouns: ['from mesh, from cluster, out of mesh, out of cluster'],
-      also: 'node, permanently, for good, old, dead, broken, completely, entirely',
-      slots: { node: { type: 'node', isRequired: true, isSingle: true } },
-      // A sentence is too easily said to accept the loss of data.
-      change: ({ node }) => ({ name: 'members.forget', input: { node, ifCopied: true } }),
-      command: ({ node }) => ['node', 'forget', node, '--if-copied'],
-    }),
-    commandFrame({
-      method: 'forget',
-      commands: ['node retire'],
-      examples: ['retire {node}'],
-      verbs: 'retire, decommission',
-      also: 'node, old, for good, permanently',
-      slots: { node: { type: 'node', isRequired: true, isSingle: true } },
-      change: ({ node }) => ({ name: 'tasks.retire', input: { node } }),
-      command: ({ node }) => ['node', 'retire', node],
-    }),
-    restatedFrame({
-      method: 'forget',
-      commands: ['node forget'],
-      examples: ['forget {node}'],
-      verbs: 'remove, forget, kick out, evict, get rid of',
-      also: 'node, permanently, for good, old, dead, broken',
-      slots: { node: { type: 'node', isRequired: true, isSingle: true } },
-      restate: ({ node }) => ({
-        sentences: async (api) => {
-          const { nodes } = await api.call('status', {});
-          const isOffline = nodes.some(
-            ({ name, liveness }) => name === node && (liveness === 'down' || liveness === 'stopped'),
-          );
-          return isOffline ? [`remove ${node} from the mesh`] : [];
-        },
-        ifNone: `${node} is online, and \`robonet node forget\` is for a node that is gone. "Retire ${node}" moves its apps and data away, and then removes it`,
-      }),
     }),
   ],
 };

@@ -21,6 +21,7 @@ import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { unpack } from '#agent/platform/codec/payload.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import type { Releases } from './public/releases.ts';
 
 export const contract = {
   rpc: {
@@ -161,6 +162,11 @@ declare module '#agent/platform/contract/contract.ts' {
      * `stick` returns the USB installer, or undefined unless this is a PC image that runs from USB and has no mesh.
      * Calling it may begin an installation.
      */
-    onboarding: { stick(): Promise<Stick | undefined> };
+    onboarding: {
+      stick(): Promise<Stick | undefined>;
+      provideReleases(load: () => Promise<Releases>): void;
+      /** Waits until `provideReleases` has been called. */
+      releases(): Promise<Releases>;
+    };
   }
 }

@@ -15,6 +15,7 @@ import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import { type Appearance, faceFacts, pendingProperties } from './appearance.ts';
+import type { Releases } from './public/releases.ts';
 
 export async function start(platform: Platform): Promise<Service<'onboarding'>> {
   const { node, settings, stateDirectory, runDirectory, log } = platform;
@@ -61,8 +62,11 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
     log,
   });
   const reports = shareReports(node);
+  const releases = Promise.withResolvers<() => Promise<Releases>>();
   return {
     provides: {
+      provideReleases: releases.resolve,
+      releases: async () => (await releases.promise)(),
       stick: async () => {
         stick ??= await (await import('./installer/stick.ts')).openStick(platform);
         return stick;

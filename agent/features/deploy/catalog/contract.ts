@@ -2,7 +2,6 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nothing } from '#agent/platform/contract/inputs.ts';
-import type { CatalogUpdate } from '#agent/platform/feature.ts';
 import { errors } from './errors.ts';
 
 const name = z
@@ -141,8 +140,5 @@ export const contract = {
 declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     catalog: typeof contract;
-  }
-  interface Provided {
-    catalog: { updateOf(name: string, compose: string): Promise<CatalogUpdate | undefined> };
   }
 }

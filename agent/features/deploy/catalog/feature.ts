@@ -12,7 +12,6 @@ export const catalog: Feature = {
   documents: () => import('./documents.ts'),
   undoable: [{ prefix: 'trusted/', what: 'catalogues', rules: () => import('./undo.ts') }],
   service: () => import('./service.ts'),
-  catalogUpdate: async (platform, name, compose) => (await platform.use('catalog')).updateOf(name, compose),
   background: ({ store }, wake) => {
     const check = (): void => {
       if (store.local.list('', { limit: 1 }).entries.length > 0) wake();

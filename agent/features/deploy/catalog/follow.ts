@@ -7,7 +7,7 @@ import { deflateSync, inflateSync } from 'node:zlib';
 import { parseDocument, stringify } from 'yaml';
 import { LINEAR_TIME } from '#core/node/user-files/yaml-source.ts';
 import * as z from 'zod';
-import type { CatalogUpdate } from '#agent/platform/feature.ts';
+import type { CatalogUpdate } from '#agent/features/deploy/services/public/catalog-update.ts';
 import type { Entry } from './casaos.ts';
 import { CATALOG_LIMITS as LIMITS } from './limits.ts';
 import { PASSWORD_NAME } from './passwords.ts';

@@ -60,11 +60,11 @@ export async function start(platform: Platform): Promise<Service<'catalog'>> {
     () => library.renew((source) => readUrl(source, scratch, platform.signal), clock.wall()),
   );
 
+  (await platform.use('services')).provideCatalogUpdates(async (name, compose) =>
+    followCatalog(compose, { name, takenPorts: await portsInUse(platform, name) }, followed),
+  );
+
   return {
-    provides: {
-      updateOf: async (name, compose) =>
-        followCatalog(compose, { name, takenPorts: await portsInUse(platform, name) }, followed),
-    },
     api: {
       'catalog.list': () => library.list(),
       'catalog.add': async ({ source: given, name: chosen, dryRun }, { principal, body, hasBody, signal }) => {

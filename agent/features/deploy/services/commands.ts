@@ -1,13 +1,6 @@
 /** The service commands. Their handlers load only when they run. */
 import { nodeNames } from '#agent/cli/connection.ts';
-import {
-  agentSilent,
-  nodeArgument,
-  highRiskOptions,
-  noSuitableNode,
-  notApproved,
-  parseCount,
-} from '#agent/cli/options.ts';
+import { agentSilent, noSuitableNode, notApproved, parseCount } from '#agent/cli/options.ts';
 import { grantOptions } from '#agent/cli/workload-options.ts';
 import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import { publishOptions } from '#agent/features/deploy/ingress/public/publish-options.ts';
@@ -189,39 +182,5 @@ export const commands: readonly CommandGroup[] = [
   {
     topic: 'Run work',
     commands: [{ name: 'service', summary: 'keep a single program running, and move it when its node fails', verbs }],
-  },
-  {
-    parent: 'node',
-    commands: [
-      {
-        name: 'confirm',
-        summary: "let a machine of yours in, and give it your apps' data and passwords",
-        description:
-          "This is the usual command for a machine that is waiting or has just joined. The machine is admitted and verified, and installs the packages that apps need. It receives the apps' data and passwords, including the passwords of apps that are tied to other nodes. If it should not get passwords, use `robonet approve` for a waiting machine, or `robonet node verify` for one that has joined.",
-        arguments: [{ form: '[node]', text: 'a member, or the fingerprint of a waiting machine' }],
-        options: [
-          { flags: '--invitation <id>', text: 'confirm the machine that will join with this invitation' },
-          { flags: '--no-wait', text: 'return at once if someone else must approve' },
-          dryRunOption,
-        ],
-        examples: [['robonet node confirm XSB4-D6YP-OYGC-MKVQ', 'a machine that `robonet requests` lists']],
-        exits: [[EXIT.badInput, 'no such node or invitation'], agentSilent, notApproved],
-        run: async (invocation, context) => (await import('./prepare-command.ts')).confirmNode(invocation, context),
-      },
-      {
-        name: 'prepare',
-        summary: 'give a node the packages, secrets and certificates that it lacks now',
-        description:
-          'The command does this once, and waits for the result. For a new machine, use `robonet node confirm`, which also keeps the node supplied later.',
-        arguments: [nodeArgument],
-        options: [
-          { flags: '--apps-only', text: "install nothing, and share only apps' private values and certificates" },
-          ...highRiskOptions,
-        ],
-        examples: [['robonet node prepare attic-pi', 'lists what it lacks, and takes one approval']],
-        exits: [[EXIT.badInput, 'no such node'], agentSilent, notApproved],
-        run: async (invocation, context) => (await import('./prepare-command.ts')).prepareNode(invocation, context),
-      },
-    ],
   },
 ];

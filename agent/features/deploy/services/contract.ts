@@ -31,6 +31,7 @@ import {
   fileComparison,
 } from './public/schemas.ts';
 import type { StepContext } from '#agent/platform/feature.ts';
+import type { CatalogUpdates } from './public/catalog-update.ts';
 
 const named = z.strictObject({ name: serviceName });
 const inContainer = { name: serviceName, container: containerName.optional().describe('needed if it has several') };
@@ -603,6 +604,7 @@ declare module '#agent/platform/contract/contract.ts' {
   interface Provided {
     services: {
       isOpenToManagers(name: string): boolean;
+      provideCatalogUpdates(updates: CatalogUpdates): void;
       /** Returns the revision of a service's definition, or 0, and the id of its last deployment. Needs a quorum. */
       lastChangeOf(name: string): Promise<{ readonly revision: number; readonly deployment: string | undefined }>;
       readonly preparations: {

@@ -182,6 +182,9 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   return {
     touches: touchesOf(parts),
     provides: {
+      provideCatalogUpdates: (updates) => {
+        parts.catalogUpdates = updates;
+      },
       isOpenToManagers: (name) => parts.permissions.isOpenToManagers(name),
       async lastChangeOf(name) {
         const revision = (await records.definitions.get(name))?.revision ?? 0;

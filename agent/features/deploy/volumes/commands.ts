@@ -2,7 +2,7 @@
 import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import { nodeNames } from '#agent/cli/connection.ts';
 import { parseMoment } from '#agent/cli/moment.ts';
-import { agentSilent, nodeArgument, notApproved, highRiskOptions } from '#agent/cli/options.ts';
+import { agentSilent, notApproved, highRiskOptions } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -234,31 +234,6 @@ export const commands: readonly CommandGroup[] = [
     topic: 'Data and configuration',
     commands: [
       { name: 'volume', summary: 'manage volumes, the folders in which apps and services keep their data', verbs },
-    ],
-  },
-  {
-    parent: 'node',
-    commands: [
-      {
-        name: 'take-over',
-        summary: "start a dead node's apps and services from the copies of their data",
-        description:
-          'Use this when the mesh has too few voters to fail over by itself, as with two nodes. Switch the dead node off, and run this on a survivor. It shows what is lost, asks, and repairs the quorum if necessary.',
-        arguments: [nodeArgument],
-        options: [{ flags: '-y, --yes', text: 'confirm that the node is switched off' }, dryRunOption],
-        examples: [['robonet node take-over attic-pi', 'attic-pi is the dead node']],
-        exits: [
-          [EXIT.failed, 'it was refused'],
-          [EXIT.partlyFailed, 'a service has no usable copy'],
-          [EXIT.badInput, 'no such node'],
-          agentSilent,
-        ],
-        run: changeCommand(
-          async () => (await import('./public/takeover-change.ts')).takeOverNode,
-          (invocation) => ({ node: invocation.argument(0) ?? '' }),
-          { asks: 'always', document: 'node-take-over' },
-        ),
-      },
     ],
   },
 ];

@@ -17,7 +17,6 @@ export const volumes: Feature = {
   requestText: () => import('./request-text.ts'),
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),
-  moveVolumes: ({ api }, move, signal) => api.call('volumes.move', move, { signal }),
   operationKinds: () => import('./takeover/takeover-steps.ts'),
   undoable: [
     {

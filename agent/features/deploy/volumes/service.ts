@@ -55,6 +55,7 @@ import { isRemote } from '#agent/platform/peers/remote.ts';
 import { lostChangesOf } from './model/lost-changes.ts';
 import { volumeInventory } from './status/consequences.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { BackedUpFiles } from './public/relocation.ts';
 
 export async function start(platform: Platform): Promise<Service<'volumes'>> {
   const { store, members, health } = platform;
@@ -124,6 +125,9 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
   );
   round();
   const localSets = (): readonly LocalSet[] => local.all().map(({ set }) => set);
+  let backedUpFiles: BackedUpFiles = () => {
+    throw new Error('the mesh has no backup');
+  };
   /** The node that runs the backups imports for whoever asked it, and Sentinel has counted that request. */
   const recordImport = async (from: string, principal: Principal): Promise<void> => {
     if (!(await runsBackups(platform, from))) platform.activity.record(from, 'services', accountedTo(principal));
@@ -304,7 +308,10 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
     },
     provides: {
       space: localSpace(parts, local, sizes),
-      relocation: () => relocationOf(parts, local),
+      relocation: () => relocationOf(parts, local, (path, signal) => backedUpFiles(path, signal)),
+      provideBackups: (files) => {
+        backedUpFiles = files;
+      },
       windowOn: (service, nodes) => windowOn(parts, service, nodes),
       keepUndoPoint: (service, by) => keepUndoPoint(parts, service, by, 'data'),
       planUndo: (span, caller) => planUndo(parts, span, caller),

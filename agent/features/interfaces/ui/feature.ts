@@ -27,6 +27,7 @@ export const ui: Feature = {
     'language',
     'logs',
     'members',
+    'nodes',
     'metrics',
     'objects',
     'onboarding',

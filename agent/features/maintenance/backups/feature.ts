@@ -2,6 +2,7 @@
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
 import { ANY_NODE, SCHEDULES, secretOf, SERVICE_DEFINITIONS } from './model/keys.ts';
+import type { BackedUpFiles } from '#agent/features/deploy/volumes/public/relocation.ts';
 
 export const backups: Feature = {
   name: 'backups',
@@ -50,13 +51,20 @@ export const backups: Feature = {
     { prefix: 'trusted/restore', what: 'restore results', hasRoutineWrites: true },
   ],
   operationKinds: () => import('./operations.ts'),
-  backedUpFile: ({ api }, path, signal) => api.stream('backups.fetch', { path, asArchive: true }, { signal }),
   service: () => import('./service.ts'),
   // Services and stored files wake the feature too, because `status` reports data that has no backup.
-  background: ({ node: { store } }, wake) => {
-    const prefixes = ['backups/', SERVICE_DEFINITIONS, 'objects/'];
+  background: ({ node: { store }, api, use }, wake) => {
+    const prefixes = ['backups/', SERVICE_DEFINITIONS, 'objects/', 'volumes/'];
+    const isUsed = (prefix: string): boolean => store.local.list(prefix, { limit: 1 }).entries.length > 0;
+    const fetch: BackedUpFiles = (path, signal) => api.stream('backups.fetch', { path, asArchive: true }, { signal });
     const check = (): void => {
-      if (prefixes.some((prefix) => store.local.list(prefix, { limit: 1 }).entries.length > 0)) wake();
+      if (prefixes.some(isUsed)) wake();
+      if (!isUsed('backups/') || !isUsed('volumes/')) return;
+      // The platform reports a feature that did not start, and the next change tries again.
+      use('volumes').then(
+        (volumes) => volumes.provideBackups(fetch),
+        () => undefined,
+      );
     };
     check();
     const subscriptions = prefixes.map((prefix) => store.onChange(prefix, check));

@@ -48,6 +48,17 @@ export const contract = {
       input: z.strictObject({ node: nodeReference.optional() }),
       output: nodeDisks,
     },
+    'objects.move': {
+      summary: "Make a disk this node's data disk and move its files, volumes and images there, with progress.",
+      role: 'local',
+      risk: 'write',
+      touches: 'unprotected',
+      safeguard: 'own-node',
+      timeline: 'move the data to {path}',
+      input: moveRequest,
+      output: z.strictObject({ copiedBytes: z.int().min(0) }),
+      streams: 'items',
+    },
     'disks.plan': {
       summary: "Check a move of this node's data to a mounted disk. `objects.move` carries it out.",
       role: 'local',

@@ -8,6 +8,7 @@ const CHECK_MS = 10_000;
 export const disks: Feature = {
   name: 'disks',
   requires: ['approvals', 'changes', 'holds', 'objects', 'operations', 'status', 'volumes'],
+  borrowedNames: ['objects.move'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   changes: () => import('./public/changes.ts'),
@@ -15,7 +16,6 @@ export const disks: Feature = {
   panels: () => import('./panels.ts'),
   operationKinds: () => import('./operations.ts'),
   service: () => import('./service.ts'),
-  dataMover: (platform) => platform.use('disks'),
   background: ({ loop, dataDisk, stateDirectory }, wake) => {
     loop('looking for disks', { every: CHECK_MS, startNow: true }, () => {
       const devices = [...attachedDisks(stateDirectory).keys()];

@@ -1,7 +1,7 @@
 /** The disks feature inside the running agent. */
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
-import { DATA_DISK_SKILL, type DataMover, describeDisk } from '#agent/platform/state/data-disk.ts';
+import { DATA_DISK_SKILL, describeDisk } from '#agent/platform/state/data-disk.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeDisks, UseRequest } from './public/schemas.ts';
@@ -20,7 +20,7 @@ const PROGRESS_MS = 200;
 
 declare module '#agent/platform/contract/contract.ts' {
   interface Provided {
-    disks: DataMover & { readonly mover: Mover; nameOf(folder: string): string | undefined };
+    disks: { readonly mover: Mover; nameOf(folder: string): string | undefined };
   }
 }
 
@@ -92,6 +92,17 @@ export function start(platform: Platform): Service<'disks'> {
 
   return {
     api: {
+      async *'objects.move'(request, { signal }) {
+        await mover.begin(request);
+        const { bytes = 0, to } = dataDisk.move ?? {};
+        for (let move = mover.progress(); move !== null; move = mover.progress()) {
+          if (move.failure !== null) throw refusal(describeMove(move), 'Remove the cause, and run the command again.');
+          yield { copiedBytes: move.copiedBytes };
+          await systemClock.sleep(PROGRESS_MS, { signal });
+        }
+        if (dataDisk.choice?.id !== to?.id) throw refusal('the move was cancelled', 'Run the command again.');
+        yield { copiedBytes: bytes };
+      },
       'disks.list': ({ node }, { signal }) =>
         node === undefined ? report(LIST_VALID_MS) : rpc.call(node, 'disks.report', {}, { signal }),
       'disks.plan': async (request) => {
@@ -114,17 +125,6 @@ export function start(platform: Platform): Service<'disks'> {
     provides: {
       mover,
       nameOf: (folder) => mounts.nameOf(folder),
-      async *move(request, signal) {
-        await mover.begin(request);
-        const { bytes = 0, to } = dataDisk.move ?? {};
-        for (let move = mover.progress(); move !== null; move = mover.progress()) {
-          if (move.failure !== null) throw refusal(describeMove(move), 'Remove the cause, and run the command again.');
-          yield { copiedBytes: move.copiedBytes };
-          await systemClock.sleep(PROGRESS_MS, { signal });
-        }
-        if (dataDisk.choice?.id !== to?.id) throw refusal('the move was cancelled', 'Run the command again.');
-        yield { copiedBytes: bytes };
-      },
     },
     problems: () => [
       ...(hasLooked ? problemsOf(platform, mounts.devices, mover.progress()) : []),

@@ -44,10 +44,6 @@ export async function copyAndSwitch(
   };
   const rescue: Rescue = {
     signal,
-    async *fromBackup(file) {
-      for (const feature of platform.features)
-        yield* feature.backedUpFile?.(platform.platformOf(feature), file, signal) ?? [];
-    },
     onLoss: (loss) => losses.add(move.id, [loss]),
   };
   /** The snapshots that could not be copied. Unlike a mended file, they are lost only when the move switches disks. */

@@ -28,8 +28,12 @@ export const update: Feature = {
   operationKinds: () => import('./operations.ts'),
   service: () => import('./service.ts'),
   requestText: () => import('./request-text.ts'),
-  releases: async (platform) => (await import('./rollout/release-files.ts')).releaseFiles(platform),
-  background: ({ stateDirectory, store }, wake) => {
+  background: (platform, wake) => {
+    const { stateDirectory, store } = platform;
+    platform.health.loop('offering releases for network boot').runUntilDone(async () => {
+      const onboarding = await platform.use('onboarding');
+      onboarding.provideReleases(async () => (await import('./rollout/release-files.ts')).releaseFiles(platform));
+    });
     const check = (): void => {
       if (store.local.list('approved/', { limit: 1 }).entries.length > 0) wake();
     };

@@ -411,17 +411,6 @@ export const contract = {
       input: moveRequest,
       output: movePlan,
     },
-    'objects.move': {
-      summary: "Make a disk this node's data disk and move its files, volumes and images there, with progress.",
-      role: 'local',
-      risk: 'write',
-      touches: 'unprotected',
-      safeguard: 'own-node',
-      timeline: 'move the data to {path}',
-      input: moveRequest,
-      output: z.strictObject({ copiedBytes: count }),
-      streams: 'items',
-    },
     'objects.rebuild': {
       summary: "Try to complete this node's index now. With `acceptLoss`, what was found counts as complete.",
       role: 'admin',

@@ -259,12 +259,6 @@ export function start(platform: Platform): Service<'objects'> {
         }
       },
       'objects.plan-move': ({ path, replace }) => lifecycle.location.plan(lifecycle.storeId, path, replace),
-      async *'objects.move'(request, { signal }) {
-        for (const feature of platform.features) {
-          const mover = await feature.dataMover?.(platform.platformOf(feature));
-          if (mover !== undefined) yield* mover.move(request, signal);
-        }
-      },
       'objects.rebuild': async ({ acceptLoss }) => {
         const node = (await lifecycle.start())?.node;
         if (node === undefined) return { complete: true, objects: 0, waitingFor: [] };

@@ -1,4 +1,4 @@
-/** The changes to tasks and to the grants of skills. The changes that take a node out of service are in `public/`. */
+/** The changes to tasks and to the grants of skills. */
 import * as z from 'zod';
 import type { HighRiskRequest } from '#agent/platform/calls/high-risk-commands.ts';
 import { defineChange, type Plan } from '#agent/platform/changes/change.ts';
@@ -8,7 +8,6 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { GRANTED } from './grants.ts';
 import { idsOf, namesOf, onlineNodes } from './online-nodes.ts';
-import { drainNode, markRemote, retireNode } from './public/changes.ts';
 import { privileges } from './public/order.ts';
 import type { Party } from './public/task.ts';
 import { cancelTask } from './public/cancel-change.ts';
@@ -79,7 +78,7 @@ export const revokeSkill = defineChange({
   },
 });
 
-export const changes = [drainNode, retireNode, markRemote, cancelTask, grantSkill, revokeSkill];
+export const changes = [cancelTask, grantSkill, revokeSkill];
 
 function grantWords({ skill, grant, secrets }: z.output<typeof skillGrant>, nodes: readonly Party[]): string {
   return `skill ${skill} on ${namesOf(nodes)}: ${describeGrant(grant, secrets)}`;

@@ -4,10 +4,8 @@ import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import type { SiteView } from '#mesh/driver/federation.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
-import type { DrainStage, Ordered } from '#mesh/node/state/views.ts';
 import type { SharedOutput, TaskResult } from './attach.ts';
 import type { TaskOutput } from './public/task-output.ts';
-import type { DrainAccount } from './drain-account.ts';
 import type { SkillProvider } from './execution.ts';
 import { TASK_LIMITS } from './public/limits.ts';
 import { MESSAGES } from './public/messages.ts';
@@ -18,20 +16,7 @@ import type { SiteRequest } from './site-command.ts';
 import type { Cancelled, TaskView } from './public/task.ts';
 import type { RunAllAnswer } from './public/run-all-request.ts';
 import type { RunAnswer, TaskReading } from './tasks.ts';
-
-/** The progress of draining a node. */
-export interface DrainView {
-  readonly aid: string;
-  readonly name: string;
-  readonly fingerprint: string;
-  /**
-   * The stage of the drain. `done` means safe to unplug. `cut-short` means that the node went offline too early, and
-   * `account` lists what was at risk.
-   */
-  readonly stage: 'in-service' | DrainStage | 'cut-short';
-  /** The work and data that only the draining node holds; null if it has not reported them to this node. */
-  readonly account: DrainAccount | null;
-}
+import type { HandOver } from './public/hand-over.ts';
 
 const taskNumber = z
   .string()
@@ -60,6 +45,10 @@ export interface TasksInterface {
   grantRun(run: Privileges & { readonly command: string; readonly digest: string }, from: string): Promise<void>;
   /** Handles a request about tasks from a federated mesh. */
   answerSite(site: SiteView, body: Uint8Array): Promise<Uint8Array>;
+  /** While this node drains, it starts no task. */
+  setDraining(isDraining: boolean): void;
+  /** Returns what copies this node's results to other nodes, or null if this node has never handled tasks. */
+  handOver(): Promise<HandOver | null>;
   /** Runs a command for another mesh to completion. */
   runForSite(request: SiteRequest): Promise<SiteOutcome | 'failed' | 'unknown-outcome'>;
 }
@@ -267,37 +256,11 @@ export const contract = {
       input: nothing,
       output: z.custom<readonly TaskView[]>(),
     },
-    drain: {
-      summary: 'Take a node out of service, or back into it.',
-      role: 'admin',
-      risk: 'high',
-      touches: 'unprotected',
-      safeguard: 'approval',
-      timeline: 'start or end the drain of {node}',
-      input: z.strictObject({
-        node: nodeReference,
-        isOver: z.boolean().default(false).describe('true returns it to service'),
-      }),
-      output: z.custom<Ordered<null>>(),
-    },
-    'drain-view': {
-      summary: 'The progress of a drain.',
-      role: 'viewer',
-      risk: 'read',
-      touches: 'unprotected',
-      input: z.strictObject({ node: nodeReference }),
-      output: z.custom<DrainView>(),
-    },
   },
   events: {
     TASK_STARTED: 'this node started a task; the event names the node that submitted it',
     TASK_AGAIN: 'a node running a repeatable task failed; the task restarts on another node',
     TASK_REFUSED: 'this node was partitioned while running a task; its late result was discarded',
-    DRAIN_BEGAN: 'this node is draining: it accepts no new tasks and hands over data that no other node has',
-    DRAIN_STUCK: 'a draining node holds something that no other node can take; the drain goes on once one can',
-    DRAIN_DONE: 'this node is drained',
-    DRAIN_AGAIN: 'this node is no longer safe to unplug, because a node holding its copies is offline',
-    DRAIN_ENDED: 'this node is back in service',
   },
 } as const satisfies Contract;
 

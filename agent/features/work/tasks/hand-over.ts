@@ -9,8 +9,9 @@ import { DRAIN_LIMITS, TASK_LIMITS as LIMITS } from './public/limits.ts';
 import { mostTrusted, notAnswered, type Peers } from './public/peers.ts';
 import type { ResultStore } from './result-store.ts';
 import { isOver, type TaskView } from './public/task.ts';
+import type { HandOver } from './public/hand-over.ts';
 
-export class HandOver {
+export class ResultHandOver implements HandOver {
   readonly #peers: Peers;
   readonly #results: ResultStore;
   /** For each result, a node that has confirmed holding it. */
@@ -23,10 +24,6 @@ export class HandOver {
     this.#results = results;
   }
 
-  /**
-   * Copies results that exist only here to other nodes, and returns the unfinished tasks and the results that are still
-   * not copied.
-   */
   async left(): Promise<{ readonly running: readonly TaskView[]; readonly results: readonly TaskView[] }> {
     const { aid } = this.#peers.self;
     const tasks = this.#results.list();
@@ -48,7 +45,6 @@ export class HandOver {
     };
   }
 
-  /** The tasks whose result no reachable node holds. */
   async lost<Task extends { readonly id: string }>(tasks: readonly Task[]): Promise<readonly Task[]> {
     const here = this.#results.list();
     const asked = tasks.map(async (task) => {

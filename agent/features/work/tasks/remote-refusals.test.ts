@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { planMarking } from './public/remote-marking.ts';
+import { planMarking } from '#agent/features/maintenance/nodes/public/remote-marking.ts';
 
 const home = { aid: 'home', liveness: 'up', access: { rights: { work: true } } };
 

@@ -1,12 +1,10 @@
 /** The tasks feature inside the running agent. */
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { isStoreInUse } from '#agent/features/storage/objects/public/usage.ts';
 import { accountedTo } from '#agent/platform/contract/activity.ts';
 import { type Platform, type Service, wireHandlers } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
-import { Drains } from './drains.ts';
 import { type SkillProvider, usesStore } from './execution.ts';
 import type { Grants } from './grants.ts';
 import type { TaskMethod } from './public/messages.ts';
@@ -27,9 +25,10 @@ const METHODS = [
 ] as const satisfies readonly TaskMethod[];
 
 export function start(platform: Platform): Service<'tasks'> {
-  const { node, streams, settings, stateDirectory, announce, log } = platform;
+  const { node, streams, settings, stateDirectory, log } = platform;
   const folder = join(stateDirectory, 'tasks');
   let loaded: Promise<Tasks> | null = null;
+  let isDraining = false;
   let providedSkills: SkillProvider | undefined;
   let grants: Promise<Grants> | undefined;
   const loadGrants = (): Promise<Grants> => {
@@ -60,7 +59,7 @@ export function start(platform: Platform): Service<'tasks'> {
       get runningPerOwnerMax() {
         return settings.tasks_per_user;
       },
-      isDraining: () => drains.stage !== null,
+      isDraining: () => isDraining,
       log,
     });
   };
@@ -81,17 +80,6 @@ export function start(platform: Platform): Service<'tasks'> {
     );
     return loaded;
   };
-  const drains: Drains = new Drains({
-    node,
-    stateDirectory,
-    handOver: async () => (loaded === null && !existsSync(folder) ? null : (await load()).handOver),
-    stored: async () => (isStoreInUse(node) ? (await platform.use('objects')).soleHoldings() : undefined),
-    holdings: () => platform.workloads.holdings(platform.members.self().aid),
-    health: platform.health,
-    onChange: () => announce({ drain: drains.stage ?? undefined }),
-    log,
-  });
-  drains.start();
 
   // Recovery starts at once if tasks must be resumed or killed; deleting old results can wait.
   const hasQueue = (statSync(`${folder}.queue`, { throwIfNoEntry: false })?.size ?? 0) > 0;
@@ -133,7 +121,6 @@ export function start(platform: Platform): Service<'tasks'> {
       },
       'tasks.result': async ({ task }, { signal }) => (await load()).result(task, signal),
       'tasks.input': async ({ task }, { body, signal }) => (await load()).input(task, body, signal).then(() => null),
-      ...drains.handlers,
       run: async (request, { principal }) => {
         const { proof, name, key } = principal;
         const operator = key === undefined ? undefined : { name, key, index: node.credentials.commitIndex() };
@@ -161,14 +148,15 @@ export function start(platform: Platform): Service<'tasks'> {
       'task-cancel': async ({ task }) => (await load()).cancel(task),
       tasks: async () => (await load()).list(),
     },
-    wire: {
-      ...drains.wire,
-      ...wireHandlers(METHODS, async (method, body, from) => (await load()).server.answer(method, body, from)),
-    },
+    wire: wireHandlers(METHODS, async (method, body, from) => (await load()).server.answer(method, body, from)),
     provides: {
       provideSkills: (provider) => {
         providedSkills = provider;
       },
+      setDraining: (value) => {
+        isDraining = value;
+      },
+      handOver: async () => (loaded === null && !existsSync(folder) ? null : (await load()).handOver),
       grantRun: async (run, from) => void (await loadGrants()).grantRun(run, from),
       answerSite: async (site, body) => {
         const [module, tasks] = await Promise.all([import('./site-server.ts'), load()]);
@@ -188,7 +176,6 @@ export function start(platform: Platform): Service<'tasks'> {
     stop: async () => {
       clearTimeout(recovery);
       await (await loaded)?.close();
-      await drains.stop();
     },
   };
 }

@@ -23,7 +23,7 @@ import { Dispatcher, type SchedulingOptions } from './dispatcher.ts';
 import type { SkillProvider, StoreAttacher } from './execution.ts';
 import type { Access } from './grants.ts';
 import { follow, giveUp } from './follower.ts';
-import { HandOver } from './hand-over.ts';
+import { ResultHandOver } from './hand-over.ts';
 import { Launcher } from './launcher.ts';
 import { TASK_LIMITS as LIMITS } from './public/limits.ts';
 import { traceTask } from './task-spans.ts';
@@ -96,7 +96,7 @@ export type TaskReading = JsonOf<typeof taskReading>;
 
 export class Tasks {
   readonly server: TaskServer;
-  readonly handOver: HandOver;
+  readonly handOver: ResultHandOver;
   readonly #peers: Peers;
   readonly runner: Runner;
   readonly #results: ResultStore;
@@ -146,7 +146,7 @@ export class Tasks {
       withdraw: (id, reason) => this.#dispatcher.withdraw(id, reason),
       recall: (task, reason) => this.#clientOf(task)?.cancel(task, reason) ?? this.#dispatcher.recall(task, reason),
     });
-    this.handOver = new HandOver(peers, results);
+    this.handOver = new ResultHandOver(peers, results);
     this.#launcher = new Launcher({ peers, runner, server: this.server, isDraining, spans });
     this.#dispatcher = new Dispatcher({
       peers,

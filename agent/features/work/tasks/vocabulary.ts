@@ -1,37 +1,6 @@
-/** Sentences about tasks and draining. */
+/** Sentences about tasks. */
 import { isWithin, listOf } from '#agent/platform/contract/answers.ts';
-import { ABOUT_STATE, type AnyFrame, frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
-import type { DrainView } from './contract.ts';
-import { describeDrained } from './public/drained.ts';
-
-const node = { type: 'node', isRequired: true } as const;
-
-function drainWords({ name, stage, account }: DrainView): string {
-  if (stage === 'in-service') return `${name} is in service. Drain it before you unplug it.`;
-  if (stage === 'cut-short')
-    return `${name} went offline before it was safe to unplug. Power it on again to resume the drain.`;
-  if (stage !== 'done') return `${name} is draining: do not unplug it yet.`;
-  const staying = (account?.held ?? []).map((held) => `${held.kind} ${held.name}`);
-  return `${describeDrained(name, account?.held ?? [])}${staying.length === 0 ? '' : ` This has not moved to another node: ${listOf(staying)}.`}`;
-}
-
-const drain = (
-  isOver: boolean,
-  words: Pick<AnyFrame, 'examples' | 'nouns' | 'also' | 'precedes'> & { readonly verbs: string },
-): AnyFrame =>
-  frame({
-    method: 'drain',
-    commands: ['node drain'],
-    ...words,
-    slots: { node },
-    change: ({ node }) => ({ name: 'tasks.drain', input: { node, isOver } }),
-    input: ({ node }) => ({ node, isOver }),
-    answer: (_, { node }) => ({
-      text: isOver
-        ? `The return of ${node} to service is requested.`
-        : `The drain of ${node} is requested. Ask "is ${node} drained?" before you unplug it.`,
-    }),
-  });
+import { ABOUT_STATE, frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 
 export const vocabulary: Vocabulary = {
   topic: 'tasks',
@@ -75,46 +44,5 @@ export const vocabulary: Vocabulary = {
       input: ({ task }) => ({ task }),
       answer: (_, { task }) => ({ text: `Task ${task} is told to stop.` }),
     }),
-    frame({
-      method: 'drain-view',
-      commands: ['node drain'],
-      examples: ['is {node} drained', 'is it safe to unplug [the] {node}'],
-      nouns: [
-        `drained, safe to unplug, safely unplug, ok to unplug, okay to unplug, safe to remove, safe to disconnect, safe to pull, ready to unplug, ready to be unplugged,
-        i unplug, draining, safe to turn off, safe to switch off, safe to shut down, safe to power off`,
-      ],
-      also: 'status, done, finished, fully, progress, power, plug, complete',
-      slots: { node },
-      input: ({ node }) => ({ node }),
-      answer: (view) => ({ text: drainWords(view) }),
-    }),
-    drain(false, {
-      examples: ['drain {node}'],
-      verbs: 'drain, evacuate, cordon, vacate',
-      also: 'node, maintenance, so i can unplug it, so that i can unplug it',
-    }),
-    drain(false, {
-      examples: ['take {node} out of service'],
-      verbs: 'take, put, move, get, prepare, set',
-      nouns: [
-        'out of service, for removal, for unplugging, all work off, jobs off, apps off, services off, workloads off, offline for maintenance, out of rotation, maintenance, work off, everything off',
-      ],
-      also: 'node, into, mode, all, ready, first',
-      precedes: true,
-    }),
-    drain(true, { examples: ['undrain {node}'], verbs: 'undrain, uncordon, stop draining', also: 'node' }),
-    drain(true, {
-      examples: ['put {node} back in service'],
-      verbs: 'put, bring, return, take',
-      nouns: ['out of maintenance, back to work, in service, into service, to service, into rotation, in rotation'],
-      also: 'node, back, mode, again',
-    }),
   ],
-  progress: {
-    drain: async (_, { node, isOver }, { api }) => {
-      const view = await api.call('drain-view', { node });
-      if (view.stage === 'cut-short' && isOver !== true) return { failure: drainWords(view).slice(0, -1) };
-      return view.stage === (isOver === true ? 'in-service' : 'done') ? 'done' : 'running';
-    },
-  },
 };

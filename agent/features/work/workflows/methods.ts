@@ -3,6 +3,7 @@ import type { ApiMethodSpec, Contract } from '#agent/platform/contract/contract.
 import type { Feature } from '#agent/platform/feature.ts';
 import { suggest } from './public/check.ts';
 import { type Activity, isGranted } from './public/definition.ts';
+import { featuresFor } from '#agent/platform/feature-names.ts';
 
 type Section = 'api' | 'highRiskCommands';
 type Spec<Name extends Section> = NonNullable<Contract[Name]>[string];
@@ -16,8 +17,8 @@ export async function declared<Name extends Section>(
   name: string,
 ): Promise<Spec<Name>> {
   const known: string[] = [];
-  const owner = features.find((feature) => name.startsWith(`${feature.name}.`));
-  for (const feature of owner === undefined ? features : [owner]) {
+  const candidates = featuresFor(features, name);
+  for (const feature of candidates.length === 0 ? features : candidates) {
     const specs: Readonly<Record<string, unknown>> = (await feature.contract?.())?.contract[section] ?? {};
     if (Object.hasOwn(specs, name)) return specs[name] as Spec<Name>;
     known.push(...Object.keys(specs));

@@ -99,19 +99,16 @@ const WAYS = {
   reboot: {
     change: 'stop',
     line: 'reboot --on c',
-    sentence: 'reboot the node c',
     button: (api) => nodeButton(api, /^Re(?:boot|start)/),
   },
   shutdown: {
     change: 'stop',
     line: 'shutdown --on c',
-    sentence: 'shut down the node c',
     button: (api) => nodeButton(api, /^Shut/),
   },
   drain: {
     change: 'drain',
     line: 'node drain c',
-    sentence: 'drain the node c',
     button: (api) => nodeButton(api, /^Drain/),
   },
   readdress: {
@@ -123,7 +120,6 @@ const WAYS = {
   forget: {
     change: 'remove',
     line: 'node forget c',
-    sentence: 'forget the node c',
     button: (api) => nodeButton(api, /^Remove c/),
   },
   close: { change: 'remove', line: 'node close c' },
@@ -149,17 +145,11 @@ class Mesh {
 
   /** Through another node than c. Returns the terminal's plan. */
   async checkPlan(way) {
-    const { change, line, sentence, button, values = {} } = WAYS[way];
+    const { change, line, button, values = {} } = WAYS[way];
     const [, b] = this.#world.machines;
     const { code, out, err } = await this.#world.robonet(`${line} --dry-run`, b);
     assert.equal(code, 0, out + err);
     const plans = { terminal: out + err, ...(button && { page: await preview(button, values, b) }) };
-    if (sentence !== undefined) {
-      const typed = await this.#world.robonet(['do', sentence, '--dry-run'], b);
-      plans['robonet do'] = typed.out + typed.err;
-      const { summary, message } = await b.api('language.plan', { sentence });
-      plans['sentence box'] = summary ?? message;
-    }
     for (const [client, plan] of Object.entries(plans)) {
       assert.doesNotMatch(plan, /Unknown:/);
       assert.deepEqual(contradictionsIn(plan), []);
@@ -235,7 +225,7 @@ export const scenarios: Record<string, Scenario> = {
     );
   },
 
-  async 'an app and a command follow the renaming of their node, until another node takes its name'(world) {
+  async 'an app, a sentence and a command follow the renaming of their node, until another node takes its name'(world) {
     await Owner.setUp(world, 3, 0);
     const [a, , c] = world.machines;
     await deployApp(world, 'ledger', 'on: [c]');
@@ -245,6 +235,11 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(20_000);
     await deployApp(world, 'ledger', 'on: [c]', 'user: "1000"');
     assert.equal(c.programs('ledger').length, 1);
+    for (const sentence of ['shut down shop', 'reboot shop', 'drain shop']) {
+      const typed = await world.robonet(['do', sentence, '--dry-run']);
+      const { summary } = await a.api('language.plan', { sentence });
+      for (const plan of [typed.out + typed.err, summary]) assert.match(plan, /ledger does not run while shop is off/);
+    }
     await world.must('node rename b c');
     await sleep(10_000);
     await world.must('node rename c den');

@@ -1,6 +1,6 @@
 /** Retiring, leaving, removing, replacing and taking over, each without its client and with a power cut after every step. */
 import assert from 'node:assert/strict';
-import { departure } from '#agent/features/cluster/members/public/departure.ts';
+import { departure } from '#agent/features/maintenance/nodes/public/departure.ts';
 import { removal } from '#agent/features/cluster/members/public/removal.ts';
 import { takeover } from '#agent/features/deploy/volumes/public/takeover.ts';
 import { planTakeover } from '#agent/features/deploy/volumes/public/takeover-plan.ts';

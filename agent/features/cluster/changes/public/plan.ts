@@ -7,6 +7,7 @@ import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { featuresFor } from '#agent/platform/feature-names.ts';
 
 export type Client = ApiCaller<ClientOptions> & Partial<Pick<AgentClient, 'checkRole'>>;
 
@@ -15,8 +16,7 @@ export type Client = ApiCaller<ClientOptions> & Partial<Pick<AgentClient, 'check
  * feature prefix is the name of an API method that has none.
  */
 export async function findChange(features: readonly Feature[], name: string): Promise<Change> {
-  for (const feature of features) {
-    if (name.includes('.') && !name.startsWith(`${feature.name}.`)) continue;
+  for (const feature of featuresFor(features, name)) {
     const found = (await feature.changes?.())?.changes.find((change) => change.name === name);
     if (found !== undefined) return found;
   }

@@ -13,7 +13,7 @@ import { checkInvitation, checkWaiting, checkWritable } from './admission-checks
 import { denyInput, inviteInput, revokeInvitationInput } from './admission-inputs.ts';
 import { planDeparture } from './departure-plan.ts';
 import { errors } from './errors.ts';
-import { closeForGood, ifCopied } from './removal-changes.ts';
+import { closeForGood, ifCopied } from './end-membership.ts';
 
 const fingerprint = z.string().max(64);
 

@@ -3,8 +3,8 @@ import { createWriteStream, readdirSync, rmSync, statfsSync, statSync } from 'no
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import * as z from 'zod';
-import type { Platform, Releases } from '#agent/platform/feature.ts';
-import { assert } from '#core/errors/assert.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { Releases } from '../public/releases.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { ensureDirectory } from '#core/node/disk.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -23,11 +23,7 @@ export type ReleaseCopy = (name: NetbootFile | 'image') => Entry & { readonly pa
 
 export const copyFolder = ({ directory }: Platform): string => join(directory, 'netboot');
 
-export function releasesOf({ features, platformOf }: Platform): Promise<Releases> {
-  const feature = features.find(({ releases }) => releases !== undefined);
-  assert(feature?.releases !== undefined, 'a feature reads releases');
-  return feature.releases(platformOf(feature));
-}
+export const releasesOf = async ({ use }: Platform): Promise<Releases> => (await use('onboarding')).releases();
 
 /**
  * Downloads and verifies the release's PC image and boot files, and returns their look-up. A complete copy needs no

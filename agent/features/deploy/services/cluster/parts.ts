@@ -11,6 +11,7 @@ import type { AppKeys } from './app-keys.ts';
 import type { Layouts } from './layouts.ts';
 import type { DiskStops } from '../records/disk-stops.ts';
 import type { EventEmitter } from 'node:events';
+import type { CatalogUpdates } from '../public/catalog-update.ts';
 
 export interface Parts {
   readonly platform: Platform;
@@ -24,6 +25,8 @@ export interface Parts {
   readonly replacedFolders: ReplacedFolders;
   readonly diskStops: DiskStops;
   readonly appKeys: AppKeys;
+  /** Set by the catalog feature, which runs wherever the mesh has a catalogue. */
+  catalogUpdates?: CatalogUpdates;
   /** Emits when a replica or the preparation of a deployment has progressed, which the store does not show. */
   readonly progress: EventEmitter<{ change: [] }>;
 }

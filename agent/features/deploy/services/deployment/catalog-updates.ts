@@ -1,7 +1,7 @@
 /** The newer version of an app that follows a catalogue. */
 import { hash } from 'node:crypto';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
-import type { CatalogUpdate } from '#agent/platform/feature.ts';
+import type { CatalogUpdate } from '../public/catalog-update.ts';
 import type { Containers } from '#agent/platform/workloads/container-spec.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { coversImage } from '../records/delegations.ts';
@@ -11,6 +11,7 @@ import { editSource } from '../public/compose/edit-source.ts';
 import { SourceTree } from '../public/compose/source-tree.ts';
 import type { SourceReference } from '../records/records.ts';
 import { loadSource, saveSource } from '../records/stored-source.ts';
+import { refused } from '../public/errors.ts';
 
 export const CATALOG_FILE = 'compose.yaml';
 /** Caches each source's Compose file, because an open web page polls every app. */
@@ -28,11 +29,11 @@ export async function followingFile({ platform, records }: Parts, name: string):
 
 /** Returns the app's update from its catalogue, or undefined if there is none. Throws if that cannot be determined. */
 export async function catalogUpdateOf(parts: Parts, name: string): Promise<CatalogUpdate | undefined> {
-  const { platform } = parts;
   const compose = await followingFile(parts, name);
   if (compose === undefined) return undefined;
-  const feature = platform.features.find((each) => each.catalogUpdate !== undefined);
-  return feature?.catalogUpdate?.(platform.platformOf(feature), name, compose);
+  if (parts.catalogUpdates === undefined)
+    throw refused(`${name} follows a catalogue, but none is loaded`, 'See `robonet app catalog list`.');
+  return parts.catalogUpdates(name, compose);
 }
 
 export async function listCatalogUpdates(

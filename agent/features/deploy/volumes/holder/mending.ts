@@ -3,8 +3,12 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { canMove, type Holder } from './holder.ts';
 import { localFolderOf, type LocalSet } from '../sets/local-set.ts';
 import { isOnline, reportOf } from '../sets/parts.ts';
-import type { Rescue } from '../public/relocation.ts';
+import type { Rescue, BackedUpFiles } from '../public/relocation.ts';
 import { newestOf } from '../model/snapshots.ts';
+
+export interface Mending extends Rescue {
+  readonly fromBackup: BackedUpFiles;
+}
 
 type Source = () => AsyncIterable<Uint8Array>;
 
@@ -16,7 +20,7 @@ export async function mendFiles(
   set: LocalSet,
   holder: Holder,
   kind: 'replicated' | 'local',
-  rescue: Rescue,
+  rescue: Mending,
 ): Promise<boolean> {
   const { parts, service, copy } = set;
   const { disk } = parts.pool;
@@ -36,7 +40,7 @@ export async function mendFiles(
         const request = { service, name, snapshot, path };
         return parts.platform.streams.open(node, 'volumes.send-file', request, { signal: rescue.signal });
       });
-      const fromBackup: Source = () => rescue.fromBackup(`${service}/${entry}`);
+      const fromBackup: Source = () => rescue.fromBackup(`${service}/${entry}`, rescue.signal);
       if (await mendFromAny(set, folder, entry, [...fromStandbys, fromBackup])) continue;
       rescue.signal.throwIfAborted();
       // Record the loss first, so that no power cut leaves zeros that nobody knows of.

@@ -6,9 +6,9 @@ import type { VolumeRelocation } from '../public/interfaces.ts';
 import { POOL_COPY, type PoolDamage } from '../disk/pool-copy.ts';
 import { folderNameOf, type LocalSet } from '../sets/local-set.ts';
 import type { LocalVolumes } from './local-volumes.ts';
-import { mendFiles } from '../holder/mending.ts';
+import { mendFiles, type Mending } from '../holder/mending.ts';
 import { nameOf, type Parts, reportOf } from '../sets/parts.ts';
-import type { Rescue, VolumeLoss } from '../public/relocation.ts';
+import type { VolumeLoss, BackedUpFiles } from '../public/relocation.ts';
 import { isEmpty } from '../public/records.ts';
 import { newestOf } from '../model/snapshots.ts';
 
@@ -17,7 +17,11 @@ const LOCK_WAIT_MS = 60 * SECOND;
 /** Acquires a lock, runs `work`, and releases the lock. */
 type Hold = (work: () => Promise<void>) => Promise<unknown>;
 
-export function relocationOf({ platform, pool }: Parts, local: LocalVolumes): VolumeRelocation {
+export function relocationOf(
+  { platform, pool }: Parts,
+  local: LocalVolumes,
+  fromBackup: BackedUpFiles,
+): VolumeRelocation {
   const { clock, machine, workloads } = platform;
   const isUsed = (): boolean => pool.isUsed && workloads.services.hasSystemd();
   const isBusy = (): boolean =>
@@ -37,13 +41,14 @@ export function relocationOf({ platform, pool }: Parts, local: LocalVolumes): Vo
         const damage = await machine.use(POOL_COPY).copy(folder, pass, rescue.signal);
         const unreadable = damage.filter(({ kind }) => kind === 'unreadable');
         if (unreadable.length === 0) return lossesOf(sets, damage);
-        for (const each of unreadable) await mendLive(local, each, rescue);
+        for (const each of unreadable) await mendLive(local, each, { ...rescue, fromBackup });
       }
     },
     mendLocal: async (rescue) => {
       let hasMended = false;
       for (const { set, holder } of local.all())
-        if (holder !== undefined && (await mendFiles(set, holder, 'local', rescue))) hasMended = true;
+        if (holder !== undefined && (await mendFiles(set, holder, 'local', { ...rescue, fromBackup })))
+          hasMended = true;
       return hasMended;
     },
     untilIdle: async (signal) => {
@@ -95,7 +100,7 @@ async function settleCopies(local: LocalVolumes): Promise<void> {
   }
 }
 
-async function mendLive(local: LocalVolumes, { copy, name }: PoolDamage, rescue: Rescue): Promise<void> {
+async function mendLive(local: LocalVolumes, { copy, name }: PoolDamage, rescue: Mending): Promise<void> {
   const { set, holder } = local.all().find((each) => copyNameOf(each.set) === copy) ?? {};
   const hasMended = set !== undefined && holder !== undefined && (await mendFiles(set, holder, 'replicated', rescue));
   if (!hasMended) throw new Error(`${copy}/${name} cannot be read, and no damaged file is the cause`);

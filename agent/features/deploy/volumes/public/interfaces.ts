@@ -4,8 +4,8 @@ import type { Span } from '#agent/platform/definitions/undo-points.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Advice } from '#agent/platform/health/remedy.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
-import { type VolumeSet, type KeptUpdate, type Mark } from './records.ts';
-import type { Rescue, VolumeLoss } from './relocation.ts';
+import type { VolumeSet, KeptUpdate, Mark } from './records.ts';
+import type { Rescue, VolumeLoss, BackedUpFiles } from './relocation.ts';
 import type { Wait } from './wait.ts';
 import type { VolumeView } from './schemas.ts';
 
@@ -138,6 +138,8 @@ export interface VolumeRelocation {
 
 export interface Volumes {
   relocation(): VolumeRelocation;
+  /** Lets a move to another disk take an unreadable file from the backup. */
+  provideBackups(files: BackedUpFiles): void;
   readonly space: LocalSpace;
   /**
    * Returns the replication window, in milliseconds, that these nodes' disks can afford for the service's volumes, for

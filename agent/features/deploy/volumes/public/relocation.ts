@@ -13,8 +13,9 @@ export interface VolumeLoss {
 /** The means that a move to another disk provides for repairing damaged files. */
 export interface Rescue {
   readonly signal: AbortSignal;
-  /** A tar archive of the file `SERVICE/VOLUME/PATH` from the newest backup. Throws if there is none. */
-  fromBackup(path: string): AsyncIterable<Uint8Array>;
   /** Records a loss. The record is durable when this returns. */
   onLoss(loss: VolumeLoss): void;
 }
+
+/** Streams the file `SERVICE/VOLUME/PATH` of the newest backup as a tar archive. Throws if there is none. */
+export type BackedUpFiles = (path: string, signal: AbortSignal) => AsyncIterable<Uint8Array>;

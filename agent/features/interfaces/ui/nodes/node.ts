@@ -1,6 +1,6 @@
 /** The page of one node: its state, buttons, apps and charts. */
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
-import { drainNode } from '#agent/features/work/tasks/public/changes.ts';
+import { drainNode } from '#agent/features/maintenance/nodes/public/drain-changes.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { isRestricted, machineWords, roleWords, trustWords } from '#agent/cli/node-text.ts';
 import { describeMetric, isPluginMetric, type SeriesName } from '#agent/features/monitoring/metrics/public/catalog.ts';

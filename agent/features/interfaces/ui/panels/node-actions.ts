@@ -1,6 +1,6 @@
 /** The buttons that change a node through approvals. Each shows its plan first. */
 import { planChange } from '#agent/features/cluster/changes/public/plan.ts';
-import { forgetNode } from '#agent/features/cluster/members/public/removal-changes.ts';
+import { forgetNode } from '#agent/features/maintenance/nodes/public/removal-changes.ts';
 import { takeOverNode } from '#agent/features/deploy/volumes/public/takeover-change.ts';
 import { replaceNode } from '#agent/features/maintenance/backups/public/replacement-change.ts';
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
@@ -10,7 +10,7 @@ import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
-import { markRemote } from '#agent/features/work/tasks/public/changes.ts';
+import { markRemote } from '#agent/features/maintenance/nodes/public/drain-changes.ts';
 
 export function prepareAction(api: ApiCaller, node: string): Action {
   return changeAction(api, prepareNode, { node }, { label: `Prepare ${node}` });

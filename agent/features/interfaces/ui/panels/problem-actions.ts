@@ -14,7 +14,7 @@ import { removeKey } from '#agent/features/storage/s3/public/changes.ts';
 import { removeStriker } from '#agent/features/work/forge/public/changes.ts';
 import { resumePlugin } from '#agent/features/work/plugins/public/changes.ts';
 import { stopWorkers } from '#agent/features/work/pools/public/stop-change.ts';
-import { drainNode } from '#agent/features/work/tasks/public/changes.ts';
+import { drainNode } from '#agent/features/maintenance/nodes/public/drain-changes.ts';
 import { adoptWorkflow, removeWorkflow } from '#agent/features/work/workflows/public/saved-changes.ts';
 import { adoptRules } from '#agent/features/monitoring/alerts/public/changes.ts';
 import { endBackups, restoreApp } from '#agent/features/maintenance/backups/public/changes.ts';

@@ -1,5 +1,6 @@
 /** The files of a signed release, for other features. */
-import type { Platform, Releases } from '#agent/platform/feature.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { Releases } from '#agent/features/cluster/onboarding/public/releases.ts';
 import { draftRollout } from './checks.ts';
 import { knownUrl } from './requests.ts';
 import { readFile } from './source.ts';

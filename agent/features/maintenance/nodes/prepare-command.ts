@@ -7,8 +7,8 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { preparationRequests } from './public/preparation-requests.ts';
-import * as changes from './public/node-changes.ts';
+import { preparationRequests } from '#agent/features/deploy/services/public/preparation-requests.ts';
+import * as changes from '#agent/features/deploy/services/public/node-changes.ts';
 
 export function confirmNode(invocation: Invocation, context: VerbContext): Promise<number> {
   const input = { node: invocation.argument(0), invitation: invocation.text('invitation') };

@@ -4,8 +4,8 @@ import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
 import type { DrainStage } from '#mesh/node/state/views.ts';
 import { storedWords } from './public/drained.ts';
-import { DRAIN_LIMITS as LIMITS } from './public/limits.ts';
-import type { TaskView } from './public/task.ts';
+import { DRAIN_LIMITS as LIMITS } from '#agent/features/work/tasks/public/limits.ts';
+import type { TaskView } from '#agent/features/work/tasks/public/task.ts';
 
 const heldTask = z.strictObject({
   id: z.string().regex(/^[0-9a-f]{16}$/),

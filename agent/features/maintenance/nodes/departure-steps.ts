@@ -10,8 +10,8 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 import { type Departure, departure, departureResult } from './public/departure.ts';
-import { errors } from './public/errors.ts';
-import { requireAcceptedLosses } from './public/removal-steps.ts';
+import { errors } from '#agent/features/cluster/members/public/errors.ts';
+import { requireAcceptedLosses } from '#agent/features/cluster/members/public/removal-steps.ts';
 
 const checkpoint = departureResult.extend({
   /** The services whose move was refused, and whose loss was accepted. */
@@ -83,12 +83,11 @@ async function perform(step: Step, context: Context): Promise<unknown> {
 async function move(holding: Holding, context: Context): Promise<void> {
   const { input, platform, principal, signal, acceptLosses, emit, save, checkpoint: saved = BEGINNING } = context;
   const { name, movesTo = [] } = holding;
-  const owner = platform.features.find(({ moveVolumes }) => moveVolumes !== undefined);
   let reason = 'no standby is online';
   for (const to of movesTo) {
     emit({ kind: 'note', text: `Moving ${name} with its volumes to ${to}.` });
     try {
-      await owner?.moveVolumes?.(platform.platformOf(owner).as(principal), { volume: name, to }, signal);
+      await platform.as(principal).api.call('volumes.move', { volume: name, to }, { signal });
       return;
     } catch (error) {
       if (!isFault(error) || signal.aborted) throw error;

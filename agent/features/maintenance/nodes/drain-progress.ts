@@ -17,8 +17,8 @@ import { isRemote } from '#agent/platform/peers/remote.ts';
 import { accountOf, type DrainAccount, stageOf } from './drain-account.ts';
 import { obstaclesOf, stuckDrainProblem } from './drain-obstacles.ts';
 import type { Health } from '#agent/platform/health/health.ts';
-import type { HandOver } from './hand-over.ts';
-import { DRAIN_LIMITS as LIMITS } from './public/limits.ts';
+import type { HandOver } from '#agent/features/work/tasks/public/hand-over.ts';
+import { DRAIN_LIMITS as LIMITS } from '#agent/features/work/tasks/public/limits.ts';
 
 const PROBLEM_KEY = 'drain';
 /** How long an obstacle to the drain must last before it is reported as a problem. */

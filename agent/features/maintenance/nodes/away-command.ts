@@ -9,7 +9,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
-import { allowAbsence } from './public/absence-change.ts';
+import { allowAbsence } from '#agent/features/cluster/members/public/absence-change.ts';
 
 export async function runAway(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const forMs = invocation.flag('undo') ? 0 : invocation.number('for');

@@ -6,11 +6,11 @@ import { defineChange, type RunContext } from '#agent/platform/changes/change.ts
 import { lossOf } from '#agent/platform/workloads/holdings.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
-import { planDeparture } from './public/departure-plan.ts';
+import { planDeparture } from '#agent/features/cluster/members/public/departure-plan.ts';
 import { type Departure, departure, departureResult } from './public/departure.ts';
-import { errors } from './public/errors.ts';
-import { holdingsOn } from './public/holdings.ts';
-import { ifCopied } from './public/removal-changes.ts';
+import { errors } from '#agent/features/cluster/members/public/errors.ts';
+import { holdingsOn } from '#agent/features/cluster/members/public/holdings.ts';
+import { ifCopied } from '#agent/features/cluster/members/public/end-membership.ts';
 
 const AFTER_LOST_VOTERS =
   'Next, run `robonet init` on one remaining machine, and `robonet invite` there for each of the others. On those, run `robonet leave --voters-lost`, then `robonet join`.';

@@ -16,7 +16,7 @@ import type { DrainStage, EventRecord, NodeView } from '#mesh/node/state/views.t
 import type { DrainView } from './contract.ts';
 import type { DrainAccount } from './drain-account.ts';
 import type { Drain, DrainParts } from './drain-progress.ts';
-import type { HandOver } from './hand-over.ts';
+import type { HandOver } from '#agent/features/work/tasks/public/hand-over.ts';
 
 /**
  * The name of the file in the state folder that marks this node as draining. It holds the drain's start time in Unix

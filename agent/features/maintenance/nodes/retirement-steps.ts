@@ -15,7 +15,6 @@ import { mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
-import { markingSteps } from './marking-steps.ts';
 import type { DrainView } from './contract.ts';
 import { refusalForData, refusalForNewLosses, type Retirement, retirement } from './public/retirement.ts';
 
@@ -74,7 +73,7 @@ async function perform(step: Step, context: StepContext<Retirement, Phase>): Pro
   } else await performRemoval(step, input, context);
 }
 
-const steps: OperationSteps<Retirement, Observed, Step, Phase> = {
+export const retirementSteps: OperationSteps<Retirement, Observed, Step, Phase> = {
   kind: retirement,
   checkpoint: phase,
   async observe({ input: { node }, platform, signal, checkpoint }) {
@@ -87,5 +86,3 @@ const steps: OperationSteps<Retirement, Observed, Step, Phase> = {
   nextStep,
   perform,
 };
-
-export const operations: readonly OperationSteps[] = [steps, markingSteps];

@@ -5,7 +5,7 @@
 import * as z from 'zod';
 import { nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
 import { SETTLE_MS } from '#agent/platform/operations/rules.ts';
-import { identity } from './removal.ts';
+import { identity } from '#agent/features/cluster/members/public/removal.ts';
 
 const input = z.object({
   node: identity,
