@@ -16,6 +16,7 @@ const BUSY = [
   'whole-restore',
   'growing',
   'docker-parity',
+  'build-parity',
   'phone',
   'hostile-load',
   'household-apps',

@@ -9,12 +9,8 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { readEntry } from '#agent/features/deploy/catalog/casaos.ts';
 import { originOf } from '#agent/features/deploy/catalog/follow.ts';
 import { CATALOG_LIMITS } from '#agent/features/deploy/catalog/limits.ts';
-import {
-  mapImages,
-  privilegedFlagOf,
-  withCacheLabels,
-  withoutLinkFlags,
-} from '#agent/features/deploy/images/dockerfile.ts';
+import { planBuild } from '#agent/features/deploy/images/dockerfile/plan.ts';
+import { BuildRefusal } from '#agent/features/deploy/images/dockerfile/refusal.ts';
 import { dockerignoreOf } from '#agent/features/deploy/services/public/compose/ignore-rules.ts';
 import { collectSource, readApp } from '#agent/features/deploy/services/public/compose/load.ts';
 import { APP_LIMITS } from '#agent/lib/compose/limits.ts';
@@ -124,14 +120,22 @@ const READERS = {
   },
   'a Dockerfile': {
     size: 200_000,
-    read: (text) => [
-      privilegedFlagOf(text),
-      mapImages(withoutLinkFlags(text), {}, String),
-      withCacheLabels(text, {}, String),
-    ],
+    read: (dockerfile) =>
+      planBuild({
+        dockerfile,
+        args: {},
+        target: '',
+        architecture: '',
+        secretIds: [],
+        contextNamed: () => undefined,
+        settingsOf: () => ({}),
+      }),
     files: {
       instructions: repeating('', (index) => `ARG V${index}=1\n`),
-      mounts: repeating('RUN', () => ' --mount=src=a'),
+      mounts: (size) => `${repeating('FROM a\nRUN', () => ' --mount=dst=a')(size)} b`,
+      variables: repeating('FROM a\nENV', (index) => ` V${index}=$A`),
+      comments: repeating('FROM a\n', () => '# a\nUSER \\\n b\n'),
+      'here-documents': repeating('FROM a\n', () => 'RUN <<A\nA\n'),
       'open here-documents': repeating('', () => 'RUN <<A\n'),
       'arguments that double': repeating('ARG A0=aa\n', (index) => `ARG A${index + 1}=$A${index}$A${index}\n`),
       ...runsAfter('COPY --a'),
@@ -242,7 +246,7 @@ function processorMsOf(read, text) {
   try {
     read(text);
   } catch (error) {
-    if (!isFault(error)) throw error;
+    if (!isFault(error) && !(error instanceof BuildRefusal)) throw error;
   }
   return (process.threadCpuUsage().user - before) / 1000;
 }

@@ -8,21 +8,15 @@ import { extract, type Extract, pack } from 'tar-stream';
 import { escapesFolder, portableMode, portablePath } from './portable-path.ts';
 
 interface PackOptions {
-  /**
-   * Decides whether to leave out a path, which is relative to the root and uses slashes. A skipped folder is not
-   * entered.
-   */
-  readonly skips?: (path: string) => boolean;
   readonly mapMode?: (mode: number) => number;
 }
 
 /**
  * Packs a file or folder as a tar stream whose top entry is `name`. Symbolic links inside a folder are stored as links.
  */
-export function packPath(root: string, name: string, { skips, mapMode }: PackOptions = {}): AsyncIterable<Uint8Array> {
+export function packPath(root: string, name: string, { mapMode }: PackOptions = {}): AsyncIterable<Uint8Array> {
   const archive = pack();
   const add = async (path: string): Promise<void> => {
-    if (path !== '' && skips?.(path) === true) return;
     const full = join(root, path);
     const status = await (path === '' ? stat(full) : lstat(full));
     const mode = portableMode(status);

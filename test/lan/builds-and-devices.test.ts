@@ -37,7 +37,7 @@ test.each(['stop', 'rm --force'])(
   'an unchanged app is not built again, and runs again after podman %s',
   async (verb) => {
     await app.sh(`podman ${verb} --time=0 robonet-zigbee.hub`, 'a');
-    expect(await app.sh('robonet app up zigbee 2>&1 || true')).toContain('Nothing has changed');
+    expect(await app.sh('robonet app up zigbee 2>&1 || true')).toContain('All steps are in the cache');
     await app.eventually('curl -fsSm 2 127.0.0.1:8080 && robonet app list --check', 'a');
   },
 );

@@ -138,13 +138,14 @@ test('--watch deploys a saved change, which waits until the robot has stopped dr
   await sh('echo "// edited" >>rover/rover.c');
   await eventually(sourceOn('rover2'));
   await eventually('robonet status | grep -i "waits for.*container base"');
+  await eventually('test $(grep -c "Watching for changes" watch.log) = 2');
   await sleep(15_000);
   await expect(sh(sourceOn('rover1'))).rejects.toThrow();
   expectUnbroken(await trackOf('rover1'));
 
   await sh('robonet app exec rover base --on rover1 -- rm /data/drive');
   await eventually(sourceOn('rover1'));
-  await eventually('test $(grep -c "Watching for changes" watch.log) = 2');
+  await eventually('robonet app list rover --check && grep "rover1 base | stopped after" watch.log');
   await sh('kill -INT $(cat pid)');
   await watching.catch(() => undefined);
   await sh('robonet app list rover --check');

@@ -92,16 +92,16 @@ export interface ExecOptions {
   readonly terminal?: { readonly rows: number; readonly columns: number; readonly term: string } | undefined;
 }
 
+/** One call of the Podman that builds images. `shell/build.sh` describes each task. */
 export interface BuildOrder {
-  /**
-   * The build folder, which holds `Dockerfile` and `context.tar`. The build adds `image`, with `manifest.json` and each
-   * blob under its digest.
-   */
+  readonly task: 'load' | 'inspect' | 'build' | 'save';
+  /** The folder in which the task finds and leaves its files. */
   readonly folder: string;
-  /** The digests of the loaded images that the build uses. */
-  readonly bases: readonly string[];
+  /** The IDs of the images in the build cache that the task needs. */
+  readonly images: readonly string[];
   /** The options to pass to `podman build`. */
-  readonly options: readonly string[];
+  readonly options?: readonly string[];
+  readonly input?: AsyncIterable<Uint8Array> | readonly Uint8Array[];
   readonly signal: AbortSignal;
   readonly onOutput: (text: string) => Promise<void>;
 }
@@ -114,7 +114,7 @@ export interface ContainerEngine {
   images(): Promise<readonly string[]>;
   /** Loads the one image of an OCI layout, which may lack the layers of loaded images. */
   load(layout: string, digest: string): Promise<void>;
-  /** Builds a container image. Only one build may run at a time. */
+  /** Runs one task of an image build. Only one may run at a time. */
   build(order: BuildOrder): Promise<void>;
   clearBuildCache(): Promise<void>;
   /** Removes an image from Podman, unless a container uses it. */

@@ -32,7 +32,7 @@ export const api: Examples = {
   'images.list': {},
   'images.missing': { digests: [blobOf('layer').digest] },
   'images.put-blob': example({ digest: blobOf('layer').digest }, { body: ['layer'] }),
-  'images.build': example({ dockerfile: 'FROM scratch' }, BUILD),
+  'images.build': example({ dockerfile: 'FROM scratch\nRUN true' }, BUILD),
   'images.tag': onApps(async (scene, app) => ({ ...imageOf(scene, app), digest: await storedImage(scene) }), {
     after: (scene) => pushImages(scene),
   }),
@@ -48,5 +48,5 @@ export const peer: Examples = {
     },
     { fails: /not part of an app/ },
   ),
-  'images.build-here': example({ dockerfile: 'FROM scratch', bases: [] }, BUILD),
+  'images.run-build': example({ dockerfile: 'FROM scratch\nRUN true', images: {} }, BUILD),
 };

@@ -1,5 +1,10 @@
 /** The Compose reader. The input is both the Compose file and the environment file that it may name. */
-import { mapImages, privilegedFlagOf } from '#agent/features/deploy/images/dockerfile.ts';
+import { runStep } from '#agent/features/deploy/images/builder/buildah-lines.ts';
+import { readDockerfile } from '#agent/features/deploy/images/dockerfile/instructions.ts';
+import { planBuild } from '#agent/features/deploy/images/dockerfile/plan.ts';
+import { BuildRefusal } from '#agent/features/deploy/images/dockerfile/refusal.ts';
+import { stepsFor } from '#agent/features/deploy/images/dockerfile/steps.ts';
+import { PathPatterns, PatternError } from '#agent/features/deploy/images/public/path-patterns.ts';
 import { Findings } from '#agent/lib/compose/field.ts';
 import { loadProject } from '#agent/lib/compose/project.ts';
 import type { Host } from '#agent/lib/compose/sources.ts';
@@ -65,18 +70,57 @@ const compose: FuzzTarget = {
 
 const dockerfile: FuzzTarget = {
   name: 'dockerfile',
-  promise: 'any text is searched for images, and a privileged first instruction is found whatever follows',
-  tokens: ['FROM ', ' AS ', 'ARG ', '${', '\\\n', ' <<A', ' --from='].map(utf8),
+  promise: 'any text gives a plan or a refusal, and Buildah gets each command as one RUN without options',
+  tokens: ['FROM ', ' AS ', 'ARG ', 'ENV ', 'USER ', 'RUN ', '${', '%%', ':-', '\\\n', ' <<A', ' --from='].map(utf8),
   bytesMax: 600,
   msMax: 500,
-  seeds: () => [utf8('ARG V=1\nFROM a:${V:-2} AS b\nRUN --mount=from=c cat <<A\nx\nA\nCOPY --from=b . .\n')],
+  seeds: () => [
+    utf8('ARG V=1\nFROM a:${V:-2} AS b\nRUN --mount=from=c,target=/c cat <<A\nx\nA\nFROM b\nCOPY --from=b . .\n'),
+    utf8(
+      '# escape=`\nFROM a\nENV A="b c" `\n D=${A#*b}\nUSER $D\nWORKDIR x\nEXPOSE 1-3/udp\nRUN ["a"]\nCOPY <<-B /\n\t$A\nB\n',
+    ),
+  ],
   run: (input) => {
     const text = textOf(input);
     if (text === undefined) return false;
-    const mapped = mapImages(`RUN --network=host ${text}`, {}, () => 'image');
-    promise(privilegedFlagOf(mapped) === '--network=host', 'the option is found');
-    return true;
+    const inputs = { dockerfile: text, args: {}, target: '', architecture: 'arm64', secretIds: [] };
+    try {
+      const { files } = planBuild({ ...inputs, contextNamed: () => undefined, settingsOf: () => ({}) });
+      for (const { action } of stepsFor(files)) {
+        if (action.kind !== 'run') continue;
+        const { lines } = runStep(action, []);
+        promise(
+          lines.every((line) => !/[\r\n]|\\$/.test(line)),
+          'each instruction is one line',
+        );
+        const run = lines.find((line) => line.startsWith('RUN ')) ?? '';
+        promise(readDockerfile(run).instructions[0]?.rest === JSON.stringify(action.command), 'the command is whole');
+      }
+      return true;
+    } catch (error) {
+      if (error instanceof BuildRefusal) return false;
+      throw error;
+    }
   },
 };
 
-export const composeTargets: readonly FuzzTarget[] = [compose, dockerfile];
+const dockerignore: FuzzTarget = {
+  name: 'dockerignore',
+  promise: 'any patterns are refused, or ignore all of a folder in which they find no exception',
+  tokens: ['**', '*', '/', '\n!', '[', ']', '\\', '..', 'a', 'b'].map(utf8),
+  bytesMax: 200,
+  msMax: 500,
+  seeds: () => [utf8('**.key\n/a\n!a/*/[b-c]?\n')],
+  run: (input) => {
+    try {
+      const rules = new PathPatterns(textOf(input)?.split('\n') ?? []);
+      promise(!rules.matches('a') || rules.mayExceptInside('a') || rules.matches('a/b/c'), 'the folder is ignored');
+      return true;
+    } catch (error) {
+      if (error instanceof PatternError) return false;
+      throw error;
+    }
+  },
+};
+
+export const composeTargets: readonly FuzzTarget[] = [compose, dockerfile, dockerignore];

@@ -10,21 +10,30 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
+import type { WatchSession } from '#agent/features/deploy/services/public/compose/synced-files.ts';
 import { checkContainer, findApp } from './find-app.ts';
 import { changeOnNode, restartOnNode } from './node-command.ts';
 
 export async function up(
   invocation: Invocation,
   context: VerbContext,
-  confirmed?: Set<string>,
+  watch?: { readonly confirmed: Set<string>; readonly session: WatchSession },
 ): Promise<number | undefined> {
   const client = clientFor(invocation);
   const requestOf = (isDryRun: boolean): Promise<CommandRequest> => {
     const build = invocation.flag('build') && (isDryRun ? 'dry-run' : true);
-    const choices = { build, on: invocation.texts('on'), pull: invocation.flag('pull') } as const;
+    const choices = {
+      build,
+      on: invocation.texts('on'),
+      pull: invocation.flag('pull'),
+      session: watch?.session,
+    } as const;
     return composeRequest(client, optionsOf(invocation, context), context, choices);
   };
-  return runDeployment(requestOf, invocation, context, { confirmed });
+  return runDeployment(requestOf, invocation, context, {
+    confirmed: watch?.confirmed,
+    leavesPostponed: watch !== undefined,
+  });
 }
 
 export async function change(

@@ -32,6 +32,8 @@ const POLL_MS = 300;
  * of a core.
  */
 const PAUSE_PER_SCAN = 10;
+/** The longest time for which a file that keeps changing, such as a log, delays the deployment of other files. */
+const SETTLING_MS_MAX = 2 * SECOND;
 const FIRST_LOG_LINES = 20;
 const RECONNECT_MS = 2 * SECOND;
 
@@ -48,7 +50,8 @@ export async function watch(invocation: Invocation, context: VerbContext): Promi
   let watched = watchedPaths(first);
   // The file stamps are taken before each deployment, so that a change during a deployment triggers another.
   let stamps = stampFiles(watched);
-  const deploy = (): Promise<unknown> => up(invocation, context, confirmed);
+  const session = { initial: stamps, built: new Map<string, Set<string>>() };
+  const deploy = (): Promise<unknown> => up(invocation, context, { confirmed, session });
   await deploy().catch((error: unknown) => {
     const isAppFailing = isFault(error) && error.code === ERROR_CODE.serviceUnhealthy;
     if (!isAppFailing) throw error;
@@ -86,11 +89,15 @@ async function nextChange(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   let last = deployed;
+  let savedAt: number | undefined;
   for (;;) {
     const beganAt = systemClock.mono();
     const now = stampFiles(watched);
     const changed = changedFiles(deployed, now);
-    if (changed.length > 0 && changedFiles(last, now).length === 0) return changed;
+    const changing = new Set(changedFiles(last, now));
+    const saved = changed.filter((path) => !changing.has(path));
+    savedAt = saved.length > 0 ? (savedAt ?? beganAt) : undefined;
+    if (savedAt !== undefined && (changing.size === 0 || beganAt - savedAt > SETTLING_MS_MAX)) return saved;
     last = now;
     await systemClock.sleep(Math.max(POLL_MS, PAUSE_PER_SCAN * (systemClock.mono() - beganAt)), { signal });
   }

@@ -8,7 +8,7 @@ import * as z from 'zod';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { compressionOf, MAGIC_BYTES } from './compression.ts';
-import { errors } from './errors.ts';
+import { errors } from './public/errors.ts';
 import {
   type Descriptor,
   descriptor,

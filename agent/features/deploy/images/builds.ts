@@ -7,20 +7,23 @@ import { createReadStream } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { meetsNeeds } from '#agent/platform/peers/selection.ts';
-import { CONTAINERS_SKILL, localImage } from '#agent/platform/workloads/containers.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { BuildProgress, BuildRequest } from './contract.ts';
-import { mapImages, withoutLinkFlags } from './dockerfile.ts';
-import { errors } from './errors.ts';
+import { type BaseImage, buildFault, dockerArchitecture, planWith, readBase, UnknownBase } from './base-images.ts';
+import type { BuildProgress, BuildRequest, NodeBuild } from './contract.ts';
+import { BuildRefusal } from './dockerfile/refusal.ts';
+import { errors } from './public/errors.ts';
 import type { Library } from './library.ts';
 import { saveContext } from './local-builder.ts';
 import { type Descriptor, OCI, variantsOf } from './manifests.ts';
 import { resolveTemplate } from './public/templates.ts';
+import { tagsFor } from './reference.ts';
 
 const isVerified = ({ access }: NodeView): boolean => access?.admission === 'verified';
 
@@ -52,6 +55,14 @@ export function chooseBuilders(
   return new Map(needed.map((each) => [each, builders.find((node) => architectureOf(node) === each)]));
 }
 
+interface Job {
+  readonly architecture: string;
+  readonly node: NodeView;
+  readonly order: NodeBuild;
+  /** The path of the request's body. */
+  readonly file: string;
+}
+
 export class Builds {
   readonly #platform: Platform;
   readonly #library: Library;
@@ -71,10 +82,25 @@ export class Builds {
     try {
       await mkdir(folder, { recursive: true });
       await saveContext(file, context.body);
-      const manifests: Descriptor[] = [];
+      const jobs: Job[] = [];
       for (const [architecture, node] of builders) {
-        yield { text: `Building for ${architecture} on ${node.name}.\n` };
-        manifests.push(yield* this.#buildOn(node, architecture, request, file, context));
+        const order = yield* this.#orderFor(architecture, request, context);
+        if (order === undefined) return;
+        jobs.push({ architecture, node, order, file });
+      }
+      // No builder starts before all have their files, because the request is repeated until they do.
+      let lacksFiles = false;
+      for (const job of jobs.length > 1 ? jobs : [])
+        for await (const progress of this.#send(job, true, context)) {
+          lacksFiles ||= progress.missingFiles !== undefined;
+          yield progress;
+        }
+      if (lacksFiles) return;
+      const manifests: Descriptor[] = [];
+      for (const job of jobs) {
+        const manifest = yield* this.#buildOn(job, context);
+        if (manifest === undefined) return;
+        manifests.push(manifest);
       }
       const index = { schemaVersion: 2, mediaType: `${OCI}.index.v1+json`, manifests };
       yield { text: '', digest: await this.#library.putDocument(Buffer.from(JSON.stringify(index))) };
@@ -102,48 +128,86 @@ export class Builds {
     });
   }
 
-  async *#buildOn(
-    node: NodeView,
+  /** Fetches the images that the build needs. Returns undefined if a sibling must be built first. */
+  async *#orderFor(
     architecture: string,
-    { templates, ...request }: BuildRequest,
-    file: string,
+    { templates, siblings, pull, on: _on, needs: _needs, ...options }: BuildRequest,
     { principal, signal }: ApiContext,
-  ): AsyncGenerator<BuildProgress, Descriptor> {
-    const { api, streams } = this.#platform.as(principal);
-    const platform = { os: 'linux', architecture: architecture.replace('x64', 'amd64') };
-    const args = {
-      TARGETOS: platform.os,
-      TARGETARCH: platform.architecture,
-      BUILDARCH: platform.architecture,
-      ...request.args,
-    };
-    const given = templates === undefined ? request.dockerfile : resolveTemplate(templates, architecture, request.args);
-    const bases = new Map<string, string>();
-    mapImages(given, args, (image) => {
-      bases.set(image, '');
-      return image;
-    });
-    for (const image of bases.keys()) {
-      const refresh = request.pull || this.#library.find(image)?.value.architectures.includes(architecture) === false;
-      for await (const { text, pin } of api.stream('images.pull', { image, refresh }, { signal })) {
-        if (pin === undefined) yield { text: `${text}\n` };
-        else bases.set(image, pin.digest);
+  ): AsyncGenerator<BuildProgress, NodeBuild | undefined> {
+    const { api } = this.#platform.as(principal);
+    const dockerfile =
+      templates === undefined ? options.dockerfile : resolveTemplate(templates, architecture, options.args);
+    const bases = new Map<string, BaseImage>();
+    const digests = new Map<string, string>();
+    const nextImage = (): string | undefined => {
+      try {
+        planWith({ ...options, dockerfile }, architecture, bases);
+        return undefined;
+      } catch (error) {
+        if (error instanceof UnknownBase) return error.image;
+        throw error instanceof BuildRefusal ? buildFault(error) : error;
       }
+    };
+    for (let image = nextImage(); image !== undefined; image = nextImage()) {
+      const [sibling, built] = siblingFor(image, siblings) ?? [];
+      if (built === null) return void (yield { text: '', missingSibling: sibling });
+      let digest = built ?? '';
+      const refresh = pull || this.#library.find(image)?.value.architectures.includes(architecture) === false;
+      for await (const { text, pin } of sibling === undefined
+        ? api.stream('images.pull', { image, refresh }, { signal })
+        : []) {
+        if (pin === undefined) yield { text: `${text}\n` };
+        else digest = pin.digest;
+      }
+      digests.set(image, digest);
+      bases.set(image, await readBase(image, digest, architecture, (each) => this.#document(each)));
     }
-    const dockerfile = mapImages(withoutLinkFlags(given), args, (image) => localImage(bases.get(image) ?? ''));
-    const order = { ...request, dockerfile, bases: [...bases.values()] };
-    let built = '';
+    return { ...options, dockerfile, images: Object.fromEntries(digests), onlyReceives: false };
+  }
+
+  async *#send(
+    { node, order, file }: Job,
+    onlyReceives: boolean,
+    { principal, signal }: ApiContext,
+  ): AsyncGenerator<BuildProgress> {
+    const { streams } = this.#platform.as(principal);
     const upload = createReadStream(file);
-    for await (const { text, digest } of streams.open(node.aid, 'images.build-here', order, { signal, upload })) {
-      if (digest === undefined) yield { text };
-      else built = digest;
+    try {
+      yield* streams.open(node.aid, 'images.run-build', { ...order, onlyReceives }, { signal, upload });
+    } catch (error) {
+      if (!isUnsupportedByPeer(error)) throw error;
+      throw new Fault(errors.buildFailed, `${node.name} would build the image, but its agent is too old`, {
+        next: 'Finish the update of the mesh, and run `robonet app up` again.',
+      });
+    } finally {
+      upload.destroy();
     }
-    const objects = await this.#library.objects();
-    const read = (digest: string): Promise<Buffer> => this.#library.document(objects, digest);
-    const [variant] = (await variantsOf(built, [architecture], read)).variants;
+  }
+
+  /** Returns undefined if the builder lacks files. */
+  async *#buildOn(job: Job, context: ApiContext): AsyncGenerator<BuildProgress, Descriptor | undefined> {
+    const { architecture, node } = job;
+    let built: string | undefined;
+    for await (const progress of this.#send(job, false, context)) {
+      if (progress.digest === undefined) yield progress;
+      else built = progress.digest;
+    }
+    if (built === undefined) return undefined;
+    const [variant] = (await variantsOf(built, [architecture], (each) => this.#document(each))).variants;
     if (variant === undefined)
       throw new Fault(errors.imageForAnotherArchitecture, `${node.name} built no image for ${architecture}`);
     const { digest } = variant;
-    return { mediaType: `${OCI}.manifest.v1+json`, digest, size: (await read(digest)).length, platform };
+    const platform = { os: 'linux', architecture: dockerArchitecture(architecture) };
+    return { mediaType: `${OCI}.manifest.v1+json`, digest, size: (await this.#document(digest)).length, platform };
   }
+
+  async #document(digest: string): Promise<Buffer> {
+    return this.#library.document(await this.#library.objects(), digest);
+  }
+}
+
+/** Returns the name and digest of the sibling that a Dockerfile means by `image`, if it means one. */
+function siblingFor(image: string, siblings: BuildRequest['siblings']): readonly [string, string | null] | undefined {
+  const entries = Object.entries(siblings);
+  return tagsFor(image).flatMap((tag) => entries.filter(([name]) => tagsFor(name)[0] === tag))[0];
 }

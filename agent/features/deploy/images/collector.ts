@@ -8,7 +8,7 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { ImageUse, ImageView } from './contract.ts';
-import { errors } from './errors.ts';
+import { errors } from './public/errors.ts';
 import { type Library, objectOf } from './library.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import { variantsOf } from './manifests.ts';

@@ -4,8 +4,9 @@ import type { BundledFile, LoadedImage } from '#agent/platform/workloads/contain
 import type { ApiMethodSpec, Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { digestSchema, imagePin, type ImagePin, imageReference } from '#agent/platform/workloads/container-spec.ts';
-import { errors } from './errors.ts';
+import { errors } from './public/errors.ts';
 import { parseMirrors } from './mirrors.ts';
+import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import { IMAGE_KEYS, imageRecord } from './records.ts';
 import { tagsFor } from './reference.ts';
 
@@ -61,10 +62,19 @@ const progress = z.object({ text: z.string(), pin: imagePin.optional().describe(
 export type PullProgress = z.infer<typeof progress>;
 
 const buildOptions = {
-  dockerfile: z.string().max(200_000).describe('its text'),
+  dockerfile: z.string().max(LIMITS.dockerfileCharactersMax).describe('its text'),
   args: z.record(z.string().regex(/^[\w.-]+$/), z.string().max(10_000)).default({}),
   target: z.string().max(200).default('').describe('a stage; default: the last'),
   noCache: z.boolean().default(false),
+  secrets: z.record(z.string(), z.base64()).default({}).describe('for `RUN --mount=type=secret`, by ID'),
+  imageContexts: z.record(z.string(), imageReference).default({}).describe('images that replace these names'),
+  listing: z
+    .object({
+      id: z.string().regex(/^[0-9a-f]{64}$/),
+      contexts: z.array(z.string()).readonly(),
+    })
+    .optional()
+    .describe('set by `app up`, which sends a list of the files and only those that the builder lacks'),
 };
 const buildRequest = z.strictObject({
   ...buildOptions,
@@ -72,14 +82,30 @@ const buildRequest = z.strictObject({
     .record(z.string(), buildOptions.dockerfile)
     .optional()
     .describe("balena's templates, by what follows `Dockerfile.` in their names; they replace `dockerfile`"),
+  siblings: z
+    .record(imageReference, digestSchema.nullable())
+    .default({})
+    .describe('images that are built with this one; null for those that are not built yet'),
   pull: z.boolean().default(false).describe('ask the registries for newer base images'),
   on: z.array(nodeReference).readonly().default([]).describe('with `needs`, the nodes that will run it'),
   needs: z.string().max(1_000).default(''),
 });
 export type BuildRequest = z.infer<typeof buildRequest>;
-const nodeBuild = z.object({ ...buildOptions, bases: z.array(digestSchema).readonly() });
+const nodeBuild = z.object({
+  ...buildOptions,
+  images: z.record(z.string(), digestSchema).describe('each image that the Dockerfile names'),
+  onlyReceives: z
+    .boolean()
+    .default(false)
+    .describe('take the files and report those that are missing, but build nothing'),
+});
 export type NodeBuild = z.infer<typeof nodeBuild>;
-const buildProgress = z.object({ text: z.string(), digest: digestSchema.optional().describe('in the last item') });
+const buildProgress = z.object({
+  text: z.string(),
+  digest: digestSchema.optional().describe('in the last item'),
+  missingFiles: z.array(z.int()).optional().describe('positions in the listing; repeat the request with these files'),
+  missingSibling: z.string().optional().describe('build this one of `siblings`, and repeat the request'),
+});
 export type BuildProgress = z.infer<typeof buildProgress>;
 
 const imageUse = z.object({
@@ -244,7 +270,7 @@ export const contract = {
       input: z.object({ image: digestSchema, digest: digestSchema, offset: z.int().min(0) }),
       output: 'bytes',
     },
-    'images.build-here': {
+    'images.run-build': {
       summary: 'Build an image on this node, and store its layers.',
       activity: 'tasks',
       timeline: 'build an image',

@@ -10,7 +10,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { SECOND } from '#core/time/time.ts';
 import { sizeOf } from './blob-file.ts';
-import { errors } from './errors.ts';
+import { errors } from './public/errors.ts';
 import type { ImageSource } from './image-source.ts';
 import { type Descriptor, hexOf } from './manifests.ts';
 

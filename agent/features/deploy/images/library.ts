@@ -17,7 +17,7 @@ import { checkExpansion } from './compression.ts';
 import type { PullProgress } from './contract.ts';
 import { Downloads } from './downloads.ts';
 import { ImageSource } from './image-source.ts';
-import { errors } from './errors.ts';
+import { errors } from './public/errors.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import {
   type Descriptor,

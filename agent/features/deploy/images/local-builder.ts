@@ -1,26 +1,46 @@
-/** Builds images with this node's Podman, one at a time, and stores the layers that the mesh lacks. */
+/** Builds images on this node, one at a time and within its limits, and stores the layers that the mesh lacks. */
 import { Mutex } from 'async-mutex';
-import { createHash } from 'node:crypto';
-import { createReadStream, statSync } from 'node:fs';
-import { mkdir, readFile, rm, statfs, writeFile } from 'node:fs/promises';
+import { statSync } from 'node:fs';
+import { mkdir, rm, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { StreamContext } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
 import type { BuildOrder } from '#agent/platform/workloads/containers.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import { messageOf } from '#core/node/command-line/report.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { SECOND } from '#core/time/time.ts';
-import { BuildResults, type BuiltImage } from './build-results.ts';
-import type { BuildProgress, NodeBuild } from './contract.ts';
-import { hashPaths } from './context-paths.ts';
-import { mayDownload, mountedPathsOf, privilegedFlagOf, withCacheLabels } from './dockerfile.ts';
-import { errors } from './errors.ts';
-import { type Library, objectOf } from './library.ts';
+import { type BaseImage, buildFault, configurationOf, dockerArchitecture, planWith, readBase } from './base-images.ts';
 import { writePaced } from './blob-file.ts';
-import type { LocalImages } from './local-images.ts';
-import { hexOf, manifest, parseDocument, plainManifest, type Variant } from './manifests.ts';
+import { BuildStorage, DamagedCache, type MeshBlobs } from './build-storage.ts';
+import { ContextStore, DamagedContext } from './builder/context-store.ts';
+import { ContextTree } from './builder/context-tree.ts';
+import { stepCache } from './builder/step-cache.ts';
+import { StepInputs } from './builder/step-inputs.ts';
+import { StepRunner } from './builder/step-runner.ts';
+import type { BuildProgress, NodeBuild } from './contract.ts';
+import type { Plan } from './dockerfile/plan.ts';
+import { type Step, stepsFor } from './dockerfile/steps.ts';
+import { errors } from './public/errors.ts';
+import { type Library, objectOf } from './library.ts';
+import { plainManifest, verified } from './manifests.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
+import { readBlob } from './read-blob.ts';
+
+/** The most positions of missing files in one message. */
+const POSITIONS_PER_MESSAGE = 20_000;
+const SHOWN_CHARACTERS_MAX = 200;
+
+interface Job {
+  readonly order: NodeBuild;
+  readonly architecture: string;
+  readonly bases: ReadonlyMap<string, BaseImage>;
+  readonly plan: Plan;
+  readonly inputs: StepInputs;
+  readonly signal: AbortSignal;
+  readonly onOutput: BuildOrder['onOutput'];
+}
 
 export async function saveContext(file: string, content: AsyncIterable<Uint8Array>): Promise<void> {
   const { bavail, bsize } = await statfs(dirname(file));
@@ -32,32 +52,25 @@ export async function saveContext(file: string, content: AsyncIterable<Uint8Arra
   });
 }
 
-/** Saves a context like `saveContext`, and returns its hash. */
-async function saveAndHashContext(file: string, content: AsyncIterable<Uint8Array>): Promise<string> {
-  const sum = createHash('sha256');
-  async function* hashed(): AsyncGenerator<Uint8Array> {
-    for await (const piece of content) {
-      sum.update(piece);
-      yield piece;
-    }
-  }
-  await saveContext(file, hashed());
-  return sum.digest('hex');
+function reportOf(missing: readonly number[]): readonly BuildProgress[] {
+  return Array.from({ length: Math.ceil(missing.length / POSITIONS_PER_MESSAGE) }, (_each, index) => ({
+    text: '',
+    missingFiles: missing.slice(index * POSITIONS_PER_MESSAGE, (index + 1) * POSITIONS_PER_MESSAGE),
+  }));
 }
 
 export class LocalBuilder {
   readonly #platform: Platform;
   readonly #library: Library;
-  readonly #local: LocalImages;
   readonly #turn = new Mutex();
-  readonly #results = new BuildResults();
+  readonly #cacheFile: StateFile;
   /** The path of an empty folder whose modification time records when the build cache was created. */
   readonly #cacheMark: string;
 
-  constructor(platform: Platform, library: Library, local: LocalImages) {
+  constructor(platform: Platform, library: Library) {
     this.#platform = platform;
     this.#library = library;
-    this.#local = local;
+    this.#cacheFile = platform.state.file({ name: 'build-steps.json', isCache: true });
     this.#cacheMark = join(platform.directory, 'build-cache');
   }
 
@@ -67,7 +80,9 @@ export class LocalBuilder {
     const { readable, writable } = new TransformStream<BuildProgress, BuildProgress>();
     const writer = writable.getWriter();
     // Write errors can be ignored, because a reader that disconnects also aborts the signal.
-    const onOutput = (text: string): Promise<void> => writer.write({ text }).catch(() => undefined);
+    const onOutput = async (text: string): Promise<void> => {
+      if (text !== '') await writer.write({ text }).catch(() => undefined);
+    };
     const built = workloads.track(
       { kind: 'task', name: 'build', principal },
       this.#turn.runExclusive(() => this.#build(order, context, onOutput)),
@@ -75,10 +90,9 @@ export class LocalBuilder {
     void Promise.allSettled([built]).then(() => writer.close().catch(() => undefined));
     try {
       yield* readable;
-      yield { text: '', digest: await built };
+      yield* await built;
     } catch (error) {
-      if (isFault(error)) throw error;
-      throw new Fault(errors.buildFailed, `the build failed: ${messageOf(error)}`);
+      throw isFault(error) ? error : buildFault(error);
     }
   }
 
@@ -87,95 +101,144 @@ export class LocalBuilder {
     return this.#turn.runExclusive(() => this.#trimCache());
   }
 
+  #folder(name: 'building' | 'contexts'): string {
+    return join(this.#platform.dataDisk.folder('images') ?? this.#platform.directory, name);
+  }
+
   async #trimCache(): Promise<void> {
     const { workloads, clock } = this.#platform;
     const mark = statSync(this.#cacheMark, { throwIfNoEntry: false });
     if (mark === undefined) return;
     const hasRoom = (await workloads.containers.freeBytes()) >= 2 * LIMITS.buildReserveBytes;
     if (hasRoom && clock.wall() - mark.mtimeMs < LIMITS.buildCacheMsMax) return;
-    this.#results.clear();
-    await workloads.imageStorage.use(() => workloads.containers.clearBuildCache());
-    await rm(this.#cacheMark, { recursive: true });
+    await this.#clearSteps();
+    for (const folder of [this.#folder('contexts'), this.#cacheMark])
+      await rm(folder, { recursive: true, force: true });
   }
 
+  async #clearSteps(): Promise<void> {
+    const { workloads } = this.#platform;
+    this.#cacheFile.remove();
+    await workloads.imageStorage.use(() => workloads.containers.clearBuildCache());
+  }
+
+  /** Returns the last messages: the image's digest, or the files that the caller must send first. */
   async #build(
     order: NodeBuild,
     context: StreamContext<Uint8Array>,
     onOutput: BuildOrder['onOutput'],
-  ): Promise<string> {
-    const { workloads, dataDisk, directory, clock } = this.#platform;
-    const { bases } = order;
-    const variants = await Promise.all(bases.map((digest) => this.#local.variantOf(digest)));
-    // The Dockerfile that Podman gets differs from this one only in the labels' hashes.
-    const labelled = withCacheLabels(order.dockerfile, order.args, () => '');
-    const instructions = [labelled, ...variants.flatMap(({ onBuild }) => onBuild)];
-    const flag = instructions.map(privilegedFlagOf).find(Boolean);
-    const refusal = flag === undefined ? workloads.refusal() : `RUN ${flag} asks for more than a container's rights`;
+  ): Promise<readonly BuildProgress[]> {
+    const { workloads, members, clock } = this.#platform;
+    const refusal = workloads.refusal();
     if (refusal !== null) throw new Error(refusal);
+    const architecture = members.self().capabilities?.arch ?? process.arch;
+    const objects = await this.#library.objects();
+    const bases = new Map<string, BaseImage>();
+    for (const [name, digest] of Object.entries(order.images))
+      bases.set(name, await readBase(name, digest, architecture, (each) => this.#library.document(objects, each)));
+    const plan = planWith(order, architecture, bases);
 
-    const folder = join(dataDisk.folder('images') ?? directory, 'building');
-    const full = new AbortController();
-    const signal = AbortSignal.any([context.signal, full.signal]);
-    const checkSpace = async (): Promise<void> => {
+    await mkdir(this.#cacheMark, { recursive: true });
+    const store = new ContextStore(join(this.#folder('contexts'), order.listing?.id ?? 'whole'));
+    const listing = await store.receive(context.upload, order.listing !== undefined, saveContext);
+    const tree = new ContextTree(listing, order.listing?.contexts ?? []);
+    const inputs = new StepInputs(stepsFor(plan.files), tree, store);
+    if (inputs.missing().length > 0 || order.onlyReceives) return reportOf(inputs.missing());
+
+    const limit = new AbortController();
+    const signal = AbortSignal.any([context.signal, limit.signal]);
+    const startedAt = clock.mono();
+    const checkLimits = async (): Promise<void> => {
+      if (clock.mono() - startedAt > LIMITS.buildMsMax)
+        throw new Error(`it took more than ${formatDuration(LIMITS.buildMsMax)}`);
       if ((await workloads.containers.freeBytes()) < LIMITS.buildReserveBytes)
         throw new Error(`less than ${formatBytes(LIMITS.buildReserveBytes)} of its disk are left for the apps`);
     };
-    const timer = clock.every(SECOND, () => void checkSpace().catch((error: unknown) => full.abort(error)));
+    const timer = clock.every(SECOND, () => void checkLimits().catch((error: unknown) => limit.abort(error)));
+    const job = { order, architecture, bases, plan, inputs, signal, onOutput };
     try {
-      await rm(folder, { recursive: true, force: true });
-      for (const each of [folder, this.#cacheMark]) await mkdir(each, { recursive: true });
-      const archive = join(folder, 'context.tar');
-      const contextHash = await saveAndHashContext(archive, context.upload);
-      // Podman then renews layers that other builds share.
-      if (order.noCache) this.#results.clear();
-      const earlier = this.#results.find(order, contextHash);
-      if (earlier !== undefined && (await this.#isStored(earlier))) {
-        await onOutput('Nothing has changed since this image was built.\n');
-        return earlier.digest;
-      }
-      const hashes = await hashPaths(archive, mountedPathsOf(order.dockerfile));
-      const dockerfile = withCacheLabels(order.dockerfile, order.args, (path) => hashes.get(path) ?? contextHash);
-      await writeFile(join(folder, 'Dockerfile'), dockerfile);
-      await this.#local.load(bases);
-      const options = optionsOf(order);
-      await workloads.imageStorage.use(() => workloads.containers.build({ folder, bases, options, signal, onOutput }));
-      const built = await this.#store(join(folder, 'image'), variants, onOutput);
-      if (!instructions.some(mayDownload)) this.#results.add(order, contextHash, built);
-      return built.digest;
+      const digest = await this.#runSteps(job).catch(async (error: unknown) => {
+        signal.throwIfAborted();
+        if (!(error instanceof DamagedCache)) throw error;
+        await onOutput('The build cache is damaged, so the build starts again without it.\n');
+        await this.#clearSteps();
+        return this.#runSteps(job);
+      });
+      return [{ text: '', digest }];
+    } catch (error) {
+      if (error instanceof DamagedContext && order.listing !== undefined) return reportOf(inputs.missing());
+      throw error;
     } finally {
       clearInterval(timer);
-      await rm(folder, { recursive: true, force: true });
+      await rm(this.#folder('building'), { recursive: true, force: true });
       await this.#trimCache();
     }
   }
 
-  async #isStored({ digest, blobs }: BuiltImage): Promise<boolean> {
-    const objects = await this.#library.objects();
-    return [digest, ...blobs].every((each) => objects.has(objectOf(each)));
+  /** Returns the digest of the image's manifest. */
+  async #runSteps({ order, architecture, bases, plan, inputs, signal, onOutput }: Job): Promise<string> {
+    const { workloads, clock, members } = this.#platform;
+    const folder = this.#folder('building');
+    await rm(folder, { recursive: true, force: true });
+    await mkdir(folder, { recursive: true });
+    const cache = this.#cacheFile.readJson((json) => stepCache.parse(json)).value ?? stepCache.parse({});
+    let written = JSON.stringify(cache);
+    const writeCache = (): void => {
+      if (JSON.stringify(cache) !== written) this.#cacheFile.writeJson(cache);
+      written = JSON.stringify(cache);
+    };
+    const storage = new BuildStorage({
+      folder,
+      cache,
+      mesh: await this.#meshBlobs(signal),
+      baseSizes: new Map(bases.values().flatMap(({ sizes }) => sizes)),
+      architecture: dockerArchitecture(architecture),
+      podman: (task) => workloads.imageStorage.use(() => workloads.containers.build({ ...task, folder, signal })),
+      onOutput,
+    });
+    const started = new Set<Step>();
+    const runner = new StepRunner({
+      storage,
+      cache,
+      inputs,
+      layersOfImage: (name) => bases.get(name)?.layers ?? [],
+      secrets: new Map(Object.entries(order.secrets).map(([id, value]) => [id, Buffer.from(value, 'base64')])),
+      args: order.args,
+      noCache: order.noCache,
+      now: () => clock.wall(),
+      onStart: async (step) => {
+        signal.throwIfAborted();
+        started.add(step);
+        await onOutput(`> ${step.text.replaceAll(/\s+/g, ' ').slice(0, SHOWN_CHARACTERS_MAX)}\n`);
+      },
+      onCommandEnd: writeCache,
+    });
+    try {
+      await onOutput(`Building for ${architecture} on ${members.self().name}.\n`);
+      const results = await runner.run(stepsFor(plan.files));
+      if (started.size === 0) await onOutput('All steps are in the cache.\n');
+      const { layers, bytes } = configurationOf(plan, results, bases, architecture);
+      const descriptors = await storage.publish(layers);
+      const config = { mediaType: '', digest: await this.#library.putDocument(bytes), size: bytes.length };
+      return await this.#library.putDocument(plainManifest({ config, layers: [...descriptors] }));
+    } finally {
+      writeCache();
+    }
   }
 
-  /**
-   * Stores a built image's missing layers, configuration and manifest. Podman writes every layer uncompressed, so an
-   * unchanged layer keeps its digest. The base images' layers are already in the mesh, and are reused.
-   */
-  async #store(folder: string, bases: readonly Variant[], onOutput: BuildOrder['onOutput']): Promise<BuiltImage> {
-    const bytes = await readFile(join(folder, 'manifest.json'));
-    const { config, layers: written } = parseDocument(manifest, bytes, 'the result');
-    const stored = new Map(bases.flatMap(({ diffIds, layers }) => diffIds.map((id, index) => [id, layers[index]])));
-    const layers = written.map((layer) => stored.get(layer.digest) ?? { ...layer, mediaType: '' });
+  async #meshBlobs(signal: AbortSignal): Promise<MeshBlobs> {
     const objects = await this.#library.objects();
-    const missing = layers.filter(({ digest }) => !objects.has(objectOf(digest)));
-    await onOutput(`Storing ${String(missing.length)} of ${String(layers.length)} layers.\n`);
-    for (const { digest } of missing)
-      await this.#library.putBlob(digest, createReadStream(join(folder, hexOf(digest))));
-    await this.#library.putDocument(await readFile(join(folder, hexOf(config.digest))));
-    const digest = await this.#library.putDocument(plainManifest({ config, layers }));
-    return { digest, blobs: [config, ...layers].map((each) => each.digest) };
+    const contentOf = (digest: string): AsyncIterable<Uint8Array> =>
+      readBlob(this.#platform, this.#library, { image: digest, digest });
+    return {
+      has: (digest) => objects.has(objectOf(digest)),
+      async *read({ digest, size }) {
+        for await (const piece of verified(contentOf(digest), digest, size)) {
+          signal.throwIfAborted();
+          yield piece;
+        }
+      },
+      put: (digest, content) => this.#library.putBlob(digest, content),
+    };
   }
 }
-
-const optionsOf = ({ args, target, noCache }: NodeBuild): readonly string[] => [
-  ...Object.entries(args).map(([name, value]) => `--build-arg=${name}=${value}`),
-  ...(target === '' ? [] : [`--target=${target}`]),
-  ...(noCache ? ['--no-cache'] : []),
-];

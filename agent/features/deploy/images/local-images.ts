@@ -15,7 +15,7 @@ import { completeBlob, sizeOf } from './blob-file.ts';
 import { LoadProgress } from './load-progress.ts';
 import { readBlob } from './read-blob.ts';
 import { bundle } from './contract.ts';
-import { errors } from './errors.ts';
+import { errors } from './public/errors.ts';
 import type { Library } from './library.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import {

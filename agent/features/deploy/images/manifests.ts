@@ -4,7 +4,7 @@ import * as z from 'zod';
 import type { LoadedImage } from '#agent/platform/workloads/containers.ts';
 import { containerPath, digestSchema } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { errors } from './errors.ts';
+import { errors } from './public/errors.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 
 export const OCI = 'application/vnd.oci.image';
@@ -34,7 +34,6 @@ const configuration = platform.extend({
   rootfs: z.object({ diff_ids: z.array(z.string()) }).catch({ diff_ids: [] }),
   config: z
     .object({
-      OnBuild: z.array(z.string()).catch([]),
       Volumes: z.record(z.string(), z.unknown()).nullish(),
       Healthcheck: z
         .object({
@@ -114,7 +113,6 @@ export interface Variant extends z.infer<typeof manifest> {
   readonly createdAt: number | null;
   /** The digests of the uncompressed layers. */
   readonly diffIds: readonly string[];
-  readonly onBuild: readonly string[];
   readonly settings: Omit<LoadedImage, 'digest'>;
 }
 
@@ -138,7 +136,7 @@ export async function variantsOf(
       "the image's configuration",
     );
     const architecture = architectureOf(built);
-    const stated = { createdAt: Date.parse(created) || null, diffIds: rootfs.diff_ids, onBuild: config?.OnBuild ?? [] };
+    const stated = { createdAt: Date.parse(created) || null, diffIds: rootfs.diff_ids };
     return {
       variants: wanted.includes(architecture)
         ? [{ ...document, ...stated, architecture, digest, settings: settingsOf(config) }]

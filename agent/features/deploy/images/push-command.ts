@@ -16,7 +16,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { readArchive } from './archive.ts';
 import { type Bytes, uncompressed } from './compression.ts';
-import { errors } from './errors.ts';
+import { errors } from './public/errors.ts';
 import { shortDigest } from './public/short-digest.ts';
 import { parseReference } from './reference.ts';
 

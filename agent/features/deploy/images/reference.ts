@@ -1,6 +1,6 @@
 /** Image names, as Docker reads them. Pure. */
 import { Fault } from '#core/errors/fault.ts';
-import { errors } from './errors.ts';
+import { errors } from './public/errors.ts';
 
 const PART = '[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*';
 const REPOSITORY = new RegExp(`^(${PART}(?:/${PART})*)(?::(\\w[\\w.-]{0,127}))?(?:@(sha256:[0-9a-f]{64}))?$`);

@@ -7,7 +7,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { sendOutgoing } from '#core/node/outgoing.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { Backoff, type Timer } from './backoff.ts';
-import { errors } from './errors.ts';
+import { errors } from './public/errors.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import { type Descriptor, digestOf, MANIFEST_TYPES, parseDocument, readAll, verified } from './manifests.ts';
 import { DOCKER_HUB, isOnLoopback, type Reference, secretOf } from './reference.ts';

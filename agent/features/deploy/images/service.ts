@@ -27,7 +27,7 @@ export function start(platform: Platform): Service<'images'> {
   const library = new Library(platform);
   const local = new LocalImages(platform, library);
   const builds = new Builds(platform, library);
-  const builder = new LocalBuilder(platform, library, local);
+  const builder = new LocalBuilder(platform, library);
   const collector = new Collector(platform, library);
   const tags = new TagChecks(platform, library);
   const unloading = health.loop('removing unused images from Podman', { graceMs: LIMITS.collectMs, ...LONG_ROUNDS });
@@ -59,7 +59,7 @@ export function start(platform: Platform): Service<'images'> {
         return [{ kind: 'admin', action: `change its image ${use.image}`, reason: `${use.user} is protected` }];
       },
       // Podman reads the Dockerfile as root, and the cache serves the builds of protected apps.
-      'images.build-here': (_, { principal, from }) =>
+      'images.run-build': (_, { principal, from }) =>
         from === platform.members.self().aid && principal.isManager !== true
           ? []
           : [{ kind: 'admin', action: 'build images here', excludesManagers: true }],
@@ -106,7 +106,7 @@ export function start(platform: Platform): Service<'images'> {
     },
     streams: {
       'images.own-blob': (blob, { from }) => sendOwnBlob(platform, library, from, blob),
-      'images.build-here': (order, context) => builder.run(order, context),
+      'images.run-build': (order, context) => builder.run(order, context),
     },
     highRiskCommands: { 'images.setup': () => setUp(platform) },
     provides: {

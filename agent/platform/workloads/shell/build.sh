@@ -1,11 +1,20 @@
 # shellcheck shell=sh
-# Usage: CACHE FOLDER BASES [OPTION]...
-# Builds FOLDER/Dockerfile with FOLDER/context.tar into FOLDER/image. BASES are images of the node's Podman.
+# Usage: TASK CACHE FOLDER IMAGES [WORD]...
+# Runs one task of a build. IMAGES are the IDs of the images in CACHE that it needs.
+#
+#   load     loads the OCI layout FOLDER/layout
+#   inspect  runs the Perl program WORD on the files of the image, and writes its output to FOLDER/result
+#   build    builds FOLDER/Dockerfile, with the options WORD and the context that standard input holds as a tar archive,
+#            and writes the image's ID and the digests of its layers to FOLDER/result
+#   save     adds the image to the OCI layout FOLDER/layout, except the blobs for which that has a file
+#
+# If a task fails because CACHE is damaged, it creates FOLDER/damaged.
 exec 2>&1
-cache=$1
-folder=$2
-bases=$3
-shift 3
+task=$1
+cache=$2
+folder=$3
+images=$4
+shift 4
 export TMPDIR="$cache/tmp"
 
 # With a storage of its own, a build holds no lock that an app needs. Without control groups of their own, its
@@ -16,32 +25,53 @@ builder() {
     --cgroup-manager=cgroupfs --runtime=crun --runtime-flag=cgroup-manager=disabled "$@"
 }
 
-# What an interrupted build has left.
-rm -rf "$TMPDIR"
-mkdir -p "$TMPDIR/context"
-trap 'rm -rf "$TMPDIR"' EXIT
-# The file exists only if the last build succeeded, and so left no container. It lists that build's bases.
-if known_bases=$(cat "$cache/succeeded" 2>/dev/null); then
-  rm "$cache/succeeded"
-else
+# Buildah keeps the folders of `RUN --mount=type=cache` among its temporary files.
+remove_temporary_files() {
+  find "$TMPDIR" -mindepth 1 -maxdepth 1 ! -name 'buildah-cache*' -exec rm -rf --one-file-system {} +
+}
+
+is_intact() {
+  builder images --quiet || return
+  for image in $images; do builder image mount "$image" || return; done
+}
+
+finish() {
+  code=$?
+  umount "$TMPDIR/context/secrets" 2>/dev/null || :
+  remove_temporary_files
+  if [ "$code" = 0 ]; then
+    rm "$cache/unfinished"
+  elif [ "$task" = save ] || ! is_intact >/dev/null 2>&1; then
+    : >"$folder/damaged"
+  fi
+  exit "$code"
+}
+
+mkdir -p "$TMPDIR"
+trap finish EXIT
+if [ -e "$cache/unfinished" ]; then
+  remove_temporary_files
   for leftover in $(builder ps --all --external --quiet); do builder rm --force "$leftover" >/dev/null; done
 fi
+: >"$cache/unfinished"
 
-for base in $bases; do
-  case " $known_bases " in *" $base "*) continue ;; esac
-  if builder image exists "$base"; then continue; fi
-  podman --log-level=error save --quiet "$base" | builder load --quiet >/dev/null
-  # Podman's cache never matches above a history without dates. A first commit fills them in.
-  if builder image inspect --format='{{range .History}}{{.Created}}{{end}}' "$base" | grep -q '<nil>'; then
-    printf 'FROM %s\nLABEL robonet.base=dated\n' "$base" >"$TMPDIR/Dockerfile"
-    builder build --quiet --format=docker --pull=never --tag="$base" "$TMPDIR" >/dev/null
-  fi
-done
-tar -x --no-same-owner --warning=no-timestamp -f "$folder/context.tar" -C "$TMPDIR/context"
-# Podman would raise these limits, which fails on a node that is itself a container.
-for limit in nofile nproc; do set -- --ulimit="$limit=$(prlimit --$limit --raw --noheadings -o HARD | sed s/unlimited/-1/)" "$@"; done
-# Only Docker's format has HEALTHCHECK and SHELL.
-builder build --layers --format=docker --pull=never --network=private --http-proxy=false --ignorefile=/dev/null \
-  --file="$folder/Dockerfile" --iidfile="$folder/id" "$@" "$TMPDIR/context"
-builder push --quiet "$(cat "$folder/id")" "dir:$folder/image"
-echo "$bases" >"$cache/succeeded"
+case $task in
+  load) builder pull --quiet "oci:$folder/layout" >/dev/null ;;
+  inspect)
+    # The mount ends with this unit.
+    root=$(builder image mount "$images")
+    perl -e "$1" "$root" >"$folder/result"
+    ;;
+  build)
+    # Secrets stay in memory, and no other process sees this mount.
+    mkdir -p "$TMPDIR/context/secrets"
+    mount -t tmpfs -o mode=700 secrets "$TMPDIR/context/secrets"
+    tar -x --same-owner --numeric-owner --preserve-permissions --warning=no-timestamp -C "$TMPDIR/context"
+    # Podman would raise these limits, which fails on a node that is itself a container.
+    for limit in nofile nproc; do set -- --ulimit="$limit=$(prlimit --$limit --raw --noheadings -o HARD | sed s/unlimited/-1/)" "$@"; done
+    builder build --format=docker --pull=never --http-proxy=false --ignorefile=/dev/null \
+      --file="$folder/Dockerfile" --iidfile="$folder/id" "$@" "$TMPDIR/context"
+    builder image inspect --format='{{.Id}}{{range .RootFS.Layers}} {{.}}{{end}}' "$(cat "$folder/id")" >"$folder/result"
+    ;;
+  save) builder save --quiet --format=oci-dir --uncompressed --output="$folder/layout" "$images" ;;
+esac

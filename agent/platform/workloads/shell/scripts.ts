@@ -11,6 +11,7 @@ export const CONTAINER_SCRIPT = shellScript(import.meta.url, 'container.sh');
 export const CHECKS_SCRIPT = shellScript(import.meta.url, 'checks.sh');
 export const EXEC_SCRIPT = shellScript(import.meta.url, 'exec.sh');
 export const BUILD_SCRIPT = shellScript(import.meta.url, 'build.sh');
+export const BUILD_INSPECT_SCRIPT = shellScript(import.meta.url, 'build-inspect.pl');
 export const IMAGES_SCRIPT = shellScript(import.meta.url, 'images.sh');
 export const DATA_FOLDERS_SCRIPT = shellScript(import.meta.url, 'data-folders.sh');
 export const OWNER_SCRIPT = shellScript(import.meta.url, 'volume-owner.sh');

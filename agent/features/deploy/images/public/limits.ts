@@ -38,16 +38,24 @@ export const IMAGE_LIMITS = {
   unpackedFactor: 4,
   /** Disk space that loading an image must leave free. */
   reserveBytes: 100 * MIB,
-  /**
-   * The largest size of the files that are sent for a build. They may also take at most half of a disk's free space.
-   */
+  /** The largest size of the files that a build uses. They may also take at most half of a disk's free space. */
   contextBytesMax: 1_024 * MIB,
+  /** The largest size of the list of a build's files, which takes about 100 bytes for each. */
+  listingBytesMax: 48 * MIB,
+  /** The most characters of a Dockerfile. */
+  dockerfileCharactersMax: 200_000,
+  /** The most instructions in the stages that a build needs. */
+  instructionsMax: 1_000,
+  /** The most characters to which the variables of a Dockerfile may expand, in all. */
+  expandedCharactersMax: 4_000_000,
+  /** The largest size of all secrets of a build. */
+  buildSecretBytesMax: MIB / 2,
+  /** The time after which a build is stopped. */
+  buildMsMax: 4 * HOUR,
   /** The free disk space below which a build is stopped. Below twice this, the build cache is deleted. */
   buildReserveBytes: 512 * MIB,
   /** The age at which a node's build cache is deleted. */
   buildCacheMsMax: 30 * DAY,
-  /** The most builds whose result a node remembers, so that it need not repeat them. */
-  buildResultsMax: 64,
   /** The first delay before an image that could not be loaded in advance is tried again. */
   preloadRetryMs: 10 * SECOND,
   /** The time for which the result of a check for a newer image is reused. */

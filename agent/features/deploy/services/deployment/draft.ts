@@ -38,6 +38,8 @@ export interface Draft {
   renamed?: ReadonlyMap<string, string>;
   /** The images that a dry run has not built. */
   unbuilt?: readonly string[] | undefined;
+  /** The images that replace those of the source, by container. */
+  images?: Readonly<Record<string, string>> | undefined;
   /** The snapshot on which the new version starts. */
   restore?: string | undefined;
   /**

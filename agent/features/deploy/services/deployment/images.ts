@@ -20,7 +20,7 @@ export async function planImages(
   const pins = new Map<string, ImagePin>();
   const pinned: Record<string, ContainerSpec> = { ...containers };
   for (const [name, container] of Object.entries(containers)) {
-    const { image } = container;
+    const image = draft.images?.[name] ?? container.image;
     if (container.pin !== undefined && !refreshed.includes(name)) continue;
     if (draft.unbuilt?.includes(image) === true) {
       pins.set(image, draft.current?.containers?.[name]?.pin ?? UNBUILT);
@@ -33,7 +33,7 @@ export async function planImages(
       pins.set(image, pin);
       draft.steps.push(pull(draft, query, pin));
     }
-    pinned[name] = { ...container, pin: pins.get(image) };
+    pinned[name] = { ...container, image, pin: pins.get(image) };
   }
   return pinned;
 }

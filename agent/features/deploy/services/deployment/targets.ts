@@ -32,6 +32,7 @@ export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceS
     case 'edit': {
       const { composeSpec } = await import('./compose.ts');
       if (target.kind === 'compose') draft.unbuilt = target.unbuilt;
+      if (target.kind === 'compose') draft.images = target.images;
       if (target.kind === 'compose') draft.fromDocker = target.fromDocker;
       if (target.kind === 'compose') draft.namesLoopback = target.namesLoopback;
       return composeSpec(draft, await sourceOf(draft, target), target.kind === 'compose' && target.pull === true);

@@ -27,30 +27,34 @@ export const deployService = defineChange({
   input: deployRequest.extend({
     target: deployTarget,
     isDetached: z.boolean().optional().describe('do not wait for the rollout'),
+    leavesPostponed: z.boolean().optional().describe('do not wait for nodes that a hold or a weekly window delays'),
   }) as z.ZodType<DeployInput, DeployInput>,
-  async plan({ isDetached: _isDetached, ...request }, { api }) {
+  async plan({ isDetached: _isDetached, leavesPostponed: _leavesPostponed, ...request }, { api }) {
     return planOf(request, await planDeployment(api, request));
   },
   async run(plan, context): Promise<Outcome<ServiceView>> {
     const { api, input } = context;
-    const { isDetached = false, ...request } = input;
+    const { isDetached = false, leavesPostponed = false, ...request } = input;
     const { name } = request;
     const before = request.target.kind === 'stop' && !isDetached ? await viewOf(api, name, context) : undefined;
     const started = await start({ ...request, ifRevision: plan.revision }, plan, context);
-    const { waiting } = await completeDeployment(api, started, context, {
+    const { waiting, deployment } = await completeDeployment(api, started, context, {
       approve: (id) => context.approved(id, { method: 'services.deploy', input: { name } }),
-      until: isDetached ? 'committed' : undefined,
+      until: isDetached ? 'committed' : leavesPostponed ? 'postponed' : undefined,
     });
     const view = waiting ?? (await viewOf(api, name, context));
     // A deployment is done as soon as its replicas are unassigned, when their containers may still write.
     const nodes = before?.replicas.map(({ aid }) => aid);
     const { unconfirmed = [] } = nodes === undefined ? {} : await api.call('services.await-stop', { name, nodes });
     if (unconfirmed.length > 0) return { message: '', skipped: [unconfirmedStopText(name, unconfirmed)], result: view };
-    return outcomeOf(view, isDetached && plan.lines.length > 0);
+    return outcomeOf(view, (isDetached && plan.lines.length > 0) || deployment.isPostponed === true);
   },
 });
 
-export type DeployInput = DeployRequest & { readonly isDetached?: boolean | undefined };
+export type DeployInput = DeployRequest & {
+  readonly isDetached?: boolean | undefined;
+  readonly leavesPostponed?: boolean | undefined;
+};
 
 export function planDeployment(
   api: ApiCaller<ClientOptions>,

@@ -69,6 +69,8 @@ interface Options {
   readonly layout?: Layout;
   /** The texts of the effects that the user has confirmed already. The grants of this plan are added to the set. */
   readonly confirmed?: Set<string> | undefined;
+  /** Ends once the rest of the rollout waits for holds or weekly windows. */
+  readonly leavesPostponed?: boolean;
 }
 
 /**
@@ -79,7 +81,7 @@ export function runDeployment(
   given: CommandRequest | ((isDryRun: boolean) => Promise<CommandRequest>),
   invocation: Invocation,
   context: VerbContext,
-  { layout = APP_LAYOUT, confirmed }: Options = {},
+  { layout = APP_LAYOUT, confirmed, leavesPostponed = false }: Options = {},
 ): Promise<ExitCode> {
   const client = clientFor(invocation);
   const isDetached = invocation.flag('detach');
@@ -90,7 +92,7 @@ export function runDeployment(
     const canAsk = invocation.flag('yes') || process.stdin.isTTY;
     const target = asked.target.kind === 'compose' && canAsk ? { ...asked.target, namesLoopback: true } : asked.target;
     request = { reason: invocation.text('reason'), canary: invocation.text('canary'), ...asked, target };
-    return { ...requestOf(request), isDetached };
+    return { ...requestOf(request), isDetached, ...(leavesPostponed && { leavesPostponed }) };
   };
   const run: typeof deployService.run = async (plan, runner) => {
     await importFolders(client, request, plan, context);
@@ -106,8 +108,9 @@ export function runDeployment(
     exit = EXIT.tryAgain;
     if (mayStillRun || view === undefined) return { message, skipped, ...(view && { result: view }) };
     if (view.spec.volumes !== undefined && view.spec.replicas > 0) await reportVolumes(client, view.name, context);
-    exit = reportRollout(view, context, isDetached && plan.lines.length > 0);
-    const hasSentFiles = plan.effects.some(({ kind }) => kind === 'file-sent') && !isDetached;
+    const isPostponed = leavesPostponed && view.replicas.some(({ postponed }) => postponed !== undefined);
+    exit = reportRollout(view, context, (isDetached && plan.lines.length > 0) || isPostponed);
+    const hasSentFiles = plan.effects.some(({ kind }) => kind === 'file-sent') && !isDetached && !isPostponed;
     if (exit === EXIT.ok && hasSentFiles) exit = await checkDelivery(client, request, context);
     return { message: '', result: view };
   };

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { Immutable } from '#agent/platform/contract/contract.ts';
 import { approvalReason } from '#agent/platform/contract/inputs.ts';
-import { containerName, imagePin } from '#agent/platform/workloads/container-spec.ts';
+import { containerName, imagePin, imageReference } from '#agent/platform/workloads/container-spec.ts';
 import { appSource } from './source.ts';
 import { serviceName, serviceSpec, text } from './spec.ts';
 
@@ -17,6 +17,7 @@ export const deployTarget = z.discriminatedUnion('kind', [
     source: appSource,
     pull: z.boolean().optional().describe('ask the registries for newer images'),
     unbuilt: z.array(text).optional().describe('only for a plan: the images that would be built first'),
+    images: z.record(text, imageReference).optional().describe("by container: an image that replaces the source's"),
     namesLoopback: z.boolean().optional().describe('a web port that is only on 127.0.0.1 may get a name'),
     fromDocker: z.array(dockerVolume).optional().describe("Docker's volumes, which become the plan's `imports`"),
   }),

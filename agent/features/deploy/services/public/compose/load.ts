@@ -17,6 +17,7 @@ import { child, Findings, textOf } from '#agent/lib/compose/field.ts';
 import { SINGLE_CONTAINER, TEMPLATE_NAME } from '#agent/lib/compose/balena-project.ts';
 import { FILE_NAMES, loadProject, type ProjectOptions } from '#agent/lib/compose/project.ts';
 import { locate, type Reading, refusal, sizeProblems } from './read-source.ts';
+import { syncBuildsOf, type WatchSession } from './synced-files.ts';
 import { appOf } from './translation/app.ts';
 import { appName } from './translation/app-name.ts';
 
@@ -132,6 +133,14 @@ export async function readWithDeployed(
   return readApp({ ...options, services: [...new Set([...services, ...kept])] });
 }
 
+interface Choices {
+  readonly on?: readonly string[];
+  readonly pull?: boolean;
+  readonly build: boolean | 'dry-run';
+  /** Set under `--watch`. */
+  readonly session?: WatchSession | undefined;
+}
+
 /**
  * Returns the deployment request for a local Compose project, and builds its images if `build` is true. Which folders
  * the request includes depends on the volumes that the app already has.
@@ -140,11 +149,7 @@ export async function composeRequest(
   client: AgentClient,
   options: ProjectOptions,
   context: VerbContext,
-  {
-    on,
-    pull,
-    build,
-  }: { readonly on?: readonly string[]; readonly pull?: boolean; readonly build: boolean | 'dry-run' },
+  { on, pull, build, session }: Choices,
 ): Promise<CommandRequest> {
   const reading = await readWithDeployed(client, options, context);
   const { project, local, findings } = reading;
@@ -157,7 +162,20 @@ export async function composeRequest(
   const { name, source } = collectSource({ ...reading, app }, context);
   const builds = app?.builds.filter((each) => build !== false && hasSource(each, context)) ?? [];
   const nodes = { on: on?.length ? on : (app?.spec.on ?? []), needs: app?.spec.needs ?? '' };
-  if (build === true) await buildImages(client, builds, { ...nodes, pull: pull === true }, context);
+  const images: Record<string, string> = {};
+  if (project !== undefined && app !== undefined && build !== 'dry-run') {
+    const { lookup } = project;
+    const sources = { builds, baseBuilds: app.baseBuilds, lookup, sent: session?.built };
+    await buildImages(client, sources, { ...nodes, pull: pull === true }, context);
+    const synced = session === undefined ? [] : syncBuildsOf(project, app, session);
+    await buildImages(client, { builds: synced, baseBuilds: [], lookup }, { ...nodes, pull: false }, context);
+    for (const { service, image } of synced) images[service] = image;
+  }
   const unbuilt = build === 'dry-run' && builds.length > 0 ? builds.map(({ image }) => image) : undefined;
-  return { name, folder: source.directory, target: { kind: 'compose', source: { ...source, on }, pull, unbuilt } };
+  const replaced = Object.keys(images).length > 0 && { images };
+  return {
+    name,
+    folder: source.directory,
+    target: { kind: 'compose', source: { ...source, on }, pull, unbuilt, ...replaced },
+  };
 }

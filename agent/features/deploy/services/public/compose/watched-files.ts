@@ -3,7 +3,8 @@ import { lstatSync, readdirSync, statSync } from 'node:fs';
 import { basename, join, relative } from 'node:path/posix';
 import { nativePath } from '#core/node/portable-path.ts';
 import { dockerignoreFiles, dockerignoreOf, matcherOf } from './ignore-rules.ts';
-import type { LocalReading } from './load.ts';
+import type { LocalFiles } from './local-files.ts';
+import type { Reading } from './read-source.ts';
 import { child, type Field, itemsOf, textOf } from '#agent/lib/compose/field.ts';
 import { APP_LIMITS as LIMITS } from '#agent/lib/compose/limits.ts';
 import { isWithin } from './source-tree.ts';
@@ -25,7 +26,11 @@ export type FileStamps = ReadonlyMap<string, string>;
  * Returns the files and folders to watch. For a project with errors, returns only the files that were read before the
  * errors.
  */
-export function watchedPaths({ project, app, local }: LocalReading): readonly WatchedPath[] {
+export function watchedPaths({
+  project,
+  app,
+  local,
+}: Reading & { readonly local: LocalFiles }): readonly WatchedPath[] {
   for (const { path } of app?.seeds.values() ?? []) local.addOwnerFiles(path, LIMITS.ownerBytesMax);
   const read = [...local.files].flatMap(([path, file]) =>
     typeof file === 'string' || file.content !== null ? path : [],
@@ -38,22 +43,30 @@ export function watchedPaths({ project, app, local }: LocalReading): readonly Wa
       app.builds.find((build) => build.service === service),
     ),
   );
-  return [{ path: join(project.directory, '.env') }, ...plain, ...sources];
+  const bases = app.baseBuilds.flatMap((build) => sourcesOf([], build));
+  return [{ path: join(project.directory, '.env') }, ...plain, ...sources, ...bases];
 }
 
 /** Returns the paths of a service's `develop.watch` rules, or its whole build context if it has no rules. */
 function sourcesOf(rules: readonly Field[], build: Build | undefined): readonly WatchedPath[] {
-  if (build === undefined) return rules.map((rule) => pathOfRule(rule, () => false));
+  const isIgnored = ignoredBy(build);
+  if (build === undefined) return rules.map((rule) => pathOfRule(rule, isIgnored));
   const { context, file } = build;
-  const ignores = dockerignoreOf(nativePath(context), nativePath(file));
-  const isIgnored = (path: string, isFolder: boolean): boolean =>
-    path !== context && isWithin(context, path) && ignores(relative(context, path), isFolder);
   const recipe = [file, ...dockerignoreFiles(context, file)].map((path) => ({ path }));
-  if (rules.length === 0) return [...recipe, { path: context, skips: isIgnored }];
-  return [...recipe, ...rules.map((rule) => pathOfRule(rule, isIgnored))];
+  if (rules.length > 0) return [...recipe, ...rules.map((rule) => pathOfRule(rule, isIgnored))];
+  const additional = Array.from(build.folders.values(), (path) => ({ path, skips: ignoredIn(path) }));
+  return [...recipe, { path: context, skips: isIgnored }, ...additional];
 }
 
-function pathOfRule(rule: Field, isIgnored: NonNullable<WatchedPath['skips']>): WatchedPath {
+export const ignoredBy = (build: Build | undefined): NonNullable<WatchedPath['skips']> =>
+  build === undefined ? () => false : ignoredIn(build.context, build.file);
+
+function ignoredIn(context: string, dockerfile?: string): NonNullable<WatchedPath['skips']> {
+  const ignores = dockerignoreOf(nativePath(context), dockerfile && nativePath(dockerfile));
+  return (path, isFolder) => path !== context && isWithin(context, path) && ignores(relative(context, path), isFolder);
+}
+
+export function pathOfRule(rule: Field, isIgnored: NonNullable<WatchedPath['skips']>): WatchedPath {
   const root = textOf(child(rule, 'path'));
   const patternsOf = (key: string): string => itemsOf(child(rule, key)).map(textOf).join('\n');
   const ignores = matcherOf(patternsOf('ignore'));

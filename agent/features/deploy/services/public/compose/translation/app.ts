@@ -2,7 +2,7 @@
 import { appName } from './app-name.ts';
 import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/deploy/services/public/spec.ts';
 import { containerName, type Containers, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
-import { child, entriesOf, type Field, type Findings, textOf, toJson } from '#agent/lib/compose/field.ts';
+import { child, entriesOf, type Field, Findings, textOf, toJson } from '#agent/lib/compose/field.ts';
 import type { Project } from '#agent/lib/compose/project.ts';
 import { type Host, RESOURCES } from '#agent/lib/compose/sources.ts';
 import { type Build, buildOf } from './build.ts';
@@ -31,6 +31,8 @@ export interface App {
   readonly renamed: ReadonlyMap<string, string>;
   readonly privateValues: ReadonlyMap<string, string>;
   readonly builds: readonly Build[];
+  /** The builds of services that run no container. They are built only if another build needs their image. */
+  readonly baseBuilds: readonly Build[];
   /** Containers whose image is looked up at every deployment. */
   readonly alwaysPulled: readonly string[];
   /** True if the file neither has `publish` nor publishes a port that the LAN can reach. */
@@ -62,6 +64,9 @@ export function appOf(
     if (build !== undefined) containers[name] = { ...containers[name], image: build.image };
     return build ?? [];
   });
+  const baseBuilds = entriesOf(child(model, 'services'))
+    .filter(([name]) => !running.has(name))
+    .flatMap(([name, service]) => buildOf(new Draft(project, host, new Findings()), name, service) ?? []);
   const pulls = (service: Field, policies: RegExp): boolean =>
     policies.test(textOf(child(service, 'pull_policy'))) && draft.take(service, 'pull_policy') !== undefined;
   const alwaysPulled = services
@@ -130,6 +135,7 @@ export function appOf(
       renamed: mounts.renamed,
       privateValues: draft.privateValues,
       builds,
+      baseBuilds,
       alwaysPulled,
       isNameOptional: publish === undefined && reachablePorts(containers).length === 0,
     }

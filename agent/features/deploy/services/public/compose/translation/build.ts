@@ -1,7 +1,8 @@
 /** The `build` of a Compose service. */
 import { posix } from 'node:path';
 import type { BuildRequest } from '#agent/features/deploy/images/contract.ts';
-import { child, entriesOf, type Field, textOf } from '#agent/lib/compose/field.ts';
+import { child, entriesOf, type Field, itemsOf, textOf } from '#agent/lib/compose/field.ts';
+import type { Project } from '#agent/lib/compose/project.ts';
 import type { Draft } from './draft.ts';
 
 export interface Build {
@@ -15,10 +16,43 @@ export interface Build {
   readonly file: string;
   /** The variables that a balena template can use besides the build arguments. */
   readonly variables: Readonly<Record<string, string>>;
-  readonly options: Omit<BuildRequest, 'needs' | 'on'>;
+  /** The additional contexts that are folders of this computer, by name. */
+  readonly folders: ReadonlyMap<string, string>;
+  /** The additional contexts that are the images of other services: the service, by the context's name. */
+  readonly services: ReadonlyMap<string, string>;
+  /** They are read only for the build, so that they do not become part of the app's source. */
+  readonly secrets: readonly BuildSecret[];
+  readonly options: Pick<BuildRequest, 'dockerfile' | 'args' | 'target' | 'noCache' | 'pull' | 'imageContexts'>;
 }
 
-const UNSUPPORTED = ['additional_contexts', 'secrets', 'ssh', 'privileged', 'entitlements'];
+/** Its value is in `file`, or else in the environment variable `variable`. */
+export interface BuildSecret {
+  readonly at: Field['at'];
+  readonly id: string;
+  readonly file: string;
+  readonly variable: string;
+}
+
+const UNSUPPORTED = ['ssh', 'privileged', 'entitlements'];
+const IMAGE_PREFIX = 'docker-image://';
+const SERVICE_PREFIX = 'service:';
+
+export function localImageName({ model }: Project, service: string): string {
+  const words = `${textOf(child(model, 'name'))}-${service}`.toLowerCase().match(/[a-z\d]+/g) ?? [];
+  return `localhost/${words.join('-')}`;
+}
+
+function secretsOf(draft: Draft, build: Field): readonly BuildSecret[] {
+  return itemsOf(draft.take(build, 'secrets')).map((item) => {
+    const name = textOf(child(item, 'source'));
+    const declared = child(draft.project.model, 'secrets', name);
+    const file = textOf(draft.take(declared, 'file'));
+    const variable = textOf(draft.take(declared, 'environment'));
+    if (file === '' && variable === '')
+      draft.findings.error(item.at, `a build needs \`file\` or \`environment\` for the secret ${name}`);
+    return { at: item.at, id: textOf(child(item, 'target')) || name, file, variable };
+  });
+}
 
 /** Returns the build of a Compose service, or undefined if roboNet does not build its image. */
 export function buildOf(draft: Draft, name: string, service: Field): Build | undefined {
@@ -26,9 +60,16 @@ export function buildOf(draft: Draft, name: string, service: Field): Build | und
   if (build === undefined) return undefined;
   const text = (key: string): string => textOf(draft.take(build, key));
   const named = textOf(child(service, 'image'));
-  const words = `${textOf(child(draft.project.model, 'name'))}-${name}`.toLowerCase().match(/[a-z\d]+/g) ?? [];
   const context = text('context');
-  const obstacle = context.startsWith('/') ? UNSUPPORTED.find((key) => draft.take(build, key)) : 'a remote context';
+  const contexts = entriesOf(draft.take(build, 'additional_contexts')).map(
+    ([key, value]) => [key, textOf(value)] as const,
+  );
+  const contextsWith = (prefix: string): readonly (readonly [string, string])[] =>
+    contexts.flatMap(([key, value]) => (value.startsWith(prefix) ? [[key, value.slice(prefix.length)] as const] : []));
+  const isRemote =
+    !context.startsWith('/') ||
+    contexts.some(([, value]) => !['/', IMAGE_PREFIX, SERVICE_PREFIX].some((prefix) => value.startsWith(prefix)));
+  const obstacle = isRemote ? 'a remote context' : UNSUPPORTED.find((key) => draft.take(build, key));
   const advice = `a build with ${obstacle ?? ''} is not supported; build it yourself, run \`robonet image push IMAGE\`, and name it under \`image\``;
   if (obstacle !== undefined) draft.findings[named === '' ? 'error' : 'warn'](build.at, advice);
   const isPulled = named !== '' && /^(?:always|missing)$/.test(textOf(child(service, 'pull_policy')));
@@ -36,12 +77,16 @@ export function buildOf(draft: Draft, name: string, service: Field): Build | und
   return {
     at: build.at,
     service: name,
-    image: named || `localhost/${words.join('-')}`,
+    image: named || localImageName(draft.project, name),
     isNamed: named !== '',
     context,
     file: posix.resolve(context, text('dockerfile')),
     variables: { BALENA_APP_NAME: textOf(child(draft.project.model, 'name')), BALENA_SERVICE_NAME: name },
+    folders: new Map(contexts.filter(([, value]) => value.startsWith('/'))),
+    services: new Map(contextsWith(SERVICE_PREFIX)),
+    secrets: secretsOf(draft, build),
     options: {
+      imageContexts: Object.fromEntries(contextsWith(IMAGE_PREFIX)),
       dockerfile: text('dockerfile_inline'),
       args: Object.fromEntries(entriesOf(draft.take(build, 'args')).map(([key, value]) => [key, textOf(value)])),
       target: text('target'),
