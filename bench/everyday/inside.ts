@@ -1,8 +1,8 @@
-/** `inside.ts ROUNDS`, in the lab: each system has its shipped settings, and its commands run on the app's own host. */
+/** `inside.ts ROUNDS everyday|builds`, in the lab: each system has its shipped settings, and its commands run on the app's own host. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
 import { inTurns } from '#bench/turns.ts';
-import { SECOND } from '#core/time/time.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
 import { dockerTree } from '#test/lan/lab/base-tree.ts';
 import { runChecked } from '#test/lan/lab/command.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
@@ -19,14 +19,26 @@ const FIRST_PORT = 8_100;
 /** The pause before each turn, in which the hosts finish removing the last app. */
 const SETTLE_MS = SECOND;
 
+/** Writes 200 folders with 100 files of 1 kB each. */
+const LARGE_CONTEXT = 'for d in {1..200}; do mkdir $d; for f in {1..100}; do printf %01000d $d$f >$d/$f; done; done';
+/** What the Dockerfile copies from that context, by the heading of its rows. */
+const COPIED = { 'all 20,000 files are copied': '.', '100 of them are copied': '1' };
+
 interface System {
   readonly name: SystemName;
   readonly host: Host;
+  /** Builds and deploys. Its first line of standard output follows the end of the build. */
+  readonly buildAndUp: string;
   readonly commandsFor: (app: string) => Readonly<Record<'up' | 'list' | 'logs' | 'exec' | 'down', string>>;
 }
 
 const image = await tinyImage({ name: IMAGE, text: PAGE_OF_IMAGE });
 const samples: Sample[] = [];
+
+function record(system: SystemName, what: string, ms: number): void {
+  samples.push({ system, what, ms });
+  process.stderr.write(`${system}: ${what}: ${ms.toFixed(0)} ms\n`);
+}
 
 async function startRobonet(lab: Lab): Promise<System> {
   const host = await lab.addHost({ name: 'node', kind: 'full', programs: { robonet: robonetProgram() } });
@@ -39,7 +51,7 @@ async function startRobonet(lab: Lab): Promise<System> {
     exec: `robonet app exec ${app} web -- true`,
     down: `robonet app down ${app} --yes`,
   });
-  return { name: 'roboNet', host, commandsFor };
+  return { name: 'roboNet', host, commandsFor, buildAndUp: 'robonet app up --yes' };
 }
 
 async function startDocker(lab: Lab): Promise<System> {
@@ -54,7 +66,8 @@ async function startDocker(lab: Lab): Promise<System> {
     exec: 'docker compose exec -T web true',
     down: 'docker compose down',
   });
-  return { name: 'Docker Compose', host, commandsFor };
+  const buildAndUp = 'docker compose build >&2; echo built; docker compose up --detach';
+  return { name: 'Docker Compose', host, commandsFor, buildAndUp };
 }
 
 /** Returns the Compose file of a web server and a second container with a volume. */
@@ -77,21 +90,17 @@ async function measureTurn({ name: system, host, commandsFor }: System, turn: nu
   const commands = commandsFor(app);
   const write = (file: string, stdin: string): Promise<string> =>
     host.check(['sh', '-ec', `mkdir -p ${folder}; cat >${folder}/${file}`], { stdin });
-  const record = (what: string, ms: number): void => {
-    samples.push({ system, what, ms });
-    process.stderr.write(`${system}: ${what}: ${ms.toFixed(0)} ms\n`);
-  };
   const measureCommand = async (what: string, command: string): Promise<void> => {
     const { startedAt, endedAt } = await timeCommand(host, folder, command);
-    record(what, endedAt - startedAt);
+    record(system, what, endedAt - startedAt);
   };
   const measureUp = async (what: string, page: string): Promise<void> => {
     const [{ startedAt, endedAt }, servedAt] = await Promise.all([
       timeCommand(host, folder, commands.up),
       firstServedAt(`http://${host.address}:${port}/`, page),
     ]);
-    record(`${what}, until it answers`, servedAt - startedAt);
-    record(`${what}, until the command ends`, endedAt - startedAt);
+    record(system, `${what}, until it answers`, servedAt - startedAt);
+    record(system, `${what}, until the command ends`, endedAt - startedAt);
   };
 
   await sleep(SETTLE_MS);
@@ -107,11 +116,33 @@ async function measureTurn({ name: system, host, commandsFor }: System, turn: nu
   for (const verb of ['list', 'logs', 'exec', 'down'] as const) await measureCommand(`\`app ${verb}\``, commands[verb]);
 }
 
+/** Edits another file of a large context in each turn. The first turn creates and deploys the projects. */
+async function measureLargeContext({ name: system, host, buildAndUp }: System, turn: number): Promise<void> {
+  for (const [index, [what, source]] of Object.entries(COPIED).entries()) {
+    const folder = `/root/large${index}`;
+    const port = FIRST_PORT + index;
+    const setUp = `mkdir ${folder}; cd ${folder}; cat >compose.yaml; ${LARGE_CONTEXT}
+      printf 'FROM ${IMAGE}\\nCOPY ${source} /www/${source}\\n' >Dockerfile; ${buildAndUp}`;
+    const stdin = composeFile(port, { build: '.' });
+    await host.check(['bash', '-ec', `[ -d ${folder} ] || { ${setUp}; }`], { stdin, timeoutMs: 10 * MINUTE });
+    await sleep(SETTLE_MS);
+    const page = `1/${turn + 1}`;
+    await host.check(['sh', '-ec', `echo edited >${folder}/${page}`]);
+    const [{ startedAt }, servedAt] = await Promise.all([
+      timeCommand(host, folder, `{ ${buildAndUp}; } | { read -r; echo $EPOCHREALTIME >/root/built; cat; }`),
+      firstServedAt(`http://${host.address}:${port}/${page}`, 'edited'),
+    ]);
+    record(system, `${what}, until it is built`, Number(await host.check(['cat', '/root/built'])) * SECOND - startedAt);
+    record(system, `${what}, until it answers`, servedAt - startedAt);
+  }
+}
+
+const measure = process.argv[3] === 'builds' ? measureLargeContext : measureTurn;
 const lab = await Lab.up();
 try {
   await runChecked(['ip', 'address', 'add', '10.77.0.2/24', 'dev', lab.bridge]);
   const systems = await Promise.all([startDocker(lab), startRobonet(lab)]);
-  for (const [turn, system] of inTurns(systems, Number(process.argv[2])).entries()) await measureTurn(system, turn);
+  for (const [turn, system] of inTurns(systems, Number(process.argv[2])).entries()) await measure(system, turn);
 } catch (error) {
   console.error(error, await lab.evidence());
   process.exitCode = 1;

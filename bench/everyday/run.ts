@@ -5,10 +5,18 @@ import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
 import { dockerTree } from '#test/lan/lab/base-tree.ts';
 import type { Sample, SystemName } from './samples.ts';
 
-export async function run({ brief, rounds, say }: SuiteOptions): Promise<SuiteResult> {
-  say('everyday: one host with roboNet, and one with Docker Compose');
+export const run = (options: SuiteOptions): Promise<SuiteResult> => compare('everyday', options);
+/** A one-line edit in a build context of 20,000 files. */
+export const runBuilds = (options: SuiteOptions): Promise<SuiteResult> => compare('builds', options);
+
+async function compare(suite: string, { brief, rounds, say }: SuiteOptions): Promise<SuiteResult> {
+  say(`${suite}: one host with roboNet, and one with Docker Compose`);
   await dockerTree();
-  const samples = (await measuredInLab('bench/everyday/inside.ts', String(brief ? 1 : rounds))) as readonly Sample[];
+  const samples = (await measuredInLab(
+    'bench/everyday/inside.ts',
+    String(brief ? 1 : rounds),
+    suite,
+  )) as readonly Sample[];
   const rows = Array.from(
     Map.groupBy(samples, ({ what }) => what),
     ([what, ofRow]) => {

@@ -7,7 +7,7 @@ import { found } from '../stage/mesh.ts';
 const LIST_FILES = `cd "$(podman image mount "$id")"
 find . -mindepth 1 \\( -path ./dev -o -path ./proc -o -path ./sys -o -path ./etc/hosts -o -path ./etc/hostname -o -path ./etc/resolv.conf \\) -prune \\
   -o -type f -printf '%p %m %U:%G %s bytes\\n' -o -printf '%p %y %m %U:%G %l\\n'
-find . -type f -size -18 -exec grep -aH '' {} + | cat -v
+find . -type f -size -200 -exec grep -aH '' {} + | cat -v
 cd /; podman image umount "$id" >/dev/null`;
 /** Podman's own description lacks some settings. */
 const PRINT_CONFIGURATION = `hex=$(podman image inspect --format '{{.Id}}' "$id")
@@ -37,6 +37,9 @@ export class Engine {
   async setUp(): Promise<void> {
     // Docker would otherwise forward unknown names to public servers.
     await this.sh(`echo nameserver ${this.#host.address} >/etc/resolv.conf`);
+    await this.sh(
+      `mkdir /srv/www; echo served >/srv/www/file.txt; systemd-run busybox httpd -f -p 127.0.0.1:8099 -h /srv/www`,
+    );
     if (!this.#isDocker) await found(this.#host);
     const image = await tinyImage({ name: 'localhost/tiny:1', text: 'hello', applets: ['sort', 'pwd', 'rmdir'] });
     await this.sh(this.#isDocker ? 'systemctl start docker; docker load' : 'robonet image push -', image);
