@@ -26,8 +26,8 @@ type Exit = Promise<number | undefined>;
 function noteOf({ label, isAbandoned = false, updates = [] }: SnapshotView): string {
   if (label === 'undo') return isAbandoned ? 'set aside when an update was undone' : 'before a restore or an import';
   // Such a snapshot has the date of the former holder's last snapshot.
-  if (label === 'unreplicated') return 'unreplicated changes of a former holder, also those after this time';
-  if (isAbandoned) return 'unreplicated changes of a former holder';
+  if (label === 'unreplicated') return 'unreplicated changes that were set aside, also those after this time';
+  if (isAbandoned) return 'the service went on without these changes';
   return updates.length === 0 ? '' : `before the update to ${updates.map(({ to }) => to.slice(0, 7)).join(', ')}`;
 }
 

@@ -69,6 +69,12 @@ export const scenarios: Record<string, Scenario> = {
     inbox.mayRewind = true;
     await world.must('app rollback inbox --with-data --yes');
     assert.equal(inbox.state, '1');
+    await sleep(20_000);
+    const [snapshot] = /\S+-unreplicated/.exec(await world.must('volume list'));
+    for (const { disk } of world.machines) {
+      const { volumes } = disk.stored('inbox').find(({ name }) => name === snapshot);
+      assert.equal(volumes.get('data').get('messages'), String(inbox.confirmed));
+    }
   },
 
   async 'the page ends a trial, and offers both choices'(world) {

@@ -26,7 +26,7 @@ import { POOL } from '../disk/calls.ts';
 import { type VolumeSet, volumesOfKind, withFork, withoutTrial, withoutUpdate } from '../public/records.ts';
 import { postponementOfMove } from './postponed-move.ts';
 import type { Postponement } from '#agent/features/cluster/holds/public/schemas.ts';
-import { withBegunUpdate, withFailedUpdate, withKeptUpdate } from './update-records.ts';
+import { discardsKeptUpdate, withBegunUpdate, withFailedUpdate, withKeptUpdate, withRestored } from './update-records.ts';
 import { LeaseRenewal } from './renewal.ts';
 import { Replicator } from '../replication/replicator.ts';
 import { hasVotersForFailover } from '../sets/placement.ts';
@@ -238,13 +238,13 @@ export class Holder {
 
   /** Restores a snapshot. Returns the snapshot that undoes the restore, or null if the present contents were lost. */
   restore(snapshot: string): Promise<string | null> {
-    const { self } = this.#set;
     return this.#exclusive('restoring a snapshot', async () => {
       await fetchSnapshot(this.#set, snapshot);
       return this.#whileStopped(async () => {
         const undo = isLiveLost(this.#set) ? null : await this.snapshotOfStopped('undo');
-        await this.#set.write((record) => handedOver(withoutUpdate(record), self, snapshot));
-        await this.#set.retireLives(undo === null ? [] : [undo]);
+        const setsAside = discardsKeptUpdate(this.#set.record, snapshot);
+        await this.#set.write((record) => withoutUpdate(withRestored(record, snapshot)));
+        await this.#set.retireLives(undo === null || setsAside ? [] : [undo]);
         return undo;
       });
     }).finally(this.replicator.hold(snapshot));
@@ -256,14 +256,15 @@ export class Holder {
     const set = this.#set;
     const begin = async (snapshot: string): Promise<void> => {
       const mark = { snapshot, from, to };
+      const setsAside = discardsKeptUpdate(set.record, restore);
       // A standby accepts the snapshot only in this epoch. A standby that misses it shows as lagging.
       if (restore !== undefined)
         await Promise.allSettled(set.record.standbys.map((node) => this.replicator.flush(node)));
       await set.edit((record) =>
-        withBegunUpdate(restore === undefined ? record : handedOver(record, set.self, restore), mark, update),
+        withBegunUpdate(restore === undefined ? record : withRestored(record, restore), mark, update),
       );
       if (restore === undefined) this.replicator.sendAll();
-      else await set.retireLives([mark.snapshot]);
+      else await set.retireLives(setsAside ? [] : [mark.snapshot]);
     };
     const beginStopped = (): Promise<void> => this.#whileStopped(async () => begin(await this.snapshotOfStopped()));
     if (restore === undefined) {

@@ -139,7 +139,7 @@ export async function snapshotsTable({ api }: PanelRequest, { name: app, spec }:
 }
 
 function occasionOf({ label, updates = [], changedBytes }: SnapshotView): string | null {
-  if (changedBytes !== undefined) return `${formatBytes(changedBytes)} of changes that a failover lost`;
+  if (changedBytes !== undefined) return `${formatBytes(changedBytes)} of changes that were set aside`;
   if (updates.length > 0) return 'before an update';
-  return label && { undo: 'before a restore', unreplicated: 'changes that a failover lost' }[label];
+  return label && { undo: 'before a restore', unreplicated: 'changes that were set aside' }[label];
 }
