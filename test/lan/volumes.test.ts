@@ -58,7 +58,7 @@ async function expectFailover(from, start) {
   expect(lost.filter((at) => at < loss.since - 2_000 || at > loss.since + loss.maxMs)).toEqual([]);
   expect((await acknowledged(other(from))).find((at) => at >= start)).toBeGreaterThan(before.at(-1));
   if (lost.length > 0) {
-    expect(await sh('robonet status --verbose || true')).toMatch(/service db failed over and lost up to \d+ seconds/);
+    expect(await sh('robonet status --verbose || true')).toMatch(/service db failed over and .*up to \d+ seconds/);
     await eventually(`robonet volume snapshots db | grep -E -- '-unreplicated .* ${from}[, ]'`);
     const { snapshots } = JSON.parse(await sh('robonet volume snapshots db --json'));
     const kept = await exported(

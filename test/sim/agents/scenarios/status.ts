@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { ACCEPTED_KEYS } from '#agent/features/cluster/status/public/risks.ts';
 import { status as statusFeature } from '#agent/features/cluster/status/feature.ts';
+import type { App } from '../app.ts';
 import { inject } from '../faults.ts';
 import type { SimMachine } from '../machine.ts';
 import { sleep } from '../os/time.ts';
@@ -31,6 +32,15 @@ async function replaceDisk(world: World, machine: SimMachine): Promise<void> {
   const off = inject(world, 'power-cut', machine, 1_000);
   machine.disk.replaceWithBlank();
   await off;
+}
+
+/** Deploys an app whose failover loses writes that it has confirmed. */
+async function lossyApp(world: World): Promise<App> {
+  const owner = await Owner.setUp(world, 3, 0);
+  const app = Object.assign(world.addApp(), { extras: 'x-robonet: {failover: always}\n' });
+  assert(await owner.deploy(app));
+  await sleep(10_000);
+  return app;
 }
 
 async function alertsSoFar(world: World) {
@@ -83,12 +93,11 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(130_000);
     const { alerts } = await world.terminal().api('alerts.list');
     assert.equal(alerts.map(({ rule }) => rule).join(), 'node-down');
-    assert.match(alerts[0].summary, /app1: failed over.*up to \d+ seconds/);
+    assert.match(alerts[0].summary, /app1: failed over, with everything that was synced.*up to \d+ seconds/);
   },
 
   async 'after an outage, lost changes send one alert, and are fetched'(world) {
-    await Owner.setUp(world, 3, 1);
-    const { holder } = world.apps[0];
+    const { holder } = await lossyApp(world);
     const outage = inject(world, 'unplug', holder, 90_000);
     await sleep(79_000);
     assert.equal((await alertsSoFar(world)).length, 1);
@@ -105,8 +114,8 @@ export const scenarios: Record<string, Scenario> = {
   },
 
   async 'after an outage too short for an alert, lost changes send their own'(world) {
-    await Owner.setUp(world, 3, 1);
-    await inject(world, 'unplug', world.apps[0].holder, 35_000);
+    const { holder } = await lossyApp(world);
+    await inject(world, 'unplug', holder, 35_000);
     await sleep(50_000);
     assert.equal((await alertsSoFar(world)).map(({ rule }) => rule).join(), 'volume-changes-lost');
   },

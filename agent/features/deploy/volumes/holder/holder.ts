@@ -26,7 +26,13 @@ import { POOL } from '../disk/calls.ts';
 import { type VolumeSet, volumesOfKind, withFork, withoutTrial, withoutUpdate } from '../public/records.ts';
 import { postponementOfMove } from './postponed-move.ts';
 import type { Postponement } from '#agent/features/cluster/holds/public/schemas.ts';
-import { discardsKeptUpdate, withBegunUpdate, withFailedUpdate, withKeptUpdate, withRestored } from './update-records.ts';
+import {
+  discardsKeptUpdate,
+  withBegunUpdate,
+  withFailedUpdate,
+  withKeptUpdate,
+  withRestored,
+} from './update-records.ts';
 import { LeaseRenewal } from './renewal.ts';
 import { Replicator } from '../replication/replicator.ts';
 import { hasVotersForFailover } from '../sets/placement.ts';

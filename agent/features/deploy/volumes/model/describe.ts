@@ -23,11 +23,15 @@ export function lossesOf({
   return loss === null ? [] : [...earlierLosses, loss];
 }
 
-export function describeLoss({ node, since, maxMs, until }: LostWrites): string {
+export function describeLoss({ node, since, maxMs, until, isUnsynced }: LostWrites): string {
   if (until === null) return `lacks any changes made on ${node} after ${formatTimestamp(since)} by its clock`;
   if (until !== undefined)
     return `lacks the changes made on ${node} between ${formatTimestamp(since)} and ${formatTimestamp(until)} by its clock`;
-  return `lost up to ${String(Math.ceil(maxMs / 1_000))} seconds of changes, those made on ${node} after ${formatTimestamp(since)} by its clock`;
+  const extent = `up to ${String(Math.ceil(maxMs / 1_000))} seconds`;
+  const origin = `those made on ${node} after ${formatTimestamp(since)} by its clock`;
+  return isUnsynced === true
+    ? `has everything that it had synced, but may lack ${extent} of other changes, ${origin}`
+    : `lost ${extent} of changes, ${origin}`;
 }
 
 export function describeRetention({ tenMinutely, hourly, daily, weekly }: Retention): string {

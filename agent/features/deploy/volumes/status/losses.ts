@@ -18,8 +18,6 @@ interface ServiceLoss {
   readonly hasOthers: boolean;
 }
 
-const UNSYNCED = '. None of them had been synced, so a power cut could lose them anywhere';
-
 export function lossProblems(parts: Parts, entries: readonly { key: string; value: VolumeSet }[]): readonly Problem[] {
   const losses = entries.flatMap(({ key: service, value: record }) =>
     lossesOf(record)
@@ -33,7 +31,9 @@ export function lossProblems(parts: Parts, entries: readonly { key: string; valu
       })),
   );
   return losses.map((each) => {
-    const alike = losses.filter((other) => other.loss.node === each.loss.node && sharesLine(other));
+    const isAlike = ({ loss }: ServiceLoss): boolean =>
+      loss.node === each.loss.node && loss.isUnsynced === each.loss.isUnsynced;
+    const alike = losses.filter(isAlike).filter(sharesLine);
     return problemOf(parts, each, sharesLine(each) ? alike : [each]);
   });
 }
@@ -47,21 +47,25 @@ function problemOf(parts: Parts, lost: ServiceLoss, alike: readonly ServiceLoss[
   const since = formatTimestamp(Math.min(...alike.map((each) => each.loss.since)));
   const seconds = Math.ceil(Math.max(...alike.map((each) => each.loss.maxMs)) / 1_000);
   const extent = alike.some((each) => each.loss.until === null) ? '' : `, up to ${String(seconds)} seconds of them`;
-  const unsynced = alike.every((each) => each.loss.isUnsynced === true) ? UNSYNCED : '';
+  const hasSyncedAll = loss.isUnsynced === true;
+  const outcome = hasSyncedAll ? 'with everything that was synced, but may lack other' : 'and may lack the';
   const place = kept === undefined ? '' : `. They are in ${describeSetAside(kept)}`;
-  const data =
+  const fate =
     kept === undefined
-      ? `The last changes made on ${node} may be lost${extent}.`
-      : `The changes made on ${node} after ${since} were set aside, and are kept as a snapshot.`;
+      ? `made on ${node} may be lost${extent}`
+      : `made on ${node} after ${since} were set aside, and are kept as a snapshot`;
+  const data = hasSyncedAll
+    ? `Everything that was saved to disk is there. Only unfinished changes ${fate}.`
+    : `The last changes ${fate}.`;
   return {
     code: 'VOLUME_CHANGES_LOST',
-    severity: loss.isAccepted === true || loss.isUnsynced === true ? 'warning' : 'critical',
+    severity: loss.isAccepted === true || hasSyncedAll ? 'warning' : 'critical',
     // The subject includes the period, so that a period which a pinned holder reports later raises a new alert.
     subject: [service, loss.since, loss.until].join(' ').trim(),
     service,
-    text: `service ${service} failed over and ${describeLoss({ ...loss, node })}${unsynced}${place}`,
+    text: `service ${service} failed over and ${describeLoss({ ...loss, node })}${place}`,
     ...(sharesLine(lost) && {
-      summary: `failed over, and may lack the changes made on ${node} after ${since}${extent}${unsynced}`,
+      summary: `failed over, ${outcome} changes made on ${node} after ${since}${extent}`,
     }),
     plain: { data },
     dependsOn: [fact('online', loss.node), fact('disk', loss.node)],
