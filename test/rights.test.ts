@@ -80,8 +80,9 @@ function probed(feature) {
   }));
   const start = async (platform) => {
     const service = await (await feature.service()).start(platform);
+    const real = { [`${feature.name}.dependants`]: () => [], ...service.api };
     const handlers = mapped((spec, method) => (input, context) => {
-      if (input?.probe !== true) return service.api[method](input, context);
+      if (input?.probe !== true) return real[method](input, context);
       reached.add(method);
       return spec.streams === undefined ? null : Readable.from([]);
     });

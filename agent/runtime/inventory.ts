@@ -64,5 +64,5 @@ export function withDependants(
   if (service.inventory === undefined) return service;
   const list = async (holder: Holder): Promise<unknown> =>
     dependantsIn((await service.inventory?.(outlookFor(holder))) ?? []);
-  return { ...service, api: { ...service.api, [`${feature}.dependants`]: list } };
+  return { ...service, api: { [`${feature}.dependants`]: list, ...service.api } };
 }
