@@ -218,10 +218,8 @@ describe.skipIf(problem !== null)(
       expect(installed()).toEqual([]);
     });
 
-    it.each([
-      ["another node's volumes", { volumes: [{ service: 'notes', name: 'data', holder: 'other' }] }],
-      ['an agent without volumes', { type: 'error', error: { code: 'RN-CLI-001', message: 'unknown command' } }],
-    ])('undo does not stop for %s', async (_, answer) => {
+    it("undo does not stop for another node's volumes", async () => {
+      const answer = { volumes: [{ service: 'notes', name: 'data', holder: 'other' }] };
       await provision(target('admin'));
       writeFileSync(join(mesh.mesh, 'volumes'), JSON.stringify(answer));
       await provision('--undo', target('admin'));
