@@ -81,6 +81,35 @@ test.each([
   await app.sh('robonet app down cached --yes');
 });
 
+test('a cache mount lasts, a secret can be a variable, and a copy from a stage can exclude files', async () => {
+  const dockerfile = `FROM tiny:1 AS files
+RUN mkdir -p /a/b && touch /a/b/kept /a/b/out /a/out
+FROM tiny:1
+COPY --from=files --exclude=out /a /www/a
+COPY page /page
+RUN --mount=type=cache,target=/cache --mount=type=secret,id=key,env=KEY echo $(cat /page) \${#KEY} >>/cache/log && cat /cache/log >/www/log
+`;
+  const compose = '{services: {web: {build: {secrets: [key]}, init: true}}, secrets: {key: {environment: KEY}}}';
+  await app.sh(`mkdir lasting; echo '${compose}' >lasting/compose.yaml; cat >lasting/Dockerfile`, 'laptop', dockerfile);
+  for (const page of ['one', 'two']) await app.sh(`echo ${page} >lasting/page; KEY="it's" robonet app up lasting --yes`);
+  expect(await app.sh('robonet app exec lasting -- cat /www/log')).toBe('one 4\ntwo 4');
+  expect((await app.sh('robonet app exec lasting -- find /www/a -type f')).split('\n').sort()).toEqual(['/www/a/b/kept', '/www/a/b/out']);
+  await app.sh('robonet app down lasting --yes');
+});
+
+test('--watch syncs saved and deleted files into a service without a build', async () => {
+  const rule = '{action: sync, path: site, target: /www}';
+  await app.sh(`mkdir -p synced/site; cd synced; echo old >site/index.html
+echo 'services: {web: {image: "tiny:1", init: true, develop: {watch: [${rule}]}}}' >compose.yaml`);
+  const watching = app.sh('echo $$ >pid; exec robonet app up synced --watch --yes >watch.log 2>&1').catch(() => undefined);
+  await app.eventually('grep "Watching for changes" watch.log');
+  await app.sh('rm synced/site/index.html; echo new >synced/site/page');
+  await app.eventually(`robonet app exec synced -- sh -c 'grep new /www/page && test ! -e /www/index.html'`);
+  await app.sh('kill -INT $(cat pid)');
+  await watching;
+  await app.sh('robonet app down synced --yes');
+});
+
 test('the app stops without its stick, returns under another number, and follows it with its data', async () => {
   await app.unplug('a');
   await app.eventually('{ robonet status || :; } | grep "Dongle.* is missing"');

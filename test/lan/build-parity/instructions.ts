@@ -106,6 +106,7 @@ export const FROM_STAGE: readonly Piece[] = [
   ({ out }) => `COPY --from=1 --chown=app /tool/main.py /tool/lib ${out}/`,
   ({ out }) => `COPY --from=TOOLS --chmod=700 tool/*.py ${out}/`,
   ({ out }) => `COPY --from=tools /tool/main.py ${out}`,
+  ({ out }) => `COPY --from=tools /tool/none* /tool/added* /tool/lib ${out}/`,
   () => 'COPY --from=tools /tool/main.py /to-file',
   ({ out }) => `COPY --from=tools /w /to-file ${out}/`,
   ({ id }) => `RUN --mount=from=tools,source=/tool,target=/mounted cat /mounted/main.py >/w/${id}`,

@@ -83,7 +83,7 @@ function stage(dockerfile) {
     directory,
     dataDisk: { folder: () => undefined },
     clock: { every, wall: Date.now, mono: () => node.times.shift() ?? 0 },
-    members: { self: () => ({ name: 'a', capabilities: { arch: 'arm64' } }) },
+    members: { self: () => ({ name: 'a', capabilities: { arch: 'arm64', memoryBytes: node.memoryBytes } }) },
     state: { file: () => cacheFile },
     signal: new AbortController().signal,
     workloads: {
@@ -213,6 +213,13 @@ test('a secret reaches only the standard input of its command', async () => {
   expect([kept.includes(SECRET), kept.includes(btoa(SECRET))]).toEqual([false, false]);
 });
 
+test('a secret that becomes a variable is quoted, and stays out of the options', async () => {
+  const { node, build } = stage('FROM base\nRUN --mount=type=secret,id=key,env=KEY use');
+  await build({ secrets: { key: btoa("it's $x") } });
+  expect(node.runs[0].split('ustar').map((part) => part.includes('$x'))).toEqual([false, true]);
+  expect(node.runs[0]).toContain(`export KEY='it'\\''s $x'`);
+});
+
 test('a layer that the mesh has lost is stored again', async () => {
   const { build, blobs } = stage('FROM base\nRUN make\nCOPY page /');
   const digest = await build();
@@ -251,6 +258,7 @@ test("a damaged copy of a context's file is sent again, and never enters an imag
 
 test.each([
   ['fills the disk', { freeBytes: 1_000 }, 'left for the apps'],
+  ['lists too many files for its memory', { memoryBytes: 10_000 }, 'too many files'],
   ['takes too long', { times: [0, LIMITS.buildMsMax + 1] }, 'took more than'],
 ])('a node stops a build that %s', async (_title, state, text) => {
   const { node, build } = stage('FROM base\nRUN make');

@@ -131,7 +131,7 @@ export class LocalBuilder {
     const { workloads, members, clock } = this.#platform;
     const refusal = workloads.refusal();
     if (refusal !== null) throw new Error(refusal);
-    const architecture = members.self().capabilities?.arch ?? process.arch;
+    const { arch: architecture = process.arch, memoryBytes = Infinity } = members.self().capabilities ?? {};
     const objects = await this.#library.objects();
     const bases = new Map<string, BaseImage>();
     for (const [name, digest] of Object.entries(order.images))
@@ -139,7 +139,8 @@ export class LocalBuilder {
     const plan = planWith(order, architecture, bases);
 
     await mkdir(this.#cacheMark, { recursive: true });
-    const store = new ContextStore(join(this.#folder('contexts'), order.listing?.id ?? 'whole'));
+    const listingBytesMax = Math.min(LIMITS.listingBytesMax, memoryBytes * LIMITS.listingShareMax);
+    const store = new ContextStore(join(this.#folder('contexts'), order.listing?.id ?? 'whole'), listingBytesMax);
     const listing = await store.receive(context.upload, order.listing !== undefined, saveContext);
     const tree = new ContextTree(listing, order.listing?.contexts ?? []);
     const inputs = new StepInputs(stepsFor(plan.files), tree, store);

@@ -60,6 +60,7 @@ export function runStep(
 export interface Transfer {
   readonly keyword: 'ADD' | 'COPY';
   readonly options: Readonly<Record<string, string | undefined>>;
+  readonly excludes?: readonly string[];
   readonly sources: readonly string[];
   readonly target: string;
 }
@@ -69,8 +70,9 @@ export interface Transfer {
  * compares only the copied files and the target as typed. The target therefore ends with a variable that expands to
  * nothing, and whose name is `key`: a hash of everything else.
  */
-export function transferStep({ keyword, options, sources, target }: Transfer, key: string): BuildahStep {
-  const flags = Object.entries(options).flatMap(([name, value]) => (value ? `--${name}=${plain(value)}` : []));
+export function transferStep({ keyword, options, excludes = [], sources, target }: Transfer, key: string): BuildahStep {
+  const given = [...Object.entries(options), ...excludes.map((pattern) => ['exclude', pattern] as const)];
+  const flags = given.flatMap(([name, value]) => (value ? `--${name}=${plain(value)}` : []));
   // Buildah would take any target of several sources for a folder.
   const groups = target.endsWith('/') ? [sources] : sources.map((source) => [source]);
   const wordsOf = (group: readonly string[]): string =>

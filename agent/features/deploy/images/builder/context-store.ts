@@ -11,8 +11,7 @@ import type { Header } from 'tar-stream';
 import * as z from 'zod';
 import { entriesOf } from '#core/node/local-archive.ts';
 import { BuildRefusal } from '../dockerfile/refusal.ts';
-import { IMAGE_LIMITS as LIMITS } from '../public/limits.ts';
-import { type ListedFile, LISTING_NAME } from '../public/listing.ts';
+import { type ListedFile, LISTED_BYTES, LISTING_NAME } from '../public/listing.ts';
 import type { ContextFile } from './context-tree.ts';
 
 const INDEX_NAME = 'index.json';
@@ -35,11 +34,13 @@ export class DamagedContext extends Error {}
 
 export class ContextStore {
   readonly #folder: string;
+  readonly #listingBytesMax: number;
   /** The files whose stamp is that of the latest listing, by path. */
   readonly #files = new Map<string, Stored>();
   #window = { pack: '', offset: 0, bytes: Buffer.alloc(0) };
 
-  constructor(folder: string) {
+  constructor(folder: string, listingBytesMax: number) {
+    this.#listingBytesMax = listingBytesMax;
     this.#folder = folder;
   }
 
@@ -47,7 +48,7 @@ export class ContextStore {
   async receive(upload: AsyncIterable<Uint8Array>, isListed: boolean, save: Save): Promise<readonly ListedFile[]> {
     await mkdir(this.#folder, { recursive: true });
     const pack = randomUUID();
-    const reader = new UploadReader(pack, isListed);
+    const reader = new UploadReader(pack, isListed, this.#listingBytesMax);
     await save(join(this.#folder, pack), reader.contentsOf(upload));
     const listing = reader.listing();
     const earlier = new Map((await this.#readIndex()).map((file) => [file.path, file]));
@@ -144,11 +145,13 @@ class UploadReader {
   readonly received = new Map<string, Omit<Stored, 'stamp'>>();
   readonly #pack: string;
   readonly #isListed: boolean;
+  #listingBytesLeft: number;
   #sentListing = '';
   /** The entries of a plain archive, by path. */
   readonly #entries = new Map<string, ListedFile>([['0', ['0', 'directory', 0o755, 0, 0, '']]]);
 
-  constructor(pack: string, isListed: boolean) {
+  constructor(pack: string, isListed: boolean, listingBytesMax: number) {
+    this.#listingBytesLeft = listingBytesMax;
     this.#pack = pack;
     this.#isListed = isListed;
   }
@@ -165,8 +168,7 @@ class UploadReader {
     for await (const entry of entriesOf(upload)) {
       const { name, size, type } = entry.header;
       if (this.#isListed && name === LISTING_NAME) {
-        if (size > LIMITS.listingBytesMax)
-          throw new BuildRefusal('the context has too many files; list some in .dockerignore');
+        this.#spend(size);
         this.#sentListing = (await buffer(entry as AsyncIterable<Uint8Array>)).toString();
         continue;
       }
@@ -188,10 +190,17 @@ class UploadReader {
     yield Buffer.concat(pieces);
   }
 
+  #spend(listingBytes: number): void {
+    this.#listingBytesLeft -= listingBytes;
+    if (this.#listingBytesLeft < 0)
+      throw new BuildRefusal("the context has too many files for this node's memory; list some folders in .dockerignore");
+  }
+
   /** Lists an entry of a plain archive and the folders above it, and returns its path. */
   #list({ name, type, mode, mtime, size, linkname }: Header): string {
     const pathOf = (given: string): string => `0${posix.resolve('/', given)}`.replace(/\/$/, '');
     const path = pathOf(name);
+    this.#spend(path.length + LISTED_BYTES);
     for (let end = path.indexOf('/'); end > 0; end = path.indexOf('/', end + 1)) {
       const folder = path.slice(0, end);
       if (!this.#entries.has(folder)) this.#entries.set(folder, [folder, 'directory', 0o755, 0, 0, '']);

@@ -15,6 +15,8 @@ export class PodmanOutput {
 
   /** Why an instruction failed, or '' if Podman has not said so. */
   get cause(): string {
+    const [, missing] = /copier: stat: \[?"(.*)"\]?: no such file or directory/.exec(this.#failure) ?? [];
+    if (missing !== undefined) return `${missing}: no such file or directory`;
     const cause = this.#failure.slice(this.#failure.lastIndexOf('": ') + '": '.length).trim();
     return cause.replace('while running runtime: ', '');
   }

@@ -4,8 +4,11 @@
  */
 import { posix } from 'node:path';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { singleQuoted } from '#core/terminal/quoting.ts';
 import { rethrowAt } from '../dockerfile/refusal.ts';
 import type { Action, Copy, Destination, Document, Files, Mount, Run, Step } from '../dockerfile/steps.ts';
+import { hasWildcards } from '../public/path-patterns.ts';
 import { type BuildahStep, mountOption, runStep, type Transfer, transferStep } from './buildah-lines.ts';
 import type { Source } from './context-tree.ts';
 import { homeOf, idsOf, type ImageView } from './image-view.ts';
@@ -46,6 +49,8 @@ export interface StepResult {
   readonly createdAt: number;
 }
 
+/** How Buildah reports that a source does not exist. */
+const NO_SOURCE = /no such file or directory$/;
 const PROXY_ARGUMENT = /^(?:http|https|ftp|no|all)_proxy$/i;
 
 const identityOf = (items: readonly Item[]): string =>
@@ -97,11 +102,27 @@ export class StepRunner {
     }
     if (action.from.kind === 'context') return this.#copyFromContext(parent, action);
     const source = this.#layersOf(action.from);
-    return this.#cached(parent, { ...action, from: keyOfLayers(source) }, async () => {
-      const options = { from: await this.#storage.imageOf(source) };
-      const sources = action.sources.map((path) => posix.resolve('/', path));
-      return this.#transfer(parent, action, { keyword: 'COPY', options, sources });
-    });
+    return this.#cached(parent, { ...action, from: keyOfLayers(source) }, () => this.#copyFromImage(parent, source, action));
+  }
+
+  async #copyFromImage(parent: Layers, source: Layers, copy: Copy): Promise<Layers> {
+    const from = await this.#storage.imageOf(source);
+    const paths = copy.sources.map((path) => posix.resolve('/', path));
+    if (!paths.some(hasWildcards) && copy.excludes.length === 0)
+      return this.#transfer(parent, copy, { keyword: 'COPY', options: { from }, sources: paths });
+    let layers = parent;
+    for (const path of paths) {
+      // Buildah's patterns start at the image's root, and Docker's at the source.
+      const [root = path] = copy.excludes.length === 0 ? [] : (await this.#storage.inspect(source, [path])).resolved;
+      const excludes = copy.excludes.map((pattern) => posix.join(root, pattern).slice(1));
+      try {
+        layers = await this.#transfer(layers, copy, { keyword: 'COPY', options: { from }, excludes, sources: [path] });
+      } catch (error) {
+        // In Docker, a wildcard may match nothing.
+        if (!hasWildcards(path) || !NO_SOURCE.test(messageOf(error))) throw error;
+      }
+    }
+    return layers;
   }
 
   async #cached(parent: Layers, inputs: unknown, work: () => Promise<Layers>): Promise<Layers> {
@@ -201,7 +222,7 @@ export class StepRunner {
       target: posix.join(resolved, isFolder ? '/' : ''),
     };
     const { from } = given.options;
-    const step = transferStep(transfer, keyOf(permissions, given.sources));
+    const step = transferStep(transfer, keyOf(permissions, given.sources, given.excludes));
     return this.#storage.build(parent, step, context, from === undefined ? [] : [from]);
   }
 
@@ -272,7 +293,9 @@ export class StepRunner {
     const { id, uid, gid, mode } = mount;
     if (mount.kind === 'secret') {
       const path = `secrets/${name}`;
-      const read = (): Promise<Buffer> => Promise.resolve(secrets.get(id) ?? Buffer.alloc(0));
+      const value = secrets.get(id) ?? Buffer.alloc(0);
+      const content = mount.variable === '' ? value : Buffer.from(`export ${mount.variable}=${singleQuoted(value.toString())}\n`);
+      const read = (): Promise<Buffer> => Promise.resolve(content);
       return ofItems(path, [{ ...folder, type: 'file', path, uid, gid, mode, read }]);
     }
     const key = keyOf(id, uid, gid, mode);

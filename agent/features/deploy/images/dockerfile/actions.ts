@@ -1,5 +1,6 @@
 /** The actions that `RUN`, `COPY` and `ADD` ask for. Pure. */
 import { posix } from 'node:path';
+import { hasWildcards } from '../public/path-patterns.ts';
 import { bodyOf, type Instruction, isHeredocMark, optionsOf, pairOf, trailerOf } from './instructions.ts';
 import { BuildRefusal } from './refusal.ts';
 import { type ImageSettings, listOf, shellOf, type Wording } from './settings.ts';
@@ -18,10 +19,13 @@ export interface Scope extends Wording {
 
 /** Where BuildKit puts a here-document that starts with `#!`. */
 const SCRIPT_FOLDER = '/dev/pipes';
+/** Holds a script for each secret that a command takes as a variable. Podman would write a variable to the disk. */
+const VARIABLES_FOLDER = '/dev/variables';
+const SET_VARIABLES = ['/bin/sh', '-c', `for each in ${VARIABLES_FOLDER}/*; do . "$each"; done; exec "$@"`, 'sh'];
 const URL_START = /^https?:\/\//;
 const GIT_SOURCE = /^(?:git@|git:\/\/|ssh:\/\/|https?:\/\/[^#]*\.git(?:#|$))/;
 const MOUNT_KEYS = new Map([
-  ...'type from source target id sharing required mode uid gid size ro rw'.split(' ').map((key) => [key, key] as const),
+  ...'type from source target id env sharing required mode uid gid size ro rw'.split(' ').map((key) => [key, key] as const),
   ...Object.entries({ src: 'source', dst: 'target', destination: 'target', readonly: 'ro', readwrite: 'rw' }),
 ]);
 
@@ -46,7 +50,7 @@ export function runOf(instruction: Instruction, scope: Scope): Run {
     if (['network', 'security', 'device'].includes(name) && !harmless.has(`${name}=${value}`))
       throw new BuildRefusal(`RUN --${name}=${value} asks for more than a container's rights`);
   const options = optionsOf(instruction, ['mount', 'network', 'security']);
-  const mounts = (options.get('mount') ?? []).flatMap((mount) => mountOf(mount, scope) ?? []);
+  const mounts = (options.get('mount') ?? []).flatMap((mount) => mountOf(mount, scope));
   let script = rest + trailerOf(heredocs);
   const [heredoc] = heredocs;
   const isOnlyHeredoc = heredoc !== undefined && isHeredocMark(rest) && !/\s/.test(rest);
@@ -56,9 +60,11 @@ export function runOf(instruction: Instruction, scope: Scope): Run {
     mounts.push({ kind: 'script', target: SCRIPT_FOLDER, isWritable: false, document });
     script = `${SCRIPT_FOLDER}/${document.name}`;
   }
+  const command = jsonWordsOf(rest) ?? [...shellOf(settings), script];
+  const hasSecretVariables = mounts.some((mount) => mount.kind === 'secret' && mount.variable !== '');
   return {
     kind: 'run',
-    command: jsonWordsOf(rest) ?? [...shellOf(settings), script],
+    command: hasSecretVariables ? [...SET_VARIABLES, ...command] : command,
     variables: Object.fromEntries(scope.variables),
     user: settings.User ?? '',
     directory: pathIn(settings, '.'),
@@ -67,16 +73,12 @@ export function runOf(instruction: Instruction, scope: Scope): Run {
   };
 }
 
-/** Returns undefined for a mount of an optional secret or SSH agent that the build does not have. */
-function mountOf(text: string, scope: Scope): Mount | undefined {
+/** Returns no mount for an optional secret or SSH agent that the build does not have. */
+function mountOf(text: string, scope: Scope): Mount | readonly Mount[] {
   const fields = new Map<string, string>();
   for (const field of text.match(/"[^"]*"|[^,]+/g) ?? []) {
     const [typed, value] = pairOf(field.replace(/^"(.*)"$/s, '$1'), 'true');
     const key = MOUNT_KEYS.get(typed.toLowerCase());
-    if (typed === 'env')
-      throw new BuildRefusal(
-        'a secret cannot be mounted as a variable; write NAME=$(cat /run/secrets/ID) in the command',
-      );
     if (key === undefined) throw new BuildRefusal(`--mount has no field ${typed}`);
     fields.set(key, key === 'from' ? value : scope.expand(value));
   }
@@ -89,15 +91,21 @@ function mountOf(text: string, scope: Scope): Mount | undefined {
   const type = field('type').toLowerCase() || 'bind';
   if (type === 'ssh') {
     if (flag('required') === true) throw new BuildRefusal('a build has no SSH agent; pass a key under `build.secrets`');
-    return undefined;
+    return [];
   }
   if (type === 'secret') {
     const id = field('source') || field('id') || posix.basename(field('target'));
+    if (!scope.hasSecret(id)) {
+      if (flag('required') === true) throw new BuildRefusal(`the secret ${id} is missing; list it under \`build.secrets\``);
+      return [];
+    }
+    const variable = field('env');
+    if (!/^(?:[A-Za-z_]\w*)?$/.test(variable)) throw new BuildRefusal(`${variable} is not the name of a variable`);
     const target = pathIn(scope.settings, field('target') || `/run/secrets/${posix.basename(id)}`);
-    if (scope.hasSecret(id)) return { kind: 'secret', id, target, isWritable: false, ...permissionsOf('400') };
-    if (flag('required') === true)
-      throw new BuildRefusal(`the secret ${id} is missing; list it under \`build.secrets\``);
-    return undefined;
+    const file = { kind: 'secret', id, variable: '', target, isWritable: false, ...permissionsOf('400') } as const;
+    const script = { ...file, variable, target: `${VARIABLES_FOLDER}/${variable}`, mode: 0o444 };
+    if (variable === '') return file;
+    return field('target') === '' ? script : [file, script];
   }
   const target = pathIn(scope.settings, field('target'));
   if (field('target') === '' || target === '/') throw new BuildRefusal('--mount needs a target other than /');
@@ -146,10 +154,11 @@ export function copiesOf(instruction: Instruction, scope: Scope): readonly Actio
     keepsParents: flagOf('--parents', option('parents') || 'false'),
     excludes: options.get('exclude') ?? [],
   };
-  if (copy.from.kind !== 'context' && (copy.keepsParents || copy.excludes.length > 0))
-    throw new BuildRefusal('--parents and --exclude work only with files of a context, not with --from a stage');
   const typedSources = words.slice(0, -1).filter((word) => heredocs.length === 0 || !isHeredocMark(word));
   const sources = typedSources.map(scope.expand);
+  const isFiltered = copy.excludes.length > 0 && (sources.some(hasWildcards) || copy.excludes.some((each) => each.startsWith('!')));
+  if (copy.from.kind !== 'context' && (copy.keepsParents || isFiltered))
+    throw new BuildRefusal('a copy from a stage or image cannot have --parents, or --exclude beside a wildcard or !');
   const actionOf = (source: string): Action => {
     if (GIT_SOURCE.test(source)) throw new BuildRefusal('a Git repository cannot be a source; use RUN git clone');
     if (!URL_START.test(source)) return { ...copy, sources: [source] };

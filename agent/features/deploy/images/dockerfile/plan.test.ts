@@ -9,7 +9,7 @@ import { Expander } from './words.ts';
 function planOf(dockerfile, { bases = {}, ...given } = {}) {
   const images = new Set();
   const settingsOf = (image) => (images.add(image), bases[image] ?? {});
-  const inputs = { args: {}, target: '', architecture: 'arm64', secretIds: [], contextNamed: () => undefined };
+  const inputs = { args: {}, target: '', architecture: 'arm64', secretIds: ['given'], contextNamed: () => undefined };
   const { files, settings } = planBuild({ ...inputs, ...given, dockerfile, settingsOf });
   return { images: [...images], settings, actions: stepsFor(files).map(({ action }) => action) };
 }
@@ -48,7 +48,7 @@ test.each([
   ['RUN --network=$N x', "more than a container's rights"],
   ['RUN --mount=target="/a b" --"network"=host x', "more than a container's rights"],
   ['RUN --mount=type=secret,id=key,required x', 'the secret key is missing'],
-  ['RUN --mount=type=secret,id=key,env=KEY x', 'cannot be mounted as a variable'],
+  ['RUN --mount=type=secret,id=given,env=A;B x', 'not the name of a variable'],
   ['RUN --mount=type=ssh,required=true x', 'no SSH agent'],
   ['RUN --mount=target=/a,relabel=shared x', 'no field relabel'],
   ['RUN <<EOF\n EOF', 'no line EOF'],
@@ -56,7 +56,7 @@ test.each([
   ['COPY --chmod=+x a b', 'octal'],
   ['COPY --from=$STAGE a b', 'cannot have variables'],
   ['COPY --from=0 a b', 'depends on itself'],
-  ['COPY --from=b --parents a b', 'only with files of a context'],
+  ['COPY --from=b --parents a b', 'cannot have --parents'],
   ['ADD git@nas:code.git /', 'Git repository'],
   ['ADD --checksum=sha256:0 file /', 'a single URL'],
   ['ENV A="${B:?set B}"', 'B has no value: set B'],

@@ -83,7 +83,9 @@ export type Mount = { readonly target: string; readonly isWritable: boolean } & 
   | { readonly kind: 'bind'; readonly from: Files; readonly source: string }
   | { readonly kind: 'empty' }
   | { readonly kind: 'script'; readonly document: Document }
-  | ({ readonly kind: 'cache' | 'secret'; readonly id: string } & Permissions)
+  | ({ readonly kind: 'cache'; readonly id: string } & Permissions)
+  /** With a `variable`, the file is a shell script that sets it to the secret. */
+  | ({ readonly kind: 'secret'; readonly id: string; readonly variable: string } & Permissions)
 );
 
 export const SCRATCH: ImageFiles = { kind: 'image', name: 'scratch' };

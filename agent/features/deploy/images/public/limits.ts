@@ -40,8 +40,10 @@ export const IMAGE_LIMITS = {
   reserveBytes: 100 * MIB,
   /** The largest size of the files that a build uses. They may also take at most half of a disk's free space. */
   contextBytesMax: 1_024 * MIB,
-  /** The largest size of the list of a build's files, which takes about 100 bytes for each. */
-  listingBytesMax: 48 * MIB,
+  /** The largest size of the list of a build's files, which takes about 120 bytes for each. */
+  listingBytesMax: 24 * MIB,
+  /** The largest part of a builder's memory that this list may fill. Working with it takes about ten times as much. */
+  listingShareMax: 0.01,
   /** The most characters of a Dockerfile. */
   dockerfileCharactersMax: 200_000,
   /** The most instructions in the stages that a build needs. */

@@ -3,6 +3,8 @@
  * files. Paths start with the number of their context, which is 0 for the main one.
  */
 export const LISTING_NAME = 'listing.json';
+/** The usual size of an entry of the listing, without its path. */
+export const LISTED_BYTES = 90;
 
 /**
  * A folder comes before its entries. `detail` is a link's target, the cause for which an entry is unreadable, or a stamp

@@ -117,13 +117,13 @@ const from = (base, more = {}) => ({ build: { dockerfile_inline: `FROM ${base}`,
 test('an image is built after the siblings that it needs, also if they run no container', async () => {
   const { build, tagged } = projectWith({
     top: from('named', { additional_contexts: { named: 'service:middle' } }),
-    middle: from('localhost/p-bottom'),
-    bottom: { ...from('tiny'), scale: 0 },
+    middle: from('p-bot_tom'),
+    bot_tom: { ...from('tiny'), scale: 0 },
     unneeded: { ...from('bad'), scale: 0 },
   });
   await build();
   expect(tagged).toEqual([
-    'localhost/p-bottom = on tiny',
+    'localhost/p-bot-tom = on tiny',
     'localhost/p-middle = on on tiny',
     'localhost/p-top = on on on tiny',
   ]);

@@ -190,7 +190,8 @@ class AppBuilder {
 
   #requestFor(build: Build, others: readonly Build[]): Omit<BuildRequest, 'siblings'> {
     const { options, at, context, file, folders, services } = build;
-    const imageContexts = { ...options.imageContexts };
+    const aliases = others.flatMap(({ isNamed, dockerName, image }) => (isNamed ? [] : [[dockerName, image] as const]));
+    const imageContexts = { ...Object.fromEntries(aliases), ...options.imageContexts };
     for (const [name, service] of services) {
       const other = others.find((each) => each.service === service);
       if (other === undefined)

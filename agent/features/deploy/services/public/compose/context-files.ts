@@ -5,7 +5,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errors } from '#agent/features/deploy/images/public/errors.ts';
 import { IMAGE_LIMITS } from '#agent/features/deploy/images/public/limits.ts';
-import { type ListedFile, LISTING_NAME } from '#agent/features/deploy/images/public/listing.ts';
+import { type ListedFile, LISTED_BYTES, LISTING_NAME } from '#agent/features/deploy/images/public/listing.ts';
 import { type ArchiveEntry, tarOf } from '#agent/features/deploy/images/public/tar-archive.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -27,7 +27,6 @@ export interface ContextFolder {
 const SETTLED_MS = 3 * SECOND;
 /** Larger files are streamed. */
 const WHOLE_BYTES_MAX = 1024 * 1024;
-const BYTES_PER_ENTRY = 80;
 const WHITEOUT_STAMP = 'whiteout';
 
 const isGone = (error: unknown): boolean => ['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '');
@@ -87,7 +86,7 @@ export class ContextFiles {
         : this.#entryOf(`${top}/${path}`, `${root.path}/${path}`);
       if (listed === undefined) continue;
       this.#listing.push(listed);
-      this.#listingBytes += path.length + BYTES_PER_ENTRY;
+      this.#listingBytes += path.length + LISTED_BYTES;
       if (this.#listingBytes > IMAGE_LIMITS.listingBytesMax)
         throw new Fault(errors.buildFailed, `${root.path} has too many files for a build`, {
           next: 'List the folders that the image does not need in .dockerignore.',

@@ -44,6 +44,7 @@ export function syncBuildsOf(project: Project, app: App, session: WatchSession):
       service,
       image: localImageName(project, `${service}-synced`),
       isNamed: false,
+      dockerName: '',
       context: project.directory,
       file: project.directory,
       variables: {},

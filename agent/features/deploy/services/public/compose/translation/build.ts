@@ -11,6 +11,8 @@ export interface Build {
   readonly image: string;
   /** True if the Compose file names the image, so that a registry may have it. */
   readonly isNamed: boolean;
+  /** The name that Docker Compose gives the image, by which another Dockerfile may refer to it. */
+  readonly dockerName: string;
   readonly context: string;
   /** The path of the Dockerfile, unless `options` has its text. */
   readonly file: string;
@@ -79,6 +81,7 @@ export function buildOf(draft: Draft, name: string, service: Field): Build | und
     service: name,
     image: named || localImageName(draft.project, name),
     isNamed: named !== '',
+    dockerName: named || `${textOf(child(draft.project.model, 'name'))}-${name}`.toLowerCase(),
     context,
     file: posix.resolve(context, text('dockerfile')),
     variables: { BALENA_APP_NAME: textOf(child(draft.project.model, 'name')), BALENA_SERVICE_NAME: name },
