@@ -37,7 +37,7 @@ const SETTINGS: readonly Piece[] = [
   ({ id }) => `USER app\n${environment(id)}\nWORKDIR /home/${id}/work\nRUN pwd >here\nUSER root`,
   ({ id }) => `USER 1234:staff\n${environment(id)}\nWORKDIR /numeric/${id}\nUSER 0`,
   ({ out }) => `WORKDIR ${out}\nWORKDIR "sub dir/../deeper"\nCOPY page .\nRUN pwd >here`,
-  ({ out }) => `WORKDIR ${out}\nRUN rmdir ${out}\nWORKDIR /w`,
+  ({ out }) => `WORKDIR ${out}\nRUN rmdir ${out}\nWORKDIR /w/`,
   ({ id }) => `VOLUME /kept\nRUN mkdir -p /kept && echo after >/kept/${id}`,
 ];
 

@@ -205,10 +205,11 @@ class Planner {
     else if (keyword === 'ARG') this.#declare(instruction, scope, variables);
     else if (keyword === 'ENV') setEnvironment(state, pairsOf(instruction, scope));
     else if (keyword === 'WORKDIR') {
-      const path = pathIn(settings, scope.expand(instruction.rest));
+      const typed = scope.expand(instruction.rest);
+      const path = pathIn(settings, typed);
       const folder = { target: `${path}/`, owner: settings.User ?? '', mode: undefined, documents: [] };
       if (path !== '/') addStep(state, instruction, { kind: 'write', ...folder });
-      state.settings = { ...settings, WorkingDir: path };
+      state.settings = { ...settings, WorkingDir: typed.startsWith('/') ? typed : path };
     } else {
       const dropsCommand = keyword === 'ENTRYPOINT' && !state.hasCommand;
       state.settings = {
