@@ -91,9 +91,13 @@ RUN --mount=type=cache,target=/cache --mount=type=secret,id=key,env=KEY echo $(c
 `;
   const compose = '{services: {web: {build: {secrets: [key]}, init: true}}, secrets: {key: {environment: KEY}}}';
   await app.sh(`mkdir lasting; echo '${compose}' >lasting/compose.yaml; cat >lasting/Dockerfile`, 'laptop', dockerfile);
-  for (const page of ['one', 'two']) await app.sh(`echo ${page} >lasting/page; KEY="it's" robonet app up lasting --yes`);
+  for (const page of ['one', 'two'])
+    await app.sh(`echo ${page} >lasting/page; KEY="it's" robonet app up lasting --yes`);
   expect(await app.sh('robonet app exec lasting -- cat /www/log')).toBe('one 4\ntwo 4');
-  expect((await app.sh('robonet app exec lasting -- find /www/a -type f')).split('\n').sort()).toEqual(['/www/a/b/kept', '/www/a/b/out']);
+  expect((await app.sh('robonet app exec lasting -- find /www/a -type f')).split('\n').sort()).toEqual([
+    '/www/a/b/kept',
+    '/www/a/b/out',
+  ]);
   await app.sh('robonet app down lasting --yes');
 });
 
@@ -101,7 +105,9 @@ test('--watch syncs saved and deleted files into a service without a build', asy
   const rule = '{action: sync, path: site, target: /www}';
   await app.sh(`mkdir -p synced/site; cd synced; echo old >site/index.html
 echo 'services: {web: {image: "tiny:1", init: true, develop: {watch: [${rule}]}}}' >compose.yaml`);
-  const watching = app.sh('echo $$ >pid; exec robonet app up synced --watch --yes >watch.log 2>&1').catch(() => undefined);
+  const watching = app
+    .sh('echo $$ >pid; exec robonet app up synced --watch --yes >watch.log 2>&1')
+    .catch(() => undefined);
   await app.eventually('grep "Watching for changes" watch.log');
   await app.sh('rm synced/site/index.html; echo new >synced/site/page');
   await app.eventually(`robonet app exec synced -- sh -c 'grep new /www/page && test ! -e /www/index.html'`);

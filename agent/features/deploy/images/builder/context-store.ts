@@ -193,7 +193,9 @@ class UploadReader {
   #spend(listingBytes: number): void {
     this.#listingBytesLeft -= listingBytes;
     if (this.#listingBytesLeft < 0)
-      throw new BuildRefusal("the context has too many files for this node's memory; list some folders in .dockerignore");
+      throw new BuildRefusal(
+        "the context has too many files for this node's memory; list some folders in .dockerignore",
+      );
   }
 
   /** Lists an entry of a plain archive and the folders above it, and returns its path. */

@@ -102,7 +102,9 @@ export class StepRunner {
     }
     if (action.from.kind === 'context') return this.#copyFromContext(parent, action);
     const source = this.#layersOf(action.from);
-    return this.#cached(parent, { ...action, from: keyOfLayers(source) }, () => this.#copyFromImage(parent, source, action));
+    return this.#cached(parent, { ...action, from: keyOfLayers(source) }, () =>
+      this.#copyFromImage(parent, source, action),
+    );
   }
 
   async #copyFromImage(parent: Layers, source: Layers, copy: Copy): Promise<Layers> {
@@ -294,7 +296,8 @@ export class StepRunner {
     if (mount.kind === 'secret') {
       const path = `secrets/${name}`;
       const value = secrets.get(id) ?? Buffer.alloc(0);
-      const content = mount.variable === '' ? value : Buffer.from(`export ${mount.variable}=${singleQuoted(value.toString())}\n`);
+      const content =
+        mount.variable === '' ? value : Buffer.from(`export ${mount.variable}=${singleQuoted(value.toString())}\n`);
       const read = (): Promise<Buffer> => Promise.resolve(content);
       return ofItems(path, [{ ...folder, type: 'file', path, uid, gid, mode, read }]);
     }

@@ -25,7 +25,9 @@ const SET_VARIABLES = ['/bin/sh', '-c', `for each in ${VARIABLES_FOLDER}/*; do .
 const URL_START = /^https?:\/\//;
 const GIT_SOURCE = /^(?:git@|git:\/\/|ssh:\/\/|https?:\/\/[^#]*\.git(?:#|$))/;
 const MOUNT_KEYS = new Map([
-  ...'type from source target id env sharing required mode uid gid size ro rw'.split(' ').map((key) => [key, key] as const),
+  ...'type from source target id env sharing required mode uid gid size ro rw'
+    .split(' ')
+    .map((key) => [key, key] as const),
   ...Object.entries({ src: 'source', dst: 'target', destination: 'target', readonly: 'ro', readwrite: 'rw' }),
 ]);
 
@@ -96,7 +98,8 @@ function mountOf(text: string, scope: Scope): Mount | readonly Mount[] {
   if (type === 'secret') {
     const id = field('source') || field('id') || posix.basename(field('target'));
     if (!scope.hasSecret(id)) {
-      if (flag('required') === true) throw new BuildRefusal(`the secret ${id} is missing; list it under \`build.secrets\``);
+      if (flag('required') === true)
+        throw new BuildRefusal(`the secret ${id} is missing; list it under \`build.secrets\``);
       return [];
     }
     const variable = field('env');
@@ -156,7 +159,8 @@ export function copiesOf(instruction: Instruction, scope: Scope): readonly Actio
   };
   const typedSources = words.slice(0, -1).filter((word) => heredocs.length === 0 || !isHeredocMark(word));
   const sources = typedSources.map(scope.expand);
-  const isFiltered = copy.excludes.length > 0 && (sources.some(hasWildcards) || copy.excludes.some((each) => each.startsWith('!')));
+  const isFiltered =
+    copy.excludes.length > 0 && (sources.some(hasWildcards) || copy.excludes.some((each) => each.startsWith('!')));
   if (copy.from.kind !== 'context' && (copy.keepsParents || isFiltered))
     throw new BuildRefusal('a copy from a stage or image cannot have --parents, or --exclude beside a wildcard or !');
   const actionOf = (source: string): Action => {
