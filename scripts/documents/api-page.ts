@@ -70,7 +70,7 @@ export async function apiPage(): Promise<string> {
       fieldsOf(input),
       risk,
     ]);
-    lines.push(...markdownTable(['Approved operation', 'Purpose', 'Input', 'Risk class'], approved));
+    lines.push(...markdownTable(['High-risk command', 'Purpose', 'Input', 'Risk class'], approved));
     const changes = ((await feature.changes?.())?.changes ?? []).map(({ name, summary, input, method }) => [
       `\`${name}\``,
       summary,
