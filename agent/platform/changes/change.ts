@@ -125,7 +125,7 @@ export interface Change<Given = unknown, Input = Given, Resolved = unknown, Resu
   withoutSecrets?(given: Given): Given;
   /** Computes the plan, in the agent. Throws the errors with which the change itself would be refused. */
   plan(input: Input, context: PlanContext): Promise<Plan<Resolved>> | Plan<Resolved>;
-  /** Makes one call or starts one operation, so that the change finishes even if the client closes. */
+  /** Work of several steps belongs in an operation, so that it finishes even if the client closes. */
   run(resolved: Resolved, context: RunContext<Input>): Promise<Outcome<Result>>;
 }
 

@@ -7,7 +7,7 @@ export const errors = defineErrors({
   anotherOperationRunning: {
     code: ERROR_CODE.anotherOperationRunning,
     title: 'another operation is under way',
-    why: 'Two operations never work on the same app or node at once.',
+    why: 'Another operation holds the lock of this app or node.',
     ...NOTHING_CHANGED,
     next: 'Wait for it, or end it. `robonet operations` lists them.',
     retry: 'later',

@@ -1,5 +1,5 @@
 /** Deployments on real agents. The apps have no replicas, so that no container starts. */
-import { mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { connect } from '#agent/client/index.ts';
@@ -449,6 +449,97 @@ describe('a deployment', () => {
     await reaches(seen, 'done');
     await reaches(cancelled, 'failed');
     await expect(viewOf('cancelled')).rejects.toThrow('there is no service');
+  });
+
+  const operationOf = (title) =>
+    eventually(async () => {
+      const found = (await b.client.call('operations.list', {})).findLast((each) => each.title === title);
+      expect(found?.state).toBe('running');
+      return found;
+    });
+  const filesWith = (text) =>
+    readdirSync(mesh.folder, { recursive: true, withFileTypes: true })
+      .filter((entry) => entry.isFile() && !entry.parentPath.includes('projects'))
+      .map((entry) => join(entry.parentPath, entry.name))
+      .filter((path) => existsSync(path) && readFileSync(path).includes(text));
+
+  /** Plans then list the image as a download. */
+  function hideImages() {
+    const original = Reflect.get(Library.prototype, 'objects');
+    return vi.spyOn(Library.prototype, 'objects').mockImplementation(async function () {
+      const objects = await original.call(this);
+      return new Proxy(objects, { get: (_, key) => (key === 'has' ? () => false : objects[key]?.bind?.(objects)) });
+    });
+  }
+
+  test('is listed on every node, without its passwords, and `operations cancel` ends it', async () => {
+    const release = holdPulls();
+    onTestFinished(release);
+    const files = { 'compose.yaml': composeFile({ environment: ['KEY'] }), '.env': 'KEY=Quince2031x' };
+    const up = a.robonet(['app', 'up', project('listed', files), '--yes']);
+    const operation = await operationOf('deploying listed');
+    expect(JSON.stringify(operation)).not.toContain('Quince');
+    expect(filesWith('Quince')).toEqual([]);
+
+    await run('operations', 'cancel', operation.id);
+
+    expect((await up).err).toContain('the deployment was cancelled');
+    release();
+    await expect(viewOf('listed')).rejects.toThrow('there is no service');
+  });
+
+  test('that downloads an image continues after a restart, and stores its passwords only encrypted', async () => {
+    const release = holdPulls();
+    const hidden = hideImages();
+    const target = compose({ environment: ['KEY'] }, { '.env': 'KEY=Damson2031x' });
+    const started = await client.call('services.deploy', { name: 'resumed', target });
+    hidden.mockRestore();
+    expect(filesWith('Damson')).toEqual([]);
+
+    await a.stop();
+    await a.start();
+    a.platform('apps').announce({ skills: [CONTAINERS_SKILL] });
+    release();
+
+    await reaches(started, 'done');
+    expect(await filesOf('resumed')).toEqual(target.source.files);
+  });
+
+  test('says that its rollout goes on if it is cancelled after the commit', async () => {
+    const spec = { command: ['sleep', '60'], on: ['a'], port: 39_871, health: '/' };
+    const started = await client.call('services.deploy', { name: 'slowly', target: { kind: 'spec', spec } });
+    onTestFinished(() => client.call('services.stop', { name: 'slowly' }, { timeoutMs: 0 }));
+    await eventually(async () => expect((await operationOf('deploying slowly')).activity).toBe('rolling out slowly'));
+    expect(await client.call('services.cancel', { id: started.id })).toBe(false);
+    const { id } = await operationOf('deploying slowly');
+    expect(await run('operations', 'cancel', id)).toContain('is stored already, so the mesh goes on with it');
+    await reaches(started, 'rolling-out');
+  });
+
+  test('is awaited with one call, which returns at its next state', async () => {
+    const release = holdPulls();
+    const { name, id } = await client.call('services.deploy', { name: 'awaited', target: compose() });
+    const { tag: after } = await client.call('services.deployment', { name, id });
+    const next = client.call('services.deployment', { name, id, after });
+    await client.call('services.list', {});
+    release();
+    expect((await next).tag).not.toBe(after);
+  });
+
+  test('starts no operation if the definition stays as it is', async () => {
+    await deploy('same', compose());
+    const idsOf = async () => (await client.call('operations.list', {})).map(({ id }) => id);
+    const before = await idsOf();
+    await deploy('same', compose());
+    expect(before).toEqual(expect.arrayContaining(await idsOf()));
+  });
+
+  test('cannot be started around the checks of its method', async () => {
+    const node = b.platform('services').members.self().aid;
+    const input = { name: 'around', revision: 0, version: '', node, handle: 'x', isChild: false, action: 'compose' };
+    const privateData = { salt: '', value: { name: 'around', target: compose() } };
+    const starting = b.client.call('operations.start', { kind: 'services.deploy', input, privateData });
+    await expect(starting).rejects.toThrow('only `services.deploy` starts this operation');
   });
 
   test.each([
