@@ -1,5 +1,7 @@
 /** Changes of apps that outlast the page, and their node. */
 import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { Library } from '#agent/features/deploy/images/library.ts';
 import { startOperation } from '#agent/features/cluster/operations/public/client.ts';
 import { services } from '#agent/features/deploy/services/feature.ts';
 import { signedDeployment, changeOrderOf } from '#agent/features/deploy/services/public/operations.ts';
@@ -59,6 +61,50 @@ async function stop(world: World, nodes: number): Promise<void> {
   assert(await world.until(() => !world.serves(app)));
 }
 
+/** The power is cut while `app up` downloads an image. With an admin's key and three voters, it is signed first. */
+async function cutDownload(world: World, nodes: number): Promise<void> {
+  await Owner.setUp(world, nodes, 0);
+  const app = world.addApp();
+  const folder = `${SHARED_FOLDER}/${app.name}`;
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(`${folder}/compose.yaml`, app.nextCompose('good'));
+  writeFileSync(`${folder}/.env`, `PASSWORD=${app.password}\n`);
+  app.wanted = 'unknown';
+  const [machine] = world.machines;
+  const { objects, pull } = Library.prototype;
+  let isPulling = false;
+  Library.prototype.objects = async function () {
+    const real = await objects.call(this);
+    return new Proxy(real, { get: (_, key) => (key === 'has' ? () => false : real[key]?.bind?.(real)) });
+  };
+  Library.prototype.pull = async function* () {
+    isPulling = true;
+    yield await new Promise(() => undefined);
+  };
+  try {
+    if (nodes > 1) void world.robonet(`app up ${folder} --yes`, machine);
+    else {
+      const files = Object.fromEntries(['compose.yaml', '.env'].map((name) => [name, readFileSync(`${folder}/${name}`, 'utf8')]));
+      await machine.api('services.deploy', { name: app.name, target: { kind: 'compose', source: { files } } });
+    }
+    assert(await world.until(() => isPulling));
+  } finally {
+    Object.assign(Library.prototype, { objects, pull });
+  }
+  const [operation] = await machine.api('operations.list');
+  assert.equal(operation.kind, nodes > 1 ? 'services.change' : 'services.deploy');
+  assert(!JSON.stringify(operation).includes(app.password));
+
+  const endFault = world.faults.begin([machine]);
+  machine.powerCut();
+  await sleep(3_000);
+  machine.powerOn();
+
+  assert(await world.until(() => world.serves(app), 180_000));
+  endFault();
+  assert(await world.until(async () => (await machine.api('operations.list'))[0].state === 'done', 60_000, 1_000));
+}
+
 async function spread(world: World, nodes: number, failsOver = false): Promise<void> {
   const owner = await Owner.setUp(world, nodes, 0);
   const others = world.machines.slice(1);
@@ -80,6 +126,8 @@ async function spread(world: World, nodes: number, failsOver = false): Promise<v
 
 export const scenarios: Record<string, Scenario> = {
   ...onEachSize('services.deploy', stop, { quick: 1 }),
+  'a deployment that is downloading continues after a power cut': (world) => cutDownload(world, 1),
+  'an admin signs a deployment before its download, and a power cut does not end it': (world) => cutDownload(world, 3),
   ...onEachSize('services.change', editPassword),
   'an edited password is deployed although its node dies': (world) => editPassword(world, 3, true),
   ...onEachSize('services.spread', spread, { alone: ['app spread', /No move/] }),

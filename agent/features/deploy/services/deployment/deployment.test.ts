@@ -463,15 +463,6 @@ describe('a deployment', () => {
       .map((entry) => join(entry.parentPath, entry.name))
       .filter((path) => existsSync(path) && readFileSync(path).includes(text));
 
-  /** Plans then list the image as a download. */
-  function hideImages() {
-    const original = Reflect.get(Library.prototype, 'objects');
-    return vi.spyOn(Library.prototype, 'objects').mockImplementation(async function () {
-      const objects = await original.call(this);
-      return new Proxy(objects, { get: (_, key) => (key === 'has' ? () => false : objects[key]?.bind?.(objects)) });
-    });
-  }
-
   test('is listed on every node, without its passwords, and `operations cancel` ends it', async () => {
     const release = holdPulls();
     onTestFinished(release);
@@ -486,23 +477,6 @@ describe('a deployment', () => {
     expect((await up).err).toContain('the deployment was cancelled');
     release();
     await expect(viewOf('listed')).rejects.toThrow('there is no service');
-  });
-
-  test('that downloads an image continues after a restart, and stores its passwords only encrypted', async () => {
-    const release = holdPulls();
-    const hidden = hideImages();
-    const target = compose({ environment: ['KEY'] }, { '.env': 'KEY=Damson2031x' });
-    const started = await client.call('services.deploy', { name: 'resumed', target });
-    hidden.mockRestore();
-    expect(filesWith('Damson')).toEqual([]);
-
-    await a.stop();
-    await a.start();
-    a.platform('apps').announce({ skills: [CONTAINERS_SKILL] });
-    release();
-
-    await reaches(started, 'done');
-    expect(await filesOf('resumed')).toEqual(target.source.files);
   });
 
   test('says that its rollout goes on if it is cancelled after the commit', async () => {

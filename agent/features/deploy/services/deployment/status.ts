@@ -177,7 +177,7 @@ export async function recordedHere(
   if (state !== 'running' && live?.isCommitting !== true)
     return { ...view, phase: 'failed', error: errorOf(operation) };
   const request = platform.clock.mono() < (live?.quietUntil ?? 0) ? null : awaitedRequest;
-  const progress = [...(live?.progress ?? []), ...(activity.startsWith('trying again') ? [activity] : [])];
+  const progress = [...(live?.progress ?? []), ...(/^(?:trying again|waiting for)/.test(activity) ? [activity] : [])];
   return { ...view, phase: request === null ? 'preparing' : 'approval', request, progress };
 }
 

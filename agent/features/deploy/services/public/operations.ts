@@ -8,6 +8,7 @@ import { HOUR } from '#core/time/time.ts';
 import type { DeploymentPlan, DeployRequest } from './deployment.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { serviceName } from './spec.ts';
+import { SETTLE_MS } from '#agent/platform/operations/rules.ts';
 
 export const appChange = z.object({
   name: serviceName,
@@ -91,6 +92,7 @@ export const unsignedDeployment: OperationKind<z.output<typeof unsignedOrder>> =
   reportsItself: true,
   endsOnFailure: true,
   patienceMs: HOUR,
+  settleMs: SETTLE_MS,
   title: ({ name, action }) => `${ACTIVITIES[action] ?? 'deploying'} ${name}`,
   locks: () => [],
   permits: () => false,
@@ -126,6 +128,8 @@ export const signedDeployment: OperationKind<ChangeOrder> = {
   name: 'services.change',
   input: changeOrder,
   needsAdmin: true,
+  patienceMs: HOUR,
+  settleMs: SETTLE_MS,
   title: ({ name }) => `deploying ${name}`,
   locks: ({ name }) => [appLock(name)],
   permits: ({ name }, call) => plansOrDeploys(name, call),

@@ -13,6 +13,7 @@ import { isRemoteAddress } from '../storage/address.ts';
 import { runNow } from './run-now.ts';
 import { backupSetUp, setUpRequest } from './set-up-kind.ts';
 import { describeRestore, subjectOf } from './restore.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 
 export const endBackups = methodChange({
   method: 'backups.forget',
@@ -20,6 +21,13 @@ export const endBackups = methodChange({
   steps: (_, { path }) => [`end the backups to ${path}; its files stay`],
   outcome: (_, { path }) => ({ message: `ended the backups to ${path}; its files stay` }),
 });
+
+/** Warns of each app whose volumes a run cannot copy now. */
+async function offlineWarnings(api: ApiCaller): Promise<string[]> {
+  const { volumes } = await api.call('volumes.inventory', {});
+  const apps = new Set(volumes.filter(({ isOffline, mayBeAway }) => isOffline && !mayBeAway).map(({ service }) => service));
+  return [...apps].map((app) => `A run cannot copy the volumes of ${app} while their node is offline.`);
+}
 
 export const scheduleBackup = defineChange({
   name: 'backups.set-up',
@@ -39,9 +47,9 @@ export const scheduleBackup = defineChange({
     return {
       steps: [`back up ${what}`],
       details: former == null ? [] : ['This replaces the schedule that this target has.'],
-      warnings: keepsLess
+      warnings: (await offlineWarnings(api)).concat(keepsLess
         ? [`It keeps ${describePolicy(former)} now; the next run deletes those beyond the new limit.`]
-        : [],
+        : []),
       resolved: { what },
     };
   },
