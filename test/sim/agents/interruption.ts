@@ -9,6 +9,7 @@ import { currentProcess } from './os/processes.ts';
 import { sleep } from './os/time.ts';
 import { Owner } from './owner.ts';
 import type { Scenario, World } from './world.ts';
+import { isDeployment } from '#agent/features/deploy/services/public/operations.ts';
 
 const REBOOT_MS = 3_000;
 /** Long enough for another node to take over. */
@@ -132,7 +133,9 @@ export async function interrupted(
       await world.until(() => lost.machine.agent !== undefined);
       lost.endFault();
     }
-    return { operation, cuts };
+    // The deployments that another operation starts lose power too, but are no steps of that operation.
+    const isOwn = (text: string) => isDeployment(operation) || !/^(?:preparing|rolling out) \S+$/.test(text);
+    return { operation, cuts: cuts.filter(isOwn) };
   } finally {
     Attempt.prototype.perform = perform;
     Control.prototype.start = start;

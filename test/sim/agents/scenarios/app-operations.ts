@@ -84,7 +84,9 @@ async function cutDownload(world: World, nodes: number): Promise<void> {
   try {
     if (nodes > 1) void world.robonet(`app up ${folder} --yes`, machine);
     else {
-      const files = Object.fromEntries(['compose.yaml', '.env'].map((name) => [name, readFileSync(`${folder}/${name}`, 'utf8')]));
+      const files = Object.fromEntries(
+        ['compose.yaml', '.env'].map((name) => [name, readFileSync(`${folder}/${name}`, 'utf8')]),
+      );
       await machine.api('services.deploy', { name: app.name, target: { kind: 'compose', source: { files } } });
     }
     assert(await world.until(() => isPulling));

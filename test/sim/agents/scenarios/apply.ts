@@ -28,14 +28,7 @@ async function apply(world: World, nodes: number, options?: object): Promise<voi
   const { operation, cuts } = await interrupted(world, line, options);
 
   assert.deepEqual([operation.state, operation.error], ['done', null]);
-  assert.deepEqual(cuts, [
-    'changing the settings',
-    'preparing clock',
-    'deploying clock',
-    'preparing app1',
-    'deploying app1',
-    'removing old',
-  ]);
+  assert.deepEqual(cuts, ['changing the settings', 'deploying clock', 'deploying app1', 'removing old']);
   assert(await world.until(() => world.serves(app)));
   // As in any deployment, a node that was off and has no secret yet has not got the password.
   const remaining = options === undefined ? /nothing to do/ : /^(?:nothing to do.*\n|.*private values.*\n)+$/;

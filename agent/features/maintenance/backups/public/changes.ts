@@ -25,7 +25,9 @@ export const endBackups = methodChange({
 /** Warns of each app whose volumes a run cannot copy now. */
 async function offlineWarnings(api: ApiCaller): Promise<string[]> {
   const { volumes } = await api.call('volumes.inventory', {});
-  const apps = new Set(volumes.filter(({ isOffline, mayBeAway }) => isOffline && !mayBeAway).map(({ service }) => service));
+  const apps = new Set(
+    volumes.filter(({ isOffline, mayBeAway }) => isOffline && !mayBeAway).map(({ service }) => service),
+  );
   return [...apps].map((app) => `A run cannot copy the volumes of ${app} while their node is offline.`);
 }
 
@@ -47,9 +49,9 @@ export const scheduleBackup = defineChange({
     return {
       steps: [`back up ${what}`],
       details: former == null ? [] : ['This replaces the schedule that this target has.'],
-      warnings: (await offlineWarnings(api)).concat(keepsLess
-        ? [`It keeps ${describePolicy(former)} now; the next run deletes those beyond the new limit.`]
-        : []),
+      warnings: (await offlineWarnings(api)).concat(
+        keepsLess ? [`It keeps ${describePolicy(former)} now; the next run deletes those beyond the new limit.`] : [],
+      ),
       resolved: { what },
     };
   },
@@ -79,6 +81,7 @@ export const backUpNow = defineChange({
         `start the backup to ${path} on ${node === undefined || node === ANY_NODE ? 'any node' : node}`,
         ...ofDrill,
       ],
+      warnings: await offlineWarnings(api),
       resolved: null,
     };
   },
