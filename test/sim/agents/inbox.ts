@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { IMAGE } from './app.ts';
 import type { SimMachine } from './machine.ts';
 import { SHARED_FOLDER } from './os/files.ts';
+import { now } from './os/time.ts';
 import { type AppProgram, type Behaviour, SPOILT_FILE } from './program.ts';
 import type { World } from './world.ts';
 
@@ -13,12 +14,15 @@ const FILE = 'messages';
 export class Inbox {
   /** Whether the server has messages. */
   isFetching = true;
+  /** The least time between two messages. */
+  intervalMs = 0;
   /** The number of messages that the app has synced and confirmed. */
   confirmed = 0;
   /** The owner has asked for older data. */
   mayRewind = false;
   release = 0;
   readonly #world: World;
+  #fetchedAt = -Infinity;
 
   constructor(world: World) {
     this.#world = world;
@@ -63,8 +67,12 @@ export class Inbox {
         'undo-keeps-work',
         `inbox on ${machine.name} has ${stored} of ${this.confirmed} messages`,
       );
-    if (!this.isFetching || !machine.workloads.exchange('inbox')) return;
-    this.confirmed = stored + 1;
-    volume.write(FILE, String(this.confirmed));
+    const hasMessage = this.isFetching && now() - this.#fetchedAt >= this.intervalMs;
+    if (!hasMessage || !machine.workloads.exchange('inbox')) return;
+    this.#fetchedAt = now();
+    volume.write(FILE, String(stored + 1));
+    machine.workloads.gates.sync('inbox', () => {
+      this.confirmed = stored + 1;
+    });
   }
 }

@@ -163,6 +163,20 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(inbox.state, String(inbox.release));
   },
 
+  async 'a standby continues a trial with the messages that it has fetched'(world) {
+    const inbox = await deployed(world, 3);
+    inbox.intervalMs = 5_000;
+    void inbox.deploy('hangs', { healthcheck: { test: 'true', start_period: '1h' } });
+    await reaches(world, inbox, '2 spoilt');
+    const hasCompleteStandby = async () => (await world.machines[0].api('volumes.list'))[0].pinned === null;
+    await sleep(20_000);
+    assert(await world.until(hasCompleteStandby, 300_000, 2_000));
+    const holder = world.machines.find((machine) => machine.programs('inbox').length > 0);
+    await inject(world, 'power-cut', holder, 45_000);
+    assert.equal(inbox.state, '2 spoilt');
+    assert.deepEqual(holder.programs('inbox'), []);
+  },
+
   async 'a version that restarts its node three times waits for the owner (long)'(world) {
     const inbox = await deployed(world, 1);
     void inbox.deploy('hangs');
