@@ -132,6 +132,10 @@ export const peer: Examples = {
     to: holder,
     fails: /not taking over/,
   }),
+  'volumes.set-aside': onApps(
+    (_scene, app) => ({ service: app, snapshot: '999-1-1-unreplicated', volumes: [], bytes: 0 }),
+    { to: holder, fails: /does not take the snapshot/ },
+  ),
   'volumes.swap': onApps(stolenRecord, { to: holder, fails: /may not/ }),
   'volumes.snapshot': onApps(ofService, { to: holder }),
   'volumes.fingerprint-here': onApps(ofService, { to: holder }),

@@ -33,7 +33,7 @@ const execOptions = [
 ];
 const deployOptions: readonly OptionSpec[] = [
   { flags: '-d, --detach', text: 'do not wait until the app is healthy' },
-  { flags: '--yes', text: 'do not ask for confirmation of grants, private values and files outside the project' },
+  { flags: '--yes', text: 'do not ask for confirmation of grants, private values, outside files or older data' },
   reasonOption,
   dryRunOption,
 ];

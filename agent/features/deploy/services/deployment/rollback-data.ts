@@ -75,7 +75,7 @@ export async function planRestoredData(draft: Draft, earlier: string, wanted: Se
   const undo = isSameVersion
     ? `restore it from \`robonet volume snapshots ${name}\``
     : `run \`robonet app rollback ${name} ${running.slice(0, 7)} --with-data\``;
-  const text = `Everything that ${name} has written since ${formatTimestamp(snapshot.at)} is set aside as a snapshot. To get it back, ${undo}.`;
+  const text = `Everything that ${name} has written since ${formatTimestamp(snapshot.at)} will be set aside as a snapshot. To get it back, ${undo}.`;
   effects.push({ kind: 'writes-set-aside', level: 'confirm', subject: snapshot.id, text });
 }
 
@@ -93,7 +93,7 @@ async function planRestoredOnNodes(draft: Draft, earlier: string, wanted: Servic
       `Choose a snapshot for each node from \`robonet volume snapshots ${name}@NODE\`.`,
     );
   draft.restore = earlier;
-  const text = `Everything written to ${sets.join(', ')} since that version (${earlier.slice(0, 7)}) ran there is set aside as a snapshot. Other nodes keep their data.`;
+  const text = `Everything written to ${sets.join(', ')} since that version (${earlier.slice(0, 7)}) ran there will be set aside as a snapshot. Other nodes keep their data.`;
   effects.push({ kind: 'writes-set-aside', level: 'confirm', subject: name, text });
 }
 

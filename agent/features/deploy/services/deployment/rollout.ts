@@ -74,7 +74,7 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
       return { ...failed(unhealthy(cause, `${earlier} returned, but fails too: ${failing.detail ?? ''}.`)), failedOn };
     return {
       phase: 'undoing',
-      progress: [`Undoing the update: ${undo.reason}`, ...progress],
+      progress: [`The update has failed: ${undo.reason}`, ...progress],
       error: null,
       ...(isPostponed && { isPostponed }),
     };
