@@ -35,6 +35,22 @@ const O_RDWR_CREAT = 0x42;
 const O_DSYNC = 0x1000;
 const O_SYNC = 0x10_1000;
 
+/** A 32-bit program that calls `fsync` on its standard input, and exits with the result. */
+function thirtyTwoBitProgram(): Buffer {
+  const [machine, flags, code] =
+    process.arch === 'x64'
+      ? [3, 0, 'b87600000031dbcd8089c3b801000000cd80']
+      : [40, 0x5_00_00_00, '0000a0e37670a0e3000000ef0170a0e3000000ef'];
+  const ADDRESS = 0x1_00_00;
+  const HEADER_BYTES = 52 + 32;
+  const bytes = HEADER_BYTES + code.length / 2;
+  // The ELF header after its identification, and one segment that loads the whole file.
+  const header = [2 | (machine << 16), 1, ADDRESS + HEADER_BYTES, 52, 0, flags, 52 | (32 << 16), 1, 0];
+  const segment = [1, 0, ADDRESS, ADDRESS, bytes, bytes, 5, 0x1000];
+  const words = Buffer.from(Uint32Array.from([...header, ...segment]).buffer);
+  return Buffer.concat([Buffer.from('\x7FELF\x01\x01\x01'.padEnd(16, '\0')), words, Buffer.from(code, 'hex')]);
+}
+
 /** Runs each file `N.job` in its volume in a process of its own, and writes the outcome to `N.result`. */
 const PROGRAM = `chdir($ARGV[0]); $SIG{CHLD} = 'IGNORE'; $SIG{TERM} = sub { exit };
   open(R, '>', 'ready');
@@ -74,7 +90,11 @@ async function launch(name: string, settings?: object): Promise<void> {
     image: 'tiny',
     network: 'none',
     command: ['/usr/bin/perl', '-e', PROGRAM, '/data'],
-    mounts: [{ type: 'volume', source: 'data', target: '/data' }],
+    stopSignal: 'SIGTERM',
+    mounts: [
+      { type: 'volume', source: 'data', target: '/data' },
+      { type: 'host', source: '/usr', target: '/usr', readOnly: true },
+    ],
     ...settings,
   };
   await manager.start({
@@ -93,6 +113,7 @@ async function launch(name: string, settings?: object): Promise<void> {
 }
 
 async function start(name: string, settings?: object): Promise<void> {
+  await subject.startAgent().attach(name);
   await launch(name, settings);
   await until(subject, () => hasStarted(name));
 }
@@ -110,6 +131,7 @@ const subject: GateSubject = {
   bypass: (service) => job(service, `${openWith('log', O_RDWR_CREAT | O_SYNC)} && !fork && sleep(999); 1`),
   stop: (service) => manager.stop(service),
   sleep,
+  patienceMs: Number(process.argv[2]),
 };
 
 async function expectHeld(gates, service: string, pending: Call): Promise<void> {
@@ -123,7 +145,7 @@ async function command(service: string, code: string, options = {}): Promise<Cal
   const child = await manager.attach(service, 'db', ['/usr/bin/perl', '-e', `chdir('/data'); ${code} or die`], options);
   child.stdin.end();
   let result;
-  void resultOf(child, 120_000).then((ended) => {
+  void resultOf(child, subject.patienceMs).then((ended) => {
     result = ended;
   });
   return { hasReturned: () => result !== undefined && assert.equal(result.code, 0, result.output) === undefined };
@@ -143,7 +165,7 @@ const linuxCases: Record<string, (service: string) => Promise<void>> = {
     ])
       await expectHeld(gates, service, job(service, code));
     for (const code of [
-      FSYNC.replace('file', '/tmp/file'),
+      `mkdir('/tmp'); ${FSYNC.replace('file', '/tmp/file')}`,
       `pipe(A, B) && !(${call('fsync', 'fileno(B)')}) && $! == 22`,
       `${FILE} && ${call('msync', MAPPED, 4096, 1)}`,
       openWith('/dev/null', 2 | O_SYNC),
@@ -152,6 +174,17 @@ const linuxCases: Record<string, (service: string) => Promise<void>> = {
     ])
       await until(subject, job(service, code).hasReturned);
     assert.equal(gates.state(service).gap, undefined);
+    gates.open(service);
+  },
+
+  async 'a commit that ends by deleting a journal, as in SQLite, waits after the deletion'(service) {
+    const gates = await holding(subject, service);
+    const commit = `${FSYNC.replace('file', 'file-journal')} && ${FSYNC} && unlink('file-journal')`;
+    const pending = job(service, commit);
+    for (let syncs = 0; syncs < 2; syncs += 1) gates.release(service, await until(subject, () => gates.state(service).waiting));
+    await until(subject, () => !existsSync(`${volumeOf(service)}/file-journal`));
+    await staysBlocked(subject, pending);
+    await expectHeld(gates, service, pending);
     gates.open(service);
   },
 
@@ -220,6 +253,14 @@ const linuxCases: Record<string, (service: string) => Promise<void>> = {
     }
   },
 
+  async 'a 32-bit program is gated'(service) {
+    const gates = await holding(subject, service);
+    writeFileSync(`${volumeOf(service)}/old`, thirtyTwoBitProgram(), { mode: 0o755 });
+    const pending = job(service, `$SIG{CHLD} = 'DEFAULT'; system('./old <file') == 0`);
+    await expectHeld(gates, service, pending);
+    gates.open(service);
+  },
+
   async "Podman's profile still protects"(service) {
     // io_uring_setup and add_key.
     for (const number of [425, process.arch === 'x64' ? 248 : 217])
@@ -268,7 +309,7 @@ async function unsupportedMachine(): Promise<void> {
 async function main(): Promise<void> {
   for (const [service, settings] of [['boxed', {}], ['bare']] as const) {
     await start(service, settings);
-    const cases = Object.entries(linuxCases).slice(0, settings === undefined ? 3 : undefined);
+    const cases = Object.entries(linuxCases).slice(0, settings === undefined ? 4 : undefined);
     for (const [name, each] of cases) {
       console.log(service, name);
       await each(service);

@@ -15,10 +15,12 @@ export interface GateSubject {
   bypass(service: string): Call;
   stop(service: string): Promise<unknown>;
   sleep(ms: number): Promise<unknown>;
+  /** The longest wait for one step. */
+  readonly patienceMs: number;
 }
 
-export async function until<Value>({ sleep }: Pick<GateSubject, 'sleep'>, find: () => Value): Promise<Value> {
-  for (let looks = 0; looks < 1_200; looks += 1) {
+export async function until<Value>({ sleep, patienceMs }: GateSubject, find: () => Value): Promise<Value> {
+  for (let waitedMs = 0; waitedMs < patienceMs; waitedMs += 50) {
     const found = find();
     if (found) return found;
     await sleep(50);

@@ -1,14 +1,14 @@
 import { dirname } from 'node:path';
 import type { ServiceFolder } from './container-folder.ts';
 import { file, SUBPATHS } from './container-mounts.ts';
-import { type GateSetup, hasPerl } from './sync-gate-setup.ts';
+import type { GateSetup } from './sync-gate-setup.ts';
 
 /**
- * Gates the containers in a service's plan from their next start on, if its volumes can fail over. The hook is no
+ * Gates the containers in a service's plan from their next start on, if the gate is attached to it. The hook is no
  * setting of a container, so each keeps its own files.
  */
 export async function gateContainers(setup: GateSetup, service: string, folder: ServiceFolder): Promise<void> {
-  if (folder.readPlan().volumes?.fence === undefined || !hasPerl()) return;
+  if (folder.readPlan().volumes?.fence === undefined || !setup.isAttached(service)) return;
   await setup.startListener();
   const { containers, volumes } = folder.readPlan();
   const parents = Object.values(volumes?.paths ?? {}).map((path) => `${dirname(path)}/`);

@@ -54,6 +54,11 @@ export class GateSetup {
     this.startScript = join(this.folder, 'start.pl');
   }
 
+  /** Whether the service's volumes have been attached to the gate since the boot. Others never get a standby. */
+  isAttached(service: string): boolean {
+    return hasPerl() && existsSync(join(this.folder, service));
+  }
+
   /** Writes the scripts, and starts the listener unless it runs. Returns whether it does. */
   async startListener(): Promise<boolean> {
     if (!hasPerl()) return false;
@@ -80,7 +85,7 @@ export class GateSetup {
 
   /** Only a sandbox can install a filter without privileges, because its programs can gain none. */
   async gateCommand(service: string, isSandboxed: boolean): Promise<GatedCommand> {
-    if (!hasPerl()) return { properties: [], prefix: [] };
+    if (!this.isAttached(service)) return { properties: [], prefix: [] };
     const hasListener = await this.startListener();
     // The service's own variables must not reach a Perl that runs as root.
     const before = `ExecStartPre=+/usr/bin/env -i ${this.#startCommand(service).join(' ')} command`;

@@ -3,6 +3,7 @@ import { existsSync, type FSWatcher, mkdirSync, readdirSync, rmSync, watch, writ
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { trySystemCall } from '#core/node/try-system-call.ts';
 import { SECOND } from '#core/time/time.ts';
 import { invocationOf } from '../../sandbox/systemd-run.ts';
 import { systemClock } from '../../time/clock.ts';
@@ -40,17 +41,11 @@ export class LinuxSyncGates implements SyncGates {
 
   async attach(service: string): Promise<void> {
     if (!hasPerl()) return;
+    this.#createFolder(service);
     await this.#setup.startListener();
     await gateContainers(this.#setup, service, this.#containersOf(service));
     this.#socket ??= this.#connect();
-    if (this.#watchers.has(service)) return;
-    const watcher = watch(this.#createFolder(service), { persistent: false }, (_event, name) => {
-      if (name !== 'held') this.#notify(service);
-    });
-    this.#watchers.set(
-      service,
-      watcher.on('error', () => this.#watchers.delete(service)),
-    );
+    if (!this.#watchers.has(service)) this.#watchGaps(service);
     if (this.state(service).waiting !== undefined) this.#notify(service);
   }
 
@@ -87,6 +82,18 @@ export class LinuxSyncGates implements SyncGates {
   onChange(listener: (service: string) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
+  }
+
+  /** Without a watch, as at the limit of inotify, the caller's next `state` finds a gap. */
+  #watchGaps(service: string): void {
+    const folder = join(this.#setup.folder, service);
+    const onChange = (_event: string, name: string | null): void => {
+      if (name !== 'held') this.#notify(service);
+    };
+    const watcher = trySystemCall(() => watch(folder, { persistent: false }, onChange));
+    if (watcher === undefined) return;
+    watcher.on('error', () => this.#watchers.delete(service));
+    this.#watchers.set(service, watcher);
   }
 
   #gapOf(service: string, files: readonly string[]): Gap | undefined {
@@ -127,10 +134,12 @@ export class LinuxSyncGates implements SyncGates {
       .on('error', () => socket.destroy());
     socket.on('connect', () => {
       this.#reconnectMs = RECONNECT_MS.first;
+      // The last release may have been lost with the earlier connection.
+      for (const [service, { released }] of this.#tallies) this.#send(service, released);
     });
     socket.on('close', () => {
-      // A release may have been lost. The listener reports again what waits.
-      for (const tally of this.#tallies.values()) Object.assign(tally, { waiting: 0, released: 0 });
+      // The listener reports again what waits.
+      for (const tally of this.#tallies.values()) tally.waiting = 0;
       systemClock.after(this.#reconnectMs, () => void this.#reconnect()).unref();
       this.#reconnectMs = Math.min(2 * this.#reconnectMs, RECONNECT_MS.max);
     });

@@ -23,6 +23,7 @@ test.each(Object.entries(gateCases))('%s', (_name, run) => {
     stop: async () => {
       running = undefined;
     },
+    patienceMs: 1_000,
     sleep: (ms) => vi.advanceTimersByTimeAsync(ms),
   };
   return run(subject, 'shop');

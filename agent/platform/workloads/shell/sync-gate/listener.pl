@@ -1,4 +1,4 @@
-# The listener of a node: `listener.pl ARCHITECTURE FOLDER`. It may be killed at any point, and loses nothing then.
+# The listener of a node: `listener.pl ARCHITECTURE FOLDER`. It may be killed at any point, and loses no call then.
 #
 #   filters.sock   takes a filter's descriptor, with the OCI state whose `metadata` is `SERVICE CONTAINER`
 #   agent.sock     takes `SERVICE TICKET`, which releases, and sends `SERVICE NEW_SYNCS NEWEST_WAITING_TICKET`
@@ -19,7 +19,7 @@ sub uptime { return (split(' ', read_file('/proc/uptime')))[0] }
 my (%connections, %filters);
 # By service: the calls that wait, and the syncs that the agent has not been told of.
 my (%waiting, %new_syncs);
-my ($filter_server, $agent_server, $agent, $agent_input);
+my ($filter_server, $agent_server, $agent, $agent_input, $thread_events);
 my ($slot_file, $slot_memory, @free_slots);
 # It starts at the microseconds since boot, so it exceeds every ticket and connection name of an earlier listener.
 my $serial = int(uptime() * 1e6);
@@ -53,6 +53,7 @@ sub is_pending {
 # Lets the kernel carry the call out. That fails, harmlessly, if its process has been killed.
 sub answer {
   my ($call) = @_;
+  return stop_following($call->{commit}) if $call->{commit};
   my $CONTINUE = 1;
   my $response = pack('a8 x12 L', $call->{id}, $CONTINUE);
   ioctl($call->{filter}{handle}, $NOTIF_SEND, $response);
@@ -82,6 +83,19 @@ sub release {
   }
 }
 
+# Returns whether the call waits.
+sub wait_if_held {
+  my ($service, $call) = @_;
+  my $is_held = is_held($service);
+  if ($is_held) {
+    push @{ $waiting{$service} }, $call;
+    report($service);
+  } else {
+    answer($call);
+  }
+  return $is_held;
+}
+
 sub handle_call {
   my ($filter, $slot, $notification) = @_;
   my $service = $filter->{service};
@@ -97,9 +111,13 @@ sub handle_call {
   } else {
     return answer($call);
   }
-  return answer($call) unless is_held($service);
-  push @{ $waiting{$service} }, $call;
-  report($service);
+  follow_if_committing($filter, $notification) if wait_if_held($service, $call) && $kind eq 'sync';
+}
+
+sub handle_commit {
+  my ($commit) = @_;
+  $new_syncs{ $commit->{service} } += 1;
+  wait_if_held($commit->{service}, { commit => $commit, ticket => ++$serial });
 }
 
 sub read_slot { return unpack("P$SLOT_BYTES", pack('Q', $slot_memory + $_[0] * $SLOT_BYTES)) }
@@ -222,7 +240,7 @@ sub every_second {
 }
 
 sub serve {
-  my @servers = map { fileno($_) } grep { defined } $agent, $filter_server, $agent_server;
+  my @servers = map { fileno($_) } grep { defined } $thread_events, $agent, $filter_server, $agent_server;
   my @descriptors = ((@free_slots ? keys %filters : ()), keys %connections, @servers);
   my $list = pack('(i s s)*', map { ($_, $POLLIN, 0) } @descriptors);
   my $timeout = pack('q q', 1, 0);
@@ -235,6 +253,8 @@ sub serve {
       if ($events[$index] & $POLLIN) { receive_call($filter) } elsif ($events[$index] & $POLLHUP) { forget_filter($filter) }
     } elsif ($connections{$descriptor}) {
       receive_filter($connections{$descriptor});
+    } elsif ($descriptor == fileno($thread_events)) {
+      handle_commit($_) for advance_threads($thread_events);
     } elsif ($descriptor == fileno($filter_server)) {
       accept_connection();
     } elsif ($descriptor == fileno($agent_server)) {
@@ -250,6 +270,7 @@ my ($SCHED_FIFO, $priority) = (1, pack('i', 1));
 syscall($SYS{sched_setscheduler}, 0, $SCHED_FIFO, $priority) == 0 or setpriority(0, 0, -20);
 
 restore_descriptors();
+$thread_events = watch_threads();
 map_slots();
 recover_calls();
 $agent_server = listen_at("$folder/agent.sock");

@@ -25,9 +25,18 @@ my %CALLS = (
 
 # The first argument is Node's name of this machine's architecture.
 my $IS_X86 = shift(@ARGV) eq 'x64';
-my %SYS = $IS_X86
-  ? (mmap => 9, ioctl => 16, sendmsg => 46, recvmsg => 47, sched_setscheduler => 144, ppoll => 271, seccomp => 317)
-  : (mmap => 222, ioctl => 29, sendmsg => 211, recvmsg => 212, sched_setscheduler => 119, ppoll => 73, seccomp => 277);
+my %SYS = (
+  ioctl              => $IS_X86 ? 16 : 29,
+  mmap               => $IS_X86 ? 9 : 222,
+  ppoll              => $IS_X86 ? 271 : 73,
+  ptrace             => $IS_X86 ? 101 : 117,
+  recvmsg            => $IS_X86 ? 47 : 212,
+  rt_sigprocmask     => $IS_X86 ? 14 : 135,
+  sched_setscheduler => $IS_X86 ? 144 : 119,
+  seccomp            => $IS_X86 ? 317 : 277,
+  sendmsg            => $IS_X86 ? 46 : 211,
+  signalfd4          => $IS_X86 ? 289 : 74,
+);
 
 my ($AF_UNIX, $SOCK_STREAM, $SOCK_DGRAM, $SOL_SOCKET, $SCM_RIGHTS, $MSG_NOSIGNAL) = (1, 1, 2, 1, 1, 0x4000);
 
