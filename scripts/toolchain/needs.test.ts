@@ -42,7 +42,7 @@ describe('what a verb needs of the machine', () => {
 
   test('only the benchmark needs the peers, only the tests on x64 the arm64 libraries', () => {
     expect(missing('bench')).toContain('nats-server');
-    expect(missing('bench', ['--apps', '4', 'household'])).toEqual([...missing('start'), 'sqlite3']);
+    expect(missing('bench', ['--apps', '4', 'household'])).toEqual(missing('start'));
     expect(missing('bench', ['household', '--brief', 'wire'])).toContain('nats-server');
     expect(missing('test')).not.toContain('nats-server');
     expect(missing('test')).toContain('libc6-arm64-cross');

@@ -17,9 +17,9 @@ const COMPOSE = `services:
 volumes:
   data:
 `;
-// Appends the query to the volume, and returns the private value and all records.
+// Appends the query to the volume and syncs it, and returns the private value and all records.
 const SCRIPT = `#!/bin/sh
-[ -z "$QUERY_STRING" ] || echo "$QUERY_STRING" >>/data/notes
+[ -z "$QUERY_STRING" ] || { echo "$QUERY_STRING" >>/data/notes && busybox sync /data/notes; }
 printf 'Content-Type: text/plain\\r\\n\\r\\n'
 echo $TOKEN $(cat /data/notes)
 `;
@@ -39,6 +39,12 @@ const eventually = (script, host = 'a') =>
 const read = () => eventually('curl -fsS -m 3 http://notes.local/cgi-bin/notes', 'client');
 const write = (record) => sh(`curl -fsS -m 20 'http://notes.local/cgi-bin/notes?${record}'`, 'client');
 const volume = async () => JSON.parse(await sh('robonet volume show notes --json')).volumes[0];
+
+/** Waits until a sync returns only when a standby has the data. */
+async function canFailOver() {
+  const patience = { withinMs: 120_000, everyMs: 1_000, evidence: lan.evidence };
+  await waitFor('a standby is complete', patience, async () => (await volume()).copies.some((copy) => copy.isComplete));
+}
 
 /** Waits until the standbys have everything that was written before the call. */
 async function replicated() {
@@ -72,12 +78,12 @@ const lan = useLan(
   },
 );
 
-test("a record is read back from the same address after the app's node loses power", async () => {
+test("a record is read back from the same address when the app's node loses power just after saving it", async () => {
   expect(await sh('robonet app up --yes 2>&1')).toMatch(/The volume data is on \w; copies: [^]*http:\/\/notes.local/);
   await read();
-  expect(await write('one')).toBe('hunter1 one');
-  await replicated();
+  await canFailOver();
   const { holder } = await volume();
+  expect(await write('one')).toBe('hunter1 one');
   await lan.host(holder).powerCut();
   expect(await read()).toBe('hunter1 one');
   const survivor = NODES.find((node) => node !== holder);
