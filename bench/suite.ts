@@ -14,6 +14,7 @@ export interface SuiteOptions {
   readonly minutes: number | undefined;
   readonly photos: number | undefined;
   readonly apps: number | undefined;
+  readonly faults: number | undefined;
   readonly moves: number | undefined;
   readonly megabytes: number | undefined;
   readonly parts: readonly string[] | undefined;

@@ -74,6 +74,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   'volumes-size': async (options) => (await import('./volumes/run.ts')).runSize(options),
   'volumes-first-copy': async (options) => (await import('./volumes/run.ts')).runFirstCopy(options),
   'volumes-pgbench': async (options) => (await import('./volumes/run.ts')).runPgbench(options),
+  'volumes-syncs': async (options) => (await import('./volumes/run-syncs.ts')).run(options),
   'volumes-cost': async (options) => (await import('./volumes/run.ts')).runCost(options),
   'full-disk': async (options) => (await import('./volumes/run.ts')).runFullDisk(options),
   updates: async (options) => (await import('./updates/run.ts')).run(options),

@@ -133,26 +133,35 @@ export const noteOf = (id: number): string => `commit-${id}-of-the-benchmark`;
 
 let nextId = 1;
 
-/** A database client that tries ten commits a second on every host, so that it would notice a second writer. */
+/** A database client that tries to commit on every host, by default ten times a second, so that it would notice a second writer. */
 export class Client {
   /** The acknowledged commits, in the order of their acknowledgements. */
   readonly commits: Commit[] = [];
   #isStopped = false;
+  /** Aborting it ends the present pauses. */
+  #pauses = new AbortController();
   readonly #loops: readonly Promise<void>[];
 
-  constructor(engine: Engine, hosts: readonly Host[]) {
-    this.#loops = hosts.map((host) => this.#write(engine, host));
+  constructor(engine: Engine, hosts: readonly Host[], everyMs = COMMIT_EVERY_MS) {
+    this.#loops = hosts.map((host) => this.#write(engine, host, everyMs));
+  }
+
+  commitNow(): void {
+    this.#pauses.abort();
+    this.#pauses = new AbortController();
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
+    this.#pauses.abort();
     await Promise.all(this.#loops);
   }
 
-  async #write(engine: Engine, host: Host): Promise<void> {
+  async #write(engine: Engine, host: Host, everyMs: number): Promise<void> {
     let session: Session | undefined;
     while (!this.#isStopped) {
-      const pause = sleep(session === undefined ? RETRY_MS : COMMIT_EVERY_MS);
+      const { signal } = this.#pauses;
+      const startedAt = performance.now();
       try {
         session ??= await Session.open(engine, host);
         const id = nextId++;
@@ -164,7 +173,8 @@ export class Client {
         session?.close();
         session = undefined;
       }
-      await pause;
+      const pauseMs = (session === undefined ? RETRY_MS : everyMs) - (performance.now() - startedAt);
+      await sleep(Math.max(0, pauseMs), undefined, { signal }).catch(() => undefined);
     }
     session?.close();
   }

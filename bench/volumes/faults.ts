@@ -13,13 +13,12 @@ import { runCommand } from '#test/lan/lab/command.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { Client, type Commit, type Engine, noteOf, POSTGRES, query, SQLITE } from './database.ts';
-import type { Effect, Fault, Outcome } from './figures.ts';
+import { type Effect, type Fault, FAULT_KINDS, type Outcome } from './figures.ts';
 import { addOutcome, readOutcomes } from './outcomes.ts';
 import { say, Stage } from './stage.ts';
 import { runsOf, violationsOf } from './verdict.ts';
 
 const NODES = ['a', 'b', 'c'] as const;
-const KINDS = ['power cut', 'partition', 'frozen agent'] as const;
 const KEPT_WITHIN_MS = 30_000;
 
 interface Database {
@@ -48,7 +47,10 @@ await Stage.run(NODES, mode === 'timed' ? 'machine' : 'memory', async (stage) =>
   for (const node of NODES.slice(1)) await stage.host('a').check(['robonet', 'voters', 'add', node]);
   if (services.includes('pg')) await stage.pushPostgres();
   await stage.until('all nodes vote', async () => (await stage.api.call('status', {})).mesh?.voters === NODES.length);
-  await Promise.all(databases.map(({ service, engine }) => stage.startDatabase(service, engine, NODES)));
+  // The clients commit too often for their syncs to be held, so by default the databases would wait for their node.
+  await Promise.all(
+    databases.map(({ service, engine }) => stage.startDatabase(service, engine, NODES, '--failover=always')),
+  );
   const isOwn = ({ effects }: Outcome): boolean => effects[0]?.engine === databases[0]?.engine.name;
   let returnedAt = -Infinity;
   for (let index = readOutcomes(file).filter(isOwn).length; readOutcomes(file).length < Number(count); index += 1) {
@@ -80,7 +82,12 @@ function faultAt(index: number): Fault {
       isSoon: index % 3 === 1,
     };
   const target = index % 5 > 0 ? 'holder' : index % 20 === 10 ? 'leading standby' : 'leading holder';
-  return { kind: KINDS[index % KINDS.length] ?? 'power cut', isBrief: index % 4 === 3, target, isSoon: index % 7 > 2 };
+  return {
+    kind: FAULT_KINDS[index % FAULT_KINDS.length] ?? 'power cut',
+    isBrief: index % 4 === 3,
+    target,
+    isSoon: index % 7 > 2,
+  };
 }
 
 function describe({ engine, downMs, pauseMs, lostMs, lostAfterMs, statedMs, violations }: Effect): string {
@@ -124,18 +131,6 @@ async function gather(
   return { holder, victim: target === 'holder' ? holder : leader };
 }
 
-/** Injects a fault into a host, and returns a function that ends the fault. */
-async function inject({ lab }: Stage, kind: Fault['kind'], host: Host): Promise<() => Promise<unknown>> {
-  if (kind === 'power cut') return host.powerCut().then(() => () => host.powerOn());
-  if (kind === 'partition') {
-    const others = lab.hosts.filter((other) => other !== host);
-    const fault = await lab.split([host], others);
-    return () => fault.heal();
-  }
-  await host.check(['systemctl', 'kill', '--signal=STOP', 'robonet']);
-  return () => host.run(['systemctl', 'kill', '--signal=CONT', 'robonet']);
-}
-
 /**
  * Injects a fault into `victim` while clients write, and returns its effect on each database. The clients can reach the
  * holder in a partition too, and keep trying it after its return.
@@ -154,7 +149,7 @@ async function suffer(
   for (const database of databases) database.epoch = epochOn(holder, database.service);
   await sleep(LIMITS.roundMs * ((isSoon ? 0.5 : 1.5) + Math.random()));
   const startedAt = Date.now();
-  const heal = await inject(stage, kind, victim);
+  const heal = await stage.inject(kind, victim);
   if (victim !== holder) await sleep(LIMITS.leaseMs + LIMITS.fenceMarginMs);
   else if (isBrief) await sleep(LIMITS.leaseMs * (0.3 + Math.random()));
   else await allCommit('the databases answer elsewhere', ({ host }) => host !== holder);

@@ -1,6 +1,8 @@
 /** What the scripts inside the lab report. */
+export const FAULT_KINDS = ['power cut', 'partition', 'frozen agent'] as const;
+
 export interface Fault {
-  readonly kind: 'frozen agent' | 'partition' | 'power cut';
+  readonly kind: (typeof FAULT_KINDS)[number];
   /** Whether the fault ends at a random moment around the lease's expiry, instead of after the failover. */
   readonly isBrief: boolean;
   /**
@@ -41,6 +43,36 @@ export interface Effect {
  * recover.
  */
 export type Outcome = Fault & { readonly load: number; readonly effects: readonly Effect[]; readonly failure?: string };
+
+export interface SyncSettings {
+  readonly disk: 'card' | 'ssd';
+  readonly faults: number;
+  /** The repetitions of each timed measure. With 0, nothing is timed. */
+  readonly rounds: number;
+}
+
+export interface SyncFault {
+  readonly kind: Fault['kind'];
+  /** The databases whose holder was hit, and how many of them went on elsewhere by themselves. */
+  readonly databases: number;
+  readonly failovers: number;
+  /** The commits of all databases since the fault before, and how many of them are missing. */
+  readonly confirmed: number;
+  readonly lost: number;
+}
+
+/** Medians. The times are by the engine's name. */
+export interface SyncTimes {
+  readonly commitMs: Readonly<Record<string, number>>;
+  readonly importMs: Readonly<Record<string, number>>;
+  /** Transactions per second. */
+  readonly pgbench: number;
+}
+
+export interface SyncFigures {
+  readonly faults: readonly SyncFault[];
+  readonly times: SyncTimes | undefined;
+}
 
 export interface SizeFigures {
   /** The size of the small database and, below, of the large database, in MB. */

@@ -33,7 +33,7 @@ const spread = (values: readonly number[]): string =>
   `${seconds(median(values))} (at most ${seconds(Math.max(...values))})`;
 const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(1)} MB`;
 
-function tableOf(headings: readonly string[], rows: readonly (readonly (number | string)[])[]): string {
+export function tableOf(headings: readonly string[], rows: readonly (readonly (number | string)[])[]): string {
   return [headings, headings.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |\n`).join('');
 }
 

@@ -12,6 +12,7 @@ import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { adopt, found, waitForMembers } from '#test/lan/stage/mesh.ts';
 import { robonetProgram } from '#test/lan/stage/programs.ts';
 import { type Engine, query, SQLITE } from './database.ts';
+import type { Fault } from './figures.ts';
 
 export const DISK = '/mnt/disk';
 const WAIT_MS_MAX = 240_000;
@@ -99,13 +100,19 @@ export class Stage {
    * Starts a database on these nodes. Resolves once it has the table `commits` with the row 0, and its standbys. On a
    * single node, its volume is a plain folder.
    */
-  async startDatabase(service: string, engine: Engine, names: readonly string[]): Promise<void> {
+  async startDatabase(
+    service: string,
+    engine: Engine,
+    names: readonly string[],
+    ...options: readonly string[]
+  ): Promise<void> {
     const words = [
       'robonet',
       'service',
       'run',
       service,
       ...names.flatMap((name) => ['--on', name]),
+      ...options,
       ...engine.words(names.length === 1 ? ',copies=1' : ''),
     ];
     const { code, stderr } = await this.host('a').run(words, { timeoutMs: WAIT_MS_MAX });
@@ -126,6 +133,18 @@ export class Stage {
     );
     await this.replicated(service);
     say(`${service} is ready`);
+  }
+
+  /** Injects a fault into a host, and returns a function that ends the fault. */
+  async inject(kind: Fault['kind'], host: Host): Promise<() => Promise<unknown>> {
+    if (kind === 'power cut') return host.powerCut().then(() => () => host.powerOn());
+    if (kind === 'partition') {
+      const others = this.lab.hosts.filter((other) => other !== host);
+      const fault = await this.lab.split([host], others);
+      return () => fault.heal();
+    }
+    await host.check(['systemctl', 'kill', '--signal=STOP', 'robonet']);
+    return () => host.run(['systemctl', 'kill', '--signal=CONT', 'robonet']);
   }
 
   move(service: string, to: string): Promise<string> {

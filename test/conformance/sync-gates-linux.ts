@@ -181,7 +181,8 @@ const linuxCases: Record<string, (service: string) => Promise<void>> = {
     const gates = await holding(subject, service);
     const commit = `${FSYNC.replace('file', 'file-journal')} && ${FSYNC} && unlink('file-journal')`;
     const pending = job(service, commit);
-    for (let syncs = 0; syncs < 2; syncs += 1) gates.release(service, await until(subject, () => gates.state(service).waiting));
+    for (let syncs = 0; syncs < 2; syncs += 1)
+      gates.release(service, await until(subject, () => gates.state(service).waiting));
     await until(subject, () => !existsSync(`${volumeOf(service)}/file-journal`));
     await staysBlocked(subject, pending);
     await expectHeld(gates, service, pending);

@@ -51,7 +51,8 @@ async function protectedHolder() {
   const { holder } = await until('both standbys are complete', async () => {
     // A node that has just returned may still show the record from before.
     const views = await Promise.all(NODES.map(volume));
-    const isProtected = (view) => view.holder === views[0].holder && view.copies.filter(({ isComplete }) => isComplete).length === 2;
+    const isProtected = (view) =>
+      view.holder === views[0].holder && view.copies.filter(({ isComplete }) => isComplete).length === 2;
     if (views.every(isProtected)) return views[0];
     throw new Error(JSON.stringify(views));
   });
@@ -73,7 +74,11 @@ const lan = useLan(
     await adopt(lan.host('a'), ['b', 'c'].map(lan.host));
     await waitForMembers(lan.host('a'), NODES);
     for (const node of ['b', 'c']) await sh('a', `robonet node verify ${node}; robonet voters add ${node}`);
-    await sh('a', 'robonet image push -', await tinyImage({ name: 'localhost/tiny:1', text: 'tiny', programs: ['/usr/bin/sqlite3', '/usr/bin/perl'] }));
+    await sh(
+      'a',
+      'robonet image push -',
+      await tinyImage({ name: 'localhost/tiny:1', text: 'tiny', programs: ['/usr/bin/sqlite3', '/usr/bin/perl'] }),
+    );
     await sh('a', 'mkdir -p /root/notes/site/cgi-bin; cat >/root/notes/compose.yaml', COMPOSE);
     await sh('a', 'cd /root/notes/site/cgi-bin; cat >sql; chmod +x sql', SCRIPT);
     await until('all nodes vote', () => sh('a', 'robonet voters | grep "3 voters"'));
@@ -148,9 +153,13 @@ test('a write with O_SYNC returns only when no standby is complete', async () =>
 }, 600_000);
 
 test('a listener without an agent opens its gates only if some agent renews the leases', async () => {
-  const listener = (run) => `mkdir -p ${run}/fence ${run}/gate/app; cp /root/listener.pl ${run}/gate; touch ${run}/gate/app/held
+  const listener = (
+    run,
+  ) => `mkdir -p ${run}/fence ${run}/gate/app; cp /root/listener.pl ${run}/gate; touch ${run}/gate/app/held
     systemd-run --property=Type=notify perl ${run}/gate/listener.pl ${process.arch} ${run}/gate`;
   await sh('a', `cat >/root/listener.pl; ${listener('/run/silent')}; ${listener('/run/renewed')}`, GATE_LISTENER);
-  await until('the gate opens', () => sh('a', 'date +%N >/run/renewed/fence/leases; test ! -e /run/renewed/gate/app/held; echo open'));
+  await until('the gate opens', () =>
+    sh('a', 'date +%N >/run/renewed/fence/leases; test ! -e /run/renewed/gate/app/held; echo open'),
+  );
   expect(await sh('a', 'ls /run/silent/gate/app')).toBe('held');
 }, 300_000);

@@ -20,6 +20,12 @@ export const GUARD_LOOP = shellScript(import.meta.url, 'memory-guard-loop.sh');
 export const FENCE = shellScript(import.meta.url, 'fence.sh');
 export const STORAGE_SCRIPT = shellScript(import.meta.url, 'storage.sh');
 const GATE_CALLS = 'sync-gate/system-calls.pl';
-export const GATE_LISTENER = shellScript(import.meta.url, GATE_CALLS, 'sync-gate/classify.pl', 'sync-gate/follow.pl', 'sync-gate/listener.pl');
+export const GATE_LISTENER = shellScript(
+  import.meta.url,
+  GATE_CALLS,
+  'sync-gate/classify.pl',
+  'sync-gate/follow.pl',
+  'sync-gate/listener.pl',
+);
 export const GATE_START = shellScript(import.meta.url, GATE_CALLS, 'sync-gate/start.pl');
 export const GATE_ENTER = shellScript(import.meta.url, GATE_CALLS, 'sync-gate/enter.pl');
