@@ -140,6 +140,6 @@ export const scenarios: Record<string, Scenario> = {
     const dialogs = await readPages(b);
     checkNames(world, dialogs);
     const [age] = /its data from \d seconds? before/.exec(textOf(dialogs, /: notice$/));
-    assert.match(textOf(dialogs, /: Go on without a/), new RegExp(`${age} a went offline`));
+    assert.match(textOf(dialogs, /: Go on without a/), new RegExp(`${age} a was last seen`));
   },
 };

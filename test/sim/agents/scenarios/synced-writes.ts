@@ -61,6 +61,28 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(2_000);
   },
 
+  async 'on cards too, the change that completes a commit after its last sync is sent at once'(world) {
+    world.hasCard = () => true;
+    const { app, holder } = await savingApp(world, 3, Infinity);
+    const folderOn = (machine) =>
+      machine
+        .programs(app.name)
+        .find(({ context }) => context.container === 'db')
+        .context.volumes.get('/data');
+    for (let commit = 0; commit < 8; commit += 1) {
+      folderOn(holder).write('journal', 'the earlier page');
+      await new Promise((done) => holder.workloads.gates.sync(app.name, done));
+      await sleep(30);
+      folderOn(holder).remove('journal');
+      await sleep(400);
+    }
+    void inject(world, 'power-cut', holder, 600_000);
+    assert(await world.until(() => app.holder !== holder, 25_000));
+    assert.equal(folderOn(app.holder).read('journal'), undefined);
+    await sleep(10_000);
+    assert.match(await statusOn(world, app.holder), /Everything that app1 had saved to disk is there/);
+  },
+
   async 'a holder without its cable confirms nothing'(world) {
     const { app, holder } = await savingApp(world);
     void inject(world, 'unplug', holder, 40_000);
@@ -151,6 +173,8 @@ export const scenarios: Record<string, Scenario> = {
     const { holder } = app;
     await sleep(95_000);
     assert((await viewOf(holder)).windowMs >= 20_000);
+    for (let second = 0; second < 25; second += 1, await sleep(1_000))
+      assert((await viewOf(holder)).copies.every(({ ageMs, isComplete }) => isComplete && ageMs < 17_000));
     void inject(world, 'unplug', holder, 600_000);
     assert(await world.until(() => app.holder !== holder, 30_000));
     await sleep(2_000);

@@ -32,7 +32,8 @@ export function dataSafetyOf(family: readonly Located[], down: readonly string[]
   const compared = family.filter(({ problem }) => problem.spare !== undefined);
   const offline = family.filter(({ problem }) => problem.code === 'NODE_DOWN');
   const others = statementsOf(family.filter((each) => !offline.includes(each)));
-  const specific = [...sparesOf(compared, down), ...statementsOf(family.filter(isLoss))];
+  // Beside sentences about other apps, "its data" would be ambiguous.
+  const specific = [...sparesOf(compared, family.some(isLoss) ? [] : down), ...statementsOf(family.filter(isLoss))];
   const risks = others.filter((statement) => statement !== UNAFFECTED && statement !== UNKNOWN);
   const isCovered = offline.length > 0 && specific.length > 0;
   const statements = distinct([

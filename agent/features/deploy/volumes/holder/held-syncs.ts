@@ -12,6 +12,11 @@ import type { LocalSet } from '../sets/local-set.ts';
 
 /** How often a round that waits checks its time limits. */
 const POLL_MS = 250;
+/**
+ * The pauses between the looks for a change that follows a sync, which is then sent at once. Programs complete a commit
+ * without a further sync, as by renaming a file. On ext4, a power cut undoes that for 5 s.
+ */
+const LOOKS_AFTER_SYNC_MS = [20, 40, 80, 160, 300, 600, 1_000, 1_000, 1_000];
 
 interface HolderCalls {
   /** Whether the record should list complete standbys: nothing else pins it, and the app accepts no loss. */
@@ -51,6 +56,9 @@ export class HeldSyncs {
   readonly #holder: HolderCalls;
   #isAttached = false;
   #isServing = false;
+  /** True if a round must begin although no call waits. */
+  #isRoundDue = false;
+  #wake: (() => void) | undefined;
   /** The newest ticket that this agent has released. */
   #released: number | undefined;
 
@@ -80,6 +88,7 @@ export class HeldSyncs {
     const { parts, workload } = this.#set;
     this.standbys.review(parts.gates.state(workload), this.#holder.isListWanted());
     this.applyGate();
+    this.#isRoundDue ||= this.standbys.hasNewJoiner || this.#hasOldChange();
   }
 
   /**
@@ -95,23 +104,47 @@ export class HeldSyncs {
     if (awaited.length === 0 && isHolding) parts.gates.open(workload);
   }
 
-  /** Runs rounds for as long as a call waits, a standby joins, or a change grows too old. Returns at once if they run. */
+  /** Makes a running `serve` look at the gate again. */
+  wake(): void {
+    this.#wake?.();
+  }
+
+  /** Runs rounds for as long as one is due. While `isServing`, call `wake` instead. */
   async serve(): Promise<void> {
-    if (this.#isServing || !this.#isAttached) return;
+    if (!this.#isAttached) return;
     this.#isServing = true;
+    let looks: number[] = [];
     try {
-      for (let isFirst = true; !this.#hasEnded; isFirst = false) {
+      while (!this.#hasEnded) {
         const { waiting, gap, isHolding } = this.#set.parts.gates.state(this.#set.workload);
         if (!isHolding) return;
         if (gap !== undefined) return await this.#openForGap();
         const ticket = waiting === this.#released ? undefined : waiting;
-        const isDue = isFirst && (this.standbys.hasNewJoiner || this.#hasOldChange());
-        if (ticket === undefined && !isDue) return;
-        await this.#round(ticket);
+        if (ticket !== undefined) looks = [...LOOKS_AFTER_SYNC_MS];
+        if (ticket !== undefined || this.#isRoundDue) {
+          await this.#round(ticket);
+          continue;
+        }
+        const delayMs = looks.shift();
+        if (delayMs === undefined || !this.standbys.mayFollowUp) return;
+        if (await this.#hasChangeAfter(delayMs)) {
+          looks = [];
+          this.#isRoundDue = true;
+        }
       }
     } finally {
       this.#isServing = false;
     }
+  }
+
+  /** Whether an awaited standby lacks a change after this delay. False as soon as `wake` is called. */
+  #hasChangeAfter(delayMs: number): Promise<boolean> {
+    const { promise, resolve } = Promise.withResolvers<boolean>();
+    this.#wake = () => resolve(false);
+    // After a failure of the disk, the round meets it again and handles it.
+    const look = (): void => void this.#replicator.hasUnsentChange(this.#awaited).then(resolve, () => resolve(true));
+    const timer = systemClock.after(delayMs, look);
+    return promise.finally(() => clearTimeout(timer));
   }
 
   get #hasEnded(): boolean {
@@ -144,6 +177,7 @@ export class HeldSyncs {
   /** Brings a snapshot from after this call to every awaited standby, and then releases the syncs up to `ticket`. */
   async #round(ticket: number | undefined): Promise<void> {
     const { parts, workload } = this.#set;
+    this.#isRoundDue = false;
     this.standbys.beginRound();
     const snapshot = await this.#snapshot();
     if (snapshot !== undefined) await this.#deliver(snapshot);

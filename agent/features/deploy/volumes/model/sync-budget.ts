@@ -53,13 +53,13 @@ export class SyncBudget {
     return true;
   }
 
-  /** Notes the rounds that the app needed in the last `elapsedMs`, whether or not its syncs waited. */
-  observe(now: number, elapsedMs: number, rounds: number, windowMs: number): void {
+  /** Notes the rounds that the app needed in the last `elapsedMs`, whether or not the standby was complete. */
+  observe(now: number, elapsedMs: number, rounds: number, windowMs: number, isComplete = false): void {
     const recent = this.#demand.filter(({ at }) => now - at < LIMITS.rejoinQuietMs);
     this.#demand = rounds > 0 ? [...recent, { at: now, rounds }] : recent;
     const decay = Math.exp(-elapsedMs / USUAL_MS);
     this.#observedMs = decay * this.#observedMs + elapsedMs;
-    this.#exceededMs = decay * this.#exceededMs + (this.hasRoom(now, windowMs) ? 0 : elapsedMs);
+    this.#exceededMs = decay * this.#exceededMs + (isComplete || this.hasRoom(now, windowMs) ? 0 : elapsedMs);
   }
 
   /** Whether the budget could have paid for the last `rejoinQuietMs`, and has something left. */
@@ -68,6 +68,10 @@ export class SyncBudget {
     const affordable = LIMITS.rejoinQuietMs / intervalOf(windowMs) + SPARE_ROUNDS;
     const hasRefused = now - this.#refusedAt < LIMITS.rejoinQuietMs;
     return !hasRefused && rounds <= affordable && this.#usedShare(now, windowMs) < USED_SHARE_MAX;
+  }
+
+  isMostlyUnused(now: number, windowMs: number): boolean {
+    return this.#usedShare(now, windowMs) < 1 / 2;
   }
 
   get isUsuallyExceeded(): boolean {

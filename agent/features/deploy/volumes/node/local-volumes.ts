@@ -115,7 +115,8 @@ export class LocalVolumes {
   /** Starts the rounds for the syncs that wait at the service's gate. */
   serveSyncs(service: string): void {
     const { set, holder } = this.find(service) ?? {};
-    if (set === undefined || holder === undefined || holder.syncs.isServing) return;
+    if (set === undefined || holder === undefined) return;
+    if (holder.syncs.isServing) return holder.syncs.wake();
     this.#run(set, activitiesOf(service).syncs, () => holder.syncs.serve());
   }
 

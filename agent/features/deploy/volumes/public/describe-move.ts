@@ -6,5 +6,5 @@ export type Move = OutputOf<Api['volumes.move']>;
 /** Returns the clause that gives the age of the data with which a moved service goes on, or '' if it loses nothing. */
 export function describeMovedData({ from, lostSince, behindMs }: Move): string {
   if (lostSince === null) return '';
-  return `, with its data from ${describeDataAge(lostSince, behindMs, `${from} went offline`)}, and without any later changes`;
+  return `, with its data from ${describeDataAge(lostSince, behindMs, `${from} was last seen`)}, and without any later changes, even those that it had confirmed`;
 }

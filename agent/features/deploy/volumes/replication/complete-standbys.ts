@@ -50,6 +50,17 @@ export class CompleteStandbys {
     return this.#joining('new').length > 0;
   }
 
+  /**
+   * Whether the change that follows a sync gets a round of its own. Between SSDs the next regular round is early enough,
+   * so there it may not use up the budget.
+   */
+  get mayFollowUp(): boolean {
+    return (this.awaited ?? []).some((node) => {
+      const { windowMs } = this.#replicator.statusOf(node);
+      return isCardWindow(windowMs) || this.#candidate(node).budget.isMostlyUnused(sinceBoot(), windowMs);
+    });
+  }
+
   /** Returns the list that the record should have, provided that nothing else pins it. */
   wanted(record: VolumeSet, standbys: readonly string[]): readonly string[] {
     // After a quorum repair, the record can list a standby for which syncs have not waited.
@@ -149,8 +160,11 @@ export class CompleteStandbys {
     // The gate's count is up to a second old, so its syncs may belong to a change of the round before.
     const hasChanged = this.#replicator.changedAt >= earlier.at - LIMITS.roundMs;
     const rounds = hasChanged ? Math.max(syncs - earlier.syncs, elapsedMs / LIMITS.unsyncedRoundMs) : 0;
-    for (const node of this.#set.record.standbys)
-      this.#candidate(node).budget.observe(now, elapsedMs, rounds, this.#replicator.statusOf(node).windowMs);
+    const { record } = this.#set;
+    for (const node of record.standbys) {
+      const { windowMs } = this.#replicator.statusOf(node);
+      this.#candidate(node).budget.observe(now, elapsedMs, rounds, windowMs, completeStandbysOf(record).includes(node));
+    }
   }
 
   #hasFailed(node: string): boolean {

@@ -154,6 +154,13 @@ export class Replicator {
     return compareSnapshots(newest, parseSnapshot(snapshot)) >= 0;
   }
 
+  /** Whether one of these standbys lacks a change that is known by now. */
+  async hasUnsentChange(nodes: readonly string[]): Promise<boolean> {
+    const isChanged = await this.#set.copy.wasWritten(this.#epoch);
+    const newest = this.#newest?.id;
+    return isChanged !== false || newest === undefined || nodes.some((node) => !this.has(node, newest));
+  }
+
   hasDiskFailed(node: string): boolean {
     return typeof this.#peer(node).diskFailure === 'string';
   }

@@ -113,7 +113,11 @@ function whyStandbysWait(parts: Parts, record: VolumeSet): string | null {
   if (record.policy?.isManual === true) return MANUAL;
   // The holder counts as it did when it pinned the record.
   const hadVoters = hasVotersForFailover(parts, record, ({ aid }) => aid === record.holder || !isAbsent(parts, aid));
-  return hadVoters && lacksCompleteStandby(record) ? null : TOO_FEW_VOTERS;
+  if (!hadVoters) return TOO_FEW_VOTERS;
+  if (lacksCompleteStandby(record)) return null;
+  return isOnline(parts, record.holder)
+    ? TOO_FEW_VOTERS
+    : `too few voters were online for an automatic failover when ${nameOf(parts, record.holder)} failed`;
 }
 
 /** Returns why the app would wait for its holder, now or usually, and what would change that. `own` is the holder's report. */

@@ -1,4 +1,5 @@
 /** The problems of changes that a failover has lost: one for each loss, with its date and its snapshot. */
+import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
@@ -54,9 +55,10 @@ function problemOf(parts: Parts, lost: ServiceLoss, alike: readonly ServiceLoss[
     kept === undefined
       ? `made on ${node} may be lost${extent}`
       : `made on ${node} after ${since} were set aside, and are kept as a snapshot`;
+  const services = namesOf(alike.map((each) => each.service));
   const data = hasSyncedAll
-    ? `Everything that was saved to disk is there. Only unfinished changes ${fate}.`
-    : `The last changes ${fate}.`;
+    ? `Everything that ${services} had saved to disk is there. Only unfinished changes ${fate}.`
+    : `The last changes that ${services} ${fate}.`;
   return {
     code: 'VOLUME_CHANGES_LOST',
     severity: loss.isAccepted === true || hasSyncedAll ? 'warning' : 'critical',
