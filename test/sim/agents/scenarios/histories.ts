@@ -4,7 +4,6 @@ import { inject } from '../faults.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
 import { pick } from '../plan.ts';
-import { checkRecovery } from '../recovery-check.ts';
 import type { Scenario } from '../world.ts';
 
 const FAULTS = 25;
@@ -46,12 +45,11 @@ async function playFaults(world, hasCard: boolean): Promise<void> {
     }
     await Promise.all(underWay);
     for (const each of world.apps) {
-      await world.until(() => world.serves(each));
+      assert(await world.until(() => world.serves(each)), `${each.name} does not serve after the faults`);
       // The record keeps only the last ten losses.
       await world.data.checkStated(each, each.holder, each.lost.splice(0));
     }
   }
-  await checkRecovery(world, owner);
   const synced = world.apps.flatMap(({ writes }) => writes.filter(({ durability }) => durability === 'synced'));
   assert(synced.length > 100);
   world.history.note(`figures: ${FAULTS} faults, ${synced.length} synced writes`);

@@ -83,6 +83,17 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(await statusOn(world, app.holder), /Everything that app1 had saved to disk is there/);
   },
 
+  async 'of two complete standbys, the one without a card takes over'(world) {
+    const { app, holder, standbys } = await savingApp(world, 3, 5_000);
+    const [card, ssd] = standbys;
+    await world.must(`config set volumes.disk card --node ${card.name} --yes`);
+    await sleep(8_000);
+    assert.equal((await completeOn(holder)).length, 2);
+    void inject(world, 'power-cut', holder, 600_000);
+    assert(await world.until(() => app.holder !== holder, 25_000));
+    assert(app.holder === ssd);
+  },
+
   async 'a holder without its cable confirms nothing'(world) {
     const { app, holder } = await savingApp(world);
     void inject(world, 'unplug', holder, 40_000);

@@ -14,6 +14,7 @@ import { takenOver, termsOf, type Versioned, withLoss } from '../lease/lease.ts'
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LocalSet } from '../sets/local-set.ts';
 import { isAbsent, memberOf, nameOf, reportOf } from '../sets/parts.ts';
+import { isCardWindow } from '../model/sync-budget.ts';
 import { newestOf } from '../model/snapshots.ts';
 import type { Renewal, RenewalRequest, Report } from '../public/schemas.ts';
 import { canFollowDevices, takeOverCommand } from '../sets/placement.ts';
@@ -151,12 +152,15 @@ export class Standby {
       const { snapshots = [], isDiskFull, ageMs = null, windowMs } = reports.get(node) ?? {};
       return { node, newest: newestOf(snapshots), ageMs: isDiskFull === true ? null : ageMs, windowMs };
     };
+    const successors = parts.plans.get(service)?.layout?.successors ?? [];
+    // On a card the service would wear it out, and be less likely to have a complete standby.
+    const isOnCard = ({ windowMs = LIMITS.roundMs }: StandbyCopy): boolean => isCardWindow(windowMs);
     return {
       revision,
       at: sinceBoot(),
       holderResponds: reports.get(record.holder) !== undefined,
       isMissedByOther: record.standbys.some((node) => node !== self && reports.get(node)?.missesHolder === true),
-      copies: (parts.plans.get(service)?.layout?.successors ?? []).map(copyOn),
+      copies: successors.map(copyOn).toSorted((a, b) => Number(isOnCard(a)) - Number(isOnCard(b))),
     };
   }
 
