@@ -224,10 +224,15 @@ test("with a dead voter, a manager edits, and an admin's phone revokes a device 
   expect(steps).toContain('You take over service granted.');
   expect(details.join()).toContain('lost asked to schedule a backup');
   await lost.api.call('services.apply', { name: 'late', spec: { command: ['true'], replicas: 0 } });
-  const { message } = await perform(tablet.session, action, { values, plan: id }, tablet.browser);
-  expect(message).toBe('lost is revoked. You must still change the authorship of late, which keeps running.');
+  const { newPlan } = await perform(tablet.session, action, { values, plan: id }, tablet.browser);
+  expect(newPlan.steps).toContain('You take over service late.');
+  const { message } = await perform(tablet.session, action, { values, plan: newPlan.id }, tablet.browser);
+  expect(message).toBe('lost is revoked.');
   expect(await a.client.call('backups.list', {})).toMatchObject([{ schedule: { author: 'tablet', ended: null } }]);
   expect(await a.client.call('services.versions', { name: 'granted' })).toEqual(versions);
   const { key } = tablet.principalOn(0);
-  expect(await a.client.call('services.dependants', { key })).toMatchObject([{ what: 'service granted' }]);
+  expect(await a.client.call('services.dependants', { key })).toMatchObject([
+    { what: 'service granted' },
+    { what: 'service late' },
+  ]);
 });

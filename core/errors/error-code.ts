@@ -186,6 +186,7 @@ export const ERROR_CODE = {
   anotherOperationRunning: 'RN-OPERATION-001',
   operationNotAuthorized: 'RN-OPERATION-003',
   operationCancelled: 'RN-OPERATION-005',
+  tooLateToCancel: 'RN-OPERATION-006',
 
   poolRequestRefused: 'RN-POOL-002',
   noPoolCoordinator: 'RN-POOL-003',

@@ -103,7 +103,8 @@ export interface OperationEvent {
 export type Next<Step> =
   /**
    * `text` says what it does, such as `moving notes to shed`. Set `remainder` if the step only watches work that goes on
-   * without the operation; it says so to whoever cancels. The operation then holds no locks, and a failure ends it.
+   * without the operation; it tells whoever cancels what to do instead. The operation then holds no locks, cannot be
+   * cancelled, and ends if it fails.
    */
   | { readonly kind: 'step'; readonly step: Step; readonly text: string; readonly remainder?: string }
   /**

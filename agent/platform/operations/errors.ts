@@ -49,4 +49,13 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
+  tooLateToCancel: {
+    code: ERROR_CODE.tooLateToCancel,
+    title: 'it is too late to cancel the operation',
+    why: 'It only watches work that goes on without it, such as the rollout of a version that is stored.',
+    ...NOTHING_CHANGED,
+    next: 'Undo that work with its own command, such as `robonet app rollback`.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
 });

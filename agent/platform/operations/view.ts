@@ -33,7 +33,7 @@ export const operationView = z.object({
   nodeName: z.string(),
   canMove: z.boolean().describe('another node continues it if its own fails'),
   activity: z.string().describe('its present step, or what it waits for; once it is done, what it has left out'),
-  remainder: z.string().optional().describe('what goes on even if it is cancelled'),
+  remainder: z.string().optional().describe('set once it is too late to cancel it; says what to do instead'),
   isStuck: z.boolean(),
   steps: z.int().describe('the number of finished steps'),
   startedAt: z.number(),

@@ -11,7 +11,8 @@ import { findOperation } from './public/client.ts';
 import { awaitOutcome } from './public/command.ts';
 
 export async function listOperations(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const operations = await clientFor(invocation).call('operations.list', {}, { signal });
+  const client = clientFor(invocation);
+  const operations = await client.call('operations.list', {}, { signal });
   output.document('operations', { operations });
   const rows = operations.map((each) => [
     each.id,
@@ -29,6 +30,10 @@ export async function listOperations(invocation: Invocation, { output, signal }:
       columns,
       rows.map((row) => row.map(printable)),
     );
+  const { nodes } = await client.call('status', {}, { signal });
+  const offline = nodes.filter(({ self, liveness }) => !self && liveness !== 'up').map(({ name }) => name);
+  if (offline.length > 0)
+    output.note(printable(`Not listed: the deployments and backups of ${offline.join(', ')}, which cannot be asked.`));
   return undefined;
 }
 

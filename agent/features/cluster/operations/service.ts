@@ -8,11 +8,11 @@ import { OPERATION_LIMITS as LIMITS } from '#agent/platform/operations/limits.ts
 import { Mandates } from '#agent/platform/operations/mandates.ts';
 import { Records, requestOf } from '#agent/platform/operations/records.ts';
 import { isTransient } from '#agent/platform/operations/rules.ts';
-import { Runner } from '#agent/platform/operations/runner.ts';
+import { isAway, Runner } from '#agent/platform/operations/runner.ts';
 import { StepLocks } from '#agent/platform/operations/step-locks.ts';
 import { standBy } from '#agent/platform/operations/standbys.ts';
 import { isOpen, type OperationView } from '#agent/platform/operations/view.ts';
-import { ignoreFault } from '#core/errors/fault.ts';
+import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import { approveSteps } from './approver.ts';
@@ -20,6 +20,7 @@ import { follow, type Parts, poll } from './follower.ts';
 import { starterOf, touchesOf } from './rights.ts';
 import { problemsOf, viewOf } from './views.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
+import { errors } from '#agent/platform/operations/errors.ts';
 
 /**
  * The timeout for starting an operation on another node. It is long because the operation's check may query further
@@ -172,6 +173,10 @@ async function controlAnywhere(
 }
 
 async function controlHere({ platform, control }: Parts, { id, action, dryRun }: Order): Promise<OperationView> {
+  const { title, state, node, remainder } = viewOf(platform, control.find(id));
+  const onlyWatches = state === 'running' && remainder !== undefined && !isAway(platform.members, node);
+  if (action === 'cancel' && onlyWatches)
+    throw new Fault(errors.tooLateToCancel, `it is too late to cancel ${title}`, { next: remainder });
   if (!dryRun) await control[action](id);
   return viewOf(platform, control.find(id));
 }

@@ -4,7 +4,7 @@ import { confirmed } from '#agent/cli/confirm.ts';
 import { reportMissing } from '#agent/cli/gathered.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { nameOfCaller } from '#agent/features/cluster/approvals/public/signing.ts';
-import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { exitCodeOf, runLocalChange, runnerOf } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { Conclusion } from '#agent/features/work/workflows/public/plans/conclusion.ts';
 import { callWords, type Graph, stepOf, stepWords } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { conclusionDocument } from '#agent/features/work/workflows/public/plans/print-conclusion.ts';
@@ -23,6 +23,13 @@ import { problemsFor } from './problems.ts';
 import type { PlanReading } from './reading.ts';
 import { securityLeads } from './security-answer.ts';
 import { answerFor, awaitChange, bound, callByName, requestIn } from './stage.ts';
+import { applyChange } from '#agent/features/cluster/changes/public/apply.ts';
+import { findChange, planChange } from '#agent/features/cluster/changes/public/plan.ts';
+import { outcomeText } from '#agent/features/cluster/changes/public/wording.ts';
+import type { AskedChange } from '#agent/platform/contract/vocabulary.ts';
+
+/** The call of such a sentence does not wait for the rollout, so the terminal runs the change instead. */
+const DEPLOYMENT = 'services.deploy';
 
 export interface Plan {
   readonly sentence: string;
@@ -81,9 +88,10 @@ export async function callIntent(
   const call = stepOf(plan.steps, 'call');
   assert(call !== undefined, "an intent's plan is one call");
   const commandLine = intent.command === undefined ? undefined : `robonet ${intent.command.join(' ')}`;
+  const deployment = commandLine === undefined && intent.change?.name === DEPLOYMENT ? intent.change : undefined;
   const lines = [
     `plan ${plan.id}: ${intent.isReadOnly ? 'reads only, changes nothing' : 'changes something'}`,
-    `  ${commandLine ?? stepWords(call)}`,
+    `  ${commandLine ?? (deployment === undefined ? stepWords(call) : intent.phrase)}`,
   ].map(printable);
   if (invocation.flag('plan')) {
     output.document('sentence', {
@@ -100,16 +108,41 @@ export async function callIntent(
     return EXIT.ok;
   }
   const run = async (): Promise<number> => {
+    const deploy = deployment && (await planDeployment(client, plan, deployment, features, context));
     if (!intent.isReadOnly && part === undefined) {
       output.note(...lines.map(output.notePalette.dim));
       await confirmed(call.method.split('.').at(-1) ?? call.method, plan.id, invocation, context);
     }
+    if (deploy !== undefined) return deploy();
     if (intent.command === undefined) return answerCall({ client, plan, call, intent, mesh, features, part }, context);
     return (await import('./do-command-line.ts')).runCommandLine(features, intent.command, invocation, context);
   };
   if (intent.isReadOnly) return run();
   const step = commandLine === undefined ? `call ${callWords(call)}` : `run ${commandLine}`;
-  return runLocalChange({ plan: { steps: [step] }, run }, invocation, context);
+  return runLocalChange(
+    { plan: { steps: [deployment === undefined ? step : intent.phrase] }, run },
+    invocation,
+    context,
+  );
+}
+
+/** Returns a function that runs and follows the change. It is planned now, so that the confirmation binds it. */
+async function planDeployment(
+  client: AgentClient,
+  plan: Plan,
+  { name, input }: AskedChange,
+  features: readonly Feature[],
+  context: VerbContext,
+): Promise<() => Promise<ExitCode>> {
+  const change = await findChange(features, name);
+  const planned = await planChange(client, change, input, context.signal);
+  return async () => {
+    const outcome = await applyChange(change, input, planned, () => runnerOf(client, context));
+    const answer = outcomeText(outcome);
+    context.output.document('sentence', { ...plan, answer, rows: [] });
+    context.output.line(printable(answer));
+    return exitCodeOf(outcome);
+  };
 }
 
 interface ConfirmedCall {

@@ -54,17 +54,15 @@ export const cancelOperation = defineChange({
   method: 'operations.cancel',
   input: operationInput,
   async plan(input, { api }) {
-    const { id, node, title, state, remainder } = await findOperation(api, input.id);
+    const { id, node, title, state } = await findOperation(api, input.id);
     await api.call('operations.cancel', { id, node, dryRun: true });
     const wasOpen = isOpen({ state });
-    const warnings = wasOpen && remainder !== undefined ? [remainder] : [];
-    return { steps: wasOpen ? [`end ${title}`] : [], warnings, resolved: { id, node, title, wasOpen } };
+    return { steps: wasOpen ? [`end ${title}`] : [], resolved: { id, node, title, wasOpen } };
   },
   async run({ id, node, title, wasOpen }, { api }) {
     const operation = await api.call('operations.cancel', { id, node });
-    const { remainder = 'Its finished steps stay in effect.' } = operation;
     return {
-      message: wasOpen ? `Ended ${title}. ${remainder}` : `Nothing to do: ${title} has ended.`,
+      message: wasOpen ? `Ended ${title}. Its finished steps stay in effect.` : `Nothing to do: ${title} has ended.`,
       result: { operation },
     };
   },

@@ -79,17 +79,12 @@ export async function followOperation(
 
 /** Returns the result of an operation that is done. Throws if it was cancelled, has failed or is still running. */
 export function resultOf(
-  { id, title, state, activity, steps, result, error, remainder }: OperationView,
+  { id, title, state, activity, steps, result, error }: OperationView,
   onOmission?: OperateOptions['onOmission'],
 ): unknown {
   if (state === 'done' && activity !== '') onOmission?.(activity);
   if (state === 'done') return result;
-  if (state === 'cancelled')
-    throw new Fault(
-      errors.operationCancelled,
-      `${title} was cancelled`,
-      remainder === undefined ? {} : { effect: remainder },
-    );
+  if (state === 'cancelled') throw new Fault(errors.operationCancelled, `${title} was cancelled`);
   if (state === 'running')
     throw new Fault(errors.operationUnfinished, `${title} has not finished: ${activity}`, {
       next: `Follow it with \`robonet operations follow ${id}\`, or end it with \`robonet operations cancel ${id}\`.`,

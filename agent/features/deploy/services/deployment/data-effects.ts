@@ -42,7 +42,7 @@ export async function windowEffects(
   { spec, isUnchanged }: PlannedChange,
 ): Promise<readonly Effect[]> {
   const replicated = Object.entries(spec.volumes ?? {}).filter(([, { copies }]) => copies !== 1);
-  if (isUnchanged || isGlobal(spec) || replicated.length === 0) return [];
+  if (isUnchanged || isGlobal(spec) || spec.replicas === 0 || replicated.length === 0) return [];
   const nodes = platform.members.online().flatMap((node) => (isSelected(node, spec) ? [node.aid] : []));
   const afforded = await (await platform.use('volumes')).windowOn(name, nodes);
   if (afforded === undefined) return [];

@@ -479,14 +479,15 @@ describe('a deployment', () => {
     await expect(viewOf('listed')).rejects.toThrow('there is no service');
   });
 
-  test('says that its rollout goes on if it is cancelled after the commit', async () => {
+  test('cannot be cancelled after the commit, and names the command that ends it', async () => {
     const spec = { command: ['sleep', '60'], on: ['a'], port: 39_871, health: '/' };
     const started = await client.call('services.deploy', { name: 'slowly', target: { kind: 'spec', spec } });
     onTestFinished(() => client.call('services.stop', { name: 'slowly' }, { timeoutMs: 0 }));
     await eventually(async () => expect((await operationOf('deploying slowly')).activity).toBe('rolling out slowly'));
     expect(await client.call('services.cancel', { id: started.id })).toBe(false);
     const { id } = await operationOf('deploying slowly');
-    expect(await run('operations', 'cancel', id)).toContain('is stored already, so the mesh goes on with it');
+    expect((await a.robonet(['operations', 'cancel', id])).err).toMatch(/too late.*robonet service stop slowly/s);
+    await operationOf('deploying slowly');
     await reaches(started, 'rolling-out');
   });
 
@@ -498,6 +499,12 @@ describe('a deployment', () => {
     await client.call('services.list', {});
     release();
     expect((await next).tag).not.toBe(after);
+  });
+
+  test('that a sentence asks for is an operation too, and the command waits for it', async () => {
+    await deploy('spoken', compose());
+    expect(await run('do', 'restart the service spoken', '--yes')).toContain('spoken is stopped');
+    expect((await client.call('operations.list', {})).map(({ title }) => title)).toContain('restarting spoken');
   });
 
   test('starts no operation if the definition stays as it is', async () => {
@@ -542,7 +549,7 @@ describe('a deployment', () => {
     await reaches(started, 'done');
   });
 
-  test('fails if the app has changed while it waited for approval', async () => {
+  test('withdraws its request and fails if the app has changed while it waited for approval', async () => {
     const name = 'overtaken';
     await deploy(name, compose());
     const { id } = await b.client.call('services.deploy', { name, target: compose({ cap_add: ['NET_ADMIN'] }) });
@@ -550,8 +557,8 @@ describe('a deployment', () => {
     await expect.poll(async () => (await view()).request).toEqual(expect.any(String));
     const { request } = await view();
     await deploy(name, compose({ hostname: 'other' }));
-    await client.call('answer', { request, approves: true });
-    await expect.poll(async () => (await view()).phase).toBe('failed');
+    await reaches({ name, id }, 'failed');
+    expect((await client.call('request', { request })).phase).toBe('vetoed');
     expect((await view()).error.code).toBe(conflict(name).code);
   });
 

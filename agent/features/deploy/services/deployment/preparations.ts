@@ -17,11 +17,12 @@ import {
   UNCHANGED,
   unsignedDeployment,
 } from '../public/operations.ts';
+import { KEYS } from '../records/records.ts';
 import { applyNow, makePlan, type Planned } from './planner.ts';
 import { conflict, type Registry } from './registry.ts';
 import { despiteRestarts } from './restarting-nodes.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, ignoreFault } from '#core/errors/fault.ts';
 
 const PROGRESS_LINES = 5;
 
@@ -156,7 +157,17 @@ export class Preparations {
     const { request } = await planned.commit(id, awaitApproval);
     if (request === null) return records.deploymentsOf(name).last?.id === id;
     if (signal.aborted && !platform.signal.aborted) await platform.node.approvals.cancel(request);
-    await awaitApproval(request);
+    const isOvertaken = (): boolean =>
+      (records.definitions.local.get(name)?.revision ?? 0) !== input.revision &&
+      records.deploymentsOf(name).last?.id !== id;
+    // Its transaction can no longer apply, so nobody should be asked to approve it.
+    const unsubscribe = platform.store.onChange(KEYS.definitions + name, () => {
+      // The other keys of the same transaction may be applied after this one.
+      queueMicrotask(() => void (isOvertaken() && platform.node.approvals.cancel(request).catch(ignoreFault)));
+    });
+    await awaitApproval(request)
+      .catch((error: unknown) => Promise.reject(isOvertaken() ? conflict(name) : error))
+      .finally(unsubscribe);
     // An approved transaction does nothing if the definition has changed meanwhile.
     if ((await records.deployments.get(name))?.value.last?.id !== id) throw conflict(name);
     return true;

@@ -184,6 +184,7 @@ export async function recordedHere(
 function errorOf({ error }: OperationView): DeploymentView['error'] {
   const effect = 'The service was not changed.';
   const { losses: _losses, ...report } =
-    error ?? errorReport(new Fault(ERROR_CODE.interrupted, 'the deployment was cancelled', { effect }));
+    error ??
+    errorReport(new Fault(ERROR_CODE.interrupted, 'the deployment was cancelled', { effect, changedNothing: true }));
   return report;
 }

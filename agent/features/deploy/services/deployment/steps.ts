@@ -44,7 +44,9 @@ export function deploymentSteps<Order extends DeploymentOrder>(
       if (!isCommitted) return { kind: 'step', step: 'commit', text: `preparing ${name}` };
       // A parent operation follows the rollout itself.
       if (omission !== undefined || isChild === true) return { kind: 'done', result: id, omission };
-      const remainder = `The change of ${name} is stored already, so the mesh goes on with it. \`robonet app history ${name}\` lists the versions that you can return to.`;
+      const [ofApp, ofService] =
+        revision === 0 ? [`down ${name}`, `stop ${name}`] : [`rollback ${name}`, `update ${name} --rollback`];
+      const remainder = `The change is stored. To end a new version, run \`robonet app ${ofApp}\`, or \`robonet service ${ofService}\` for a service.`;
       return { kind: 'step', step: 'follow', text: `rolling out ${name}`, remainder };
     },
     perform: (step, context) => (step === 'commit' ? commit(context) : follow(context)),
