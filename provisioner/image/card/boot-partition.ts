@@ -76,7 +76,7 @@ function readerOf(names: readonly string[], load: BootPartition['readBytes']): O
   const read = async (name: string): Promise<string> => {
     const file = textFileOf(await readBytes(name));
     if (file.kind === 'problem')
-      throw new Fault('RN-PROV-073', `${name} cannot be read: ${file.why}`, {
+      throw new Fault(ERROR_CODE.systemImageUnusable, `${name} cannot be read: ${file.why}`, {
         next: 'Correct that file on the card, or write the card again with Raspberry Pi Imager.',
       });
     return file.text;

@@ -139,7 +139,12 @@ export function scriptsOf(seed: number, edits: number): readonly string[] {
 }
 
 function composeFileOf({ given, noCache }: State): string {
-  const idle = { entrypoint: ['sleep', '9999'], network_mode: 'none', stop_signal: 'SIGKILL', healthcheck: { disable: true } };
+  const idle = {
+    entrypoint: ['sleep', '9999'],
+    network_mode: 'none',
+    stop_signal: 'SIGKILL',
+    healthcheck: { disable: true },
+  };
   const buildOf = (dockerfile: string): object => ({
     context: 'app',
     dockerfile,

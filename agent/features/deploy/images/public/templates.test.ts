@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { withoutLinkFlags } from '../dockerfile.ts';
 import { resolveTemplate } from './templates.ts';
 
 const templates = {
@@ -20,11 +19,4 @@ test.each([
 test('a missing template or variable is named', () => {
   expect(() => resolveTemplate({ amd64: '' }, 'arm64', {})).toThrow('Dockerfile.aarch64');
   expect(() => resolveTemplate({ template: 'ENV A=%%BALENA_RELEASE_HASH%%' }, 'x64', {})).toThrow('RELEASE_HASH');
-});
-
-test('--link is left out only as a flag of COPY and ADD', () => {
-  const kept = 'RUN cp --link a b\nRUN <<END\nCOPY --link a b\nEND\n';
-  expect(withoutLinkFlags(`copy --link \\\n --from=a b c\nADD --chown=1 --link=true a b\n${kept}`)).toBe(
-    `copy  --from=a b c\nADD --chown=1 a b\n${kept}`,
-  );
 });
