@@ -98,6 +98,20 @@ export const scenarios: Record<string, Scenario> = {
     }
   },
 
+  async 'a start asks before it makes the choice, and a later rollback still sets the work aside'(world) {
+    const inbox = await deployed(world, 1);
+    await inbox.deploy('hangs');
+    await world.must('app stop inbox');
+    await assert.rejects(world.must('app start inbox'), /data that a failed version/);
+    await world.must('app start inbox --yes');
+    inbox.isFetching = false;
+    inbox.mayRewind = true;
+    await world.must('app rollback inbox --with-data --yes');
+    await sleep(10_000);
+    assert.equal(inbox.state, '1');
+    assert.match(await world.must('volume list'), /unreplicated \([1-9]\d* B of changes/);
+  },
+
   async 'a corrected version starts on the data of the failed one'(world) {
     const inbox = await deployed(world, 1);
     await inbox.deploy('hangs');

@@ -40,6 +40,14 @@ export async function planKeptData(
   effects.push({ kind: 'data-stays', level: 'notice', subject: name, text });
 }
 
+/** Adds the question for a start that would make the choice that a failed update has left to the owner. */
+export function planStartAfterFailure({ parts, name, effects }: Draft): void {
+  const kept = parts.volumes.keptUpdateOf(name);
+  if (kept?.hasFailed !== true) return;
+  const text = `${name} will start on the data that a failed version (${kept.to.slice(0, 7)}) left. To use the data from before that update, first run \`robonet volume restore ${name} --snapshot ${kept.snapshot}\`.`;
+  effects.push({ kind: 'data-stays', level: 'confirm', subject: name, text });
+}
+
 /**
  * Plans a rollback that restores the data too. `earlier` is the version whose data is restored, and `wanted` is the
  * definition that will run on that data.
@@ -53,7 +61,11 @@ export async function planRestoredData(draft: Draft, earlier: string, wanted: Se
       `no reachable node has a snapshot of the data of that version (${earlier.slice(0, 7)})`,
       `Choose a version from \`robonet app history ${name}\`, or leave out --with-data.`,
     );
-  if (wanted.replicas === 0) throw refused(`${name} is stopped`, `Run \`robonet app start ${name}\` first.`);
+  if (wanted.replicas === 0)
+    throw refused(
+      `${name} is stopped`,
+      `Run \`robonet app start ${name}\` first. To return only its data, run \`robonet volume restore ${name} --snapshot ${snapshot.id}\`.`,
+    );
   const { committed, onTrial } = (await acting.use('volumes')).versionsOf(name) ?? {};
   const running = onTrial ?? committed ?? parts.records.placementOf(name).proven[0] ?? '';
   const isSameVersion = running === versionOf(wanted);

@@ -22,7 +22,7 @@ import {
 } from '../records/stored-source.ts';
 import type { Draft } from './draft.ts';
 import { movedTag, planImages } from './images.ts';
-import { planKeptData, planRestoredData, versionWithoutItsData } from './rollback-data.ts';
+import { planKeptData, planRestoredData, planStartAfterFailure, versionWithoutItsData } from './rollback-data.ts';
 
 export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceSpec> {
   const { name, parts } = draft;
@@ -53,6 +53,7 @@ export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceS
     case 'stop':
       return { ...present(), replicas: 0 };
     case 'start': {
+      planStartAfterFailure(draft);
       const specs = [...parts.records.historyOf(name).map(({ spec }) => spec), present()];
       return { ...present(), replicas: specs.findLast((spec) => spec !== null && spec.replicas > 0)?.replicas ?? 1 };
     }

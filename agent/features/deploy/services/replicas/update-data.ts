@@ -68,12 +68,13 @@ export class UpdateData {
    * Pauses the app's outside traffic, before the snapshot of a trial. Returns false if the app may exchange data all
    * the same.
    */
-  async isolate(spec: ServiceSpec): Promise<boolean> {
+  async isolate(spec: ServiceSpec, triesLeft: number = LIMITS.holdTries): Promise<boolean> {
     if (hasUnseenInput(spec) || this.#commands > 0) return false;
     try {
       await this.#traffic.pause(this.#name);
       return true;
     } catch (error) {
+      if (triesLeft > 1) return this.isolate(spec, triesLeft - 1);
       this.#parts.platform.log('warning', `the traffic of service ${this.#name} cannot be paused: ${messageOf(error)}`);
       return false;
     }

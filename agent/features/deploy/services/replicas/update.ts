@@ -182,9 +182,10 @@ export class Update {
     if (id === undefined || (from === version && kept === undefined)) return undefined;
     assert(!isTrial || this.#hold.isActive(this.#name), 'clients are held before data goes on trial');
     let restore = this.#requestedSnapshot(assignment);
+    const setsAside = restore !== undefined;
     if (restore === undefined && !isTrial && data.isOfFailedStage) restore = await data.settleFailedStage(assignment);
     if (data.awaitsChoice(version)) return AWAITING_CHOICE;
-    await volumes.beginUpdate(set, { from, to: version, isTrial, deployment: data.deployment, restore });
+    await volumes.beginUpdate(set, { from, to: version, isTrial, deployment: data.deployment, restore, setsAside });
     if (isIsolated) data.watch();
     else await data.keep();
     if (attempt !== undefined) attempt.isMarked = true;

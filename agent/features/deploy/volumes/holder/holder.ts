@@ -26,13 +26,7 @@ import { POOL } from '../disk/calls.ts';
 import { type VolumeSet, volumesOfKind, withFork, withoutTrial, withoutUpdate } from '../public/records.ts';
 import { postponementOfMove } from './postponed-move.ts';
 import type { Postponement } from '#agent/features/cluster/holds/public/schemas.ts';
-import {
-  discardsKeptUpdate,
-  withBegunUpdate,
-  withFailedUpdate,
-  withKeptUpdate,
-  withRestored,
-} from './update-records.ts';
+import { isRollback, withBegunUpdate, withFailedUpdate, withKeptUpdate } from './update-records.ts';
 import { LeaseRenewal } from './renewal.ts';
 import { Replicator } from '../replication/replicator.ts';
 import { hasVotersForFailover } from '../sets/placement.ts';
@@ -248,8 +242,8 @@ export class Holder {
       await fetchSnapshot(this.#set, snapshot);
       return this.#whileStopped(async () => {
         const undo = isLiveLost(this.#set) ? null : await this.snapshotOfStopped('undo');
-        const setsAside = discardsKeptUpdate(this.#set.record, snapshot);
-        await this.#set.write((record) => withoutUpdate(withRestored(record, snapshot)));
+        const setsAside = isRollback(this.#set.record, snapshot);
+        await this.#set.write((record) => handedOver(withoutUpdate(record), this.#set.self, snapshot));
         await this.#set.retireLives(undo === null || setsAside ? [] : [undo]);
         return undo;
       });
@@ -262,15 +256,14 @@ export class Holder {
     const set = this.#set;
     const begin = async (snapshot: string): Promise<void> => {
       const mark = { snapshot, from, to };
-      const setsAside = discardsKeptUpdate(set.record, restore);
       // A standby accepts the snapshot only in this epoch. A standby that misses it shows as lagging.
       if (restore !== undefined)
         await Promise.allSettled(set.record.standbys.map((node) => this.replicator.flush(node)));
       await set.edit((record) =>
-        withBegunUpdate(restore === undefined ? record : withRestored(record, restore), mark, update),
+        withBegunUpdate(restore === undefined ? record : handedOver(record, set.self, restore), mark, update),
       );
       if (restore === undefined) this.replicator.sendAll();
-      else await set.retireLives(setsAside ? [] : [mark.snapshot]);
+      else await set.retireLives(update.setsAside === true ? [] : [mark.snapshot]);
     };
     const beginStopped = (): Promise<void> => this.#whileStopped(async () => begin(await this.snapshotOfStopped()));
     if (restore === undefined) {

@@ -1,17 +1,10 @@
 /** How an update changes the record of its volumes (docs/internals/updates.md). Pure. */
-import { handedOver } from '../lease/lease.ts';
 import type { Update } from '../public/interfaces.ts';
-import { type Mark, type VolumeSet, withFork, withMark, withoutTrial, withoutUpdate } from '../public/records.ts';
+import { type Mark, type VolumeSet, withMark, withoutTrial, withoutUpdate } from '../public/records.ts';
 
-/** Whether restoring this snapshot discards the work of a kept update, which is then set aside like that of a failover. */
-export const discardsKeptUpdate = ({ keptUpdate }: VolumeSet, snapshot: string | undefined): boolean =>
-  keptUpdate !== undefined && keptUpdate.snapshot === snapshot;
-
-/** Returns the record of an epoch that its holder begins from a snapshot. */
-export function withRestored(record: VolumeSet, snapshot: string): VolumeSet {
-  const next = handedOver(record, record.holder, snapshot);
-  return discardsKeptUpdate(record, snapshot) ? withFork(next) : next;
-}
+/** Whether a restore of this snapshot is a rollback, whose later data is set aside like that of a failover. */
+export const isRollback = ({ marks = [] }: VolumeSet, snapshot: string): boolean =>
+  marks.some((mark) => mark.snapshot === snapshot);
 
 /**
  * Returns the record with which a version starts. A trial leaves an earlier kept update open, so that its failure does

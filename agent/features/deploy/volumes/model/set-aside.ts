@@ -23,8 +23,11 @@ export function setAsideOf(record: VolumeSet, loss: LostWrites): SetAside | unde
 }
 
 /** Returns the last of the snapshots `ids` that the service's history shares with a snapshot that was set aside. */
-export function branchPointOf(snapshot: string, ids: readonly string[], { forks }: VolumeSet): string | undefined {
+export function branchPointOf(snapshot: string, ids: readonly string[], record: VolumeSet): string | undefined {
+  const { epoch, base, forks } = record;
   const own = parseSnapshot(snapshot);
+  // A rollback records no fork.
+  if (epoch === own.epoch + 1 && base !== null && ids.includes(base)) return base;
   return historyOf(ids).findLast((each) => compareSnapshots(each, own) < 0 && !isAbandoned(each, forks))?.id;
 }
 

@@ -70,6 +70,8 @@ export interface Update {
   readonly deployment: string;
   /** The snapshot on which the new version starts, instead of the present contents. */
   readonly restore?: string | undefined;
+  /** True if the contents that `restore` replaces may hold real work. They then stay until the owner deletes them. */
+  readonly setsAside?: boolean;
 }
 
 export interface UndoStep {
