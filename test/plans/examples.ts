@@ -2,6 +2,7 @@
 import { example, type Examples } from '../effects/example.ts';
 import { deadHolder } from '../effects/set-up.ts';
 import { methods } from '../effects/methods.ts';
+import { RECOVERY_LETTERS } from '#agent/features/interfaces/ui/codes.ts';
 
 const LAST = { isLast: true } as const;
 const GRANT = { skill: 'shrink', on: ['a'] };
@@ -40,6 +41,8 @@ export const EXAMPLES: Examples = {
     settingOf('b', 'tasks', false),
     settingOf('c', 'name', 'shop', 'c'),
   ],
+  'changes.resume-operation': example((scene) => inputOf('operations.resume', scene), { fails: /has ended/ }),
+  'ui.pair': { name: 'spare', role: 'manager', code: 'A'.repeat(RECOVERY_LETTERS), isRecoveryCode: true },
   'voters.follow': example({ node: 'c' }, { fails: /nothing to follow/ }),
   'voters.rejoin': example({ node: 'a' }, { fails: /no online node has another log/ }),
   'members.allow-absence': { nodes: ['e'], forMs: 3_600_000 },
@@ -54,16 +57,16 @@ export const EXAMPLES: Examples = {
   'tasks.drain': example({ node: 'c' }, { after: (scene) => scene.run('drain', { node: 'c', isOver: true }) }),
   'tasks.retire': example(newMember, LAST),
   'tasks.mark-remote': example(newMember, LAST),
-  'tasks.grant': async (scene) => ({ ...(await granted(scene)), grant: { user: 'nobody' }, secrets: {} }),
+  'tasks.grant': async (scene) => ({ ...(await granted(scene)), grant: { workdir: '/srv' }, secrets: {} }),
   'tasks.revoke': GRANT,
   'plugins.revoke': async (scene) => ({ author: (await scene.run('plugins.authors'))[0].name }),
   'drills.inject': { fault: 'slow-disk', node: 'c' },
   'ingress.renew-certificate': example({}, { fails: /the mesh has no domain/ }),
   'services.restart-containers': { name: 'notes', containers: ['web'] },
   'services.prepare': { node: 'c' },
-  'board.change': example({ node: 'a', change: { enable: ['i2c'], disable: [] } }, { fails: /i2c|board|Raspberry/i }),
+  'board.change': example({ node: 'a', change: { enable: ['i2c'], disable: [] } }, { fails: /no setting for I²C/ }),
   'backups.replace-node': example({ node: 'c' }, { fails: /\bc\b/ }),
-  'federation.add': example({ card: 'AAAA-AAAA-AAAA-AAAA', rights: [] }, { fails: /request|card/ }),
+  'federation.add': example({ card: 'AAAA-AAAA-AAAA-AAAA', rights: [] }, { fails: /has asked to federate/ }),
   'federation.allow': async (scene) => ({ mesh: await federated(scene), rights: [] }),
   'federation.remove': async (scene) => ({ mesh: await federated(scene) }),
   'ui.confirm-manager': { name: 'manager-phone' },

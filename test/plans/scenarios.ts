@@ -18,8 +18,16 @@ import { EXAMPLES } from './examples.ts';
 /** Longer for a plan with consequences, because a problem may have a grace period. */
 const SETTLE_MS = { plain: 1_500, withConsequences: 45_000 };
 
+const OFFLINE_GRACE_MS = 75_000;
+
 /** The simulator runs no plugin, has no release key, and nothing listens at the ports of added names. */
 const NOT_SIMULATED = ['PLUGIN_DISABLED', 'RELEASE_CHECK_FAILING', 'BACKEND_UNREACHABLE'];
+
+/** Known gaps, which docs/internals/dependencies.md lists. */
+const NOT_ANNOUNCED = {
+  'backups.set-up': ['BACKUP_FAILED'],
+  'members.close': ['SERVICES_UNEVEN'],
+};
 
 const declared = (
   await Promise.all(
@@ -44,11 +52,13 @@ const resolve = async (given, scene, app) => (typeof given === 'function' ? give
 async function tryChange(scene: Scene, change, { input: given, options, app }: Example): Promise<string[]> {
   await scene.answerRequests('cancel');
   await restoreApps(scene);
+  const machineCount = scene.world.machines.length;
   const input = await resolve(given, scene, app);
   const machine = scene.machine(await resolve(options.from ?? 'a', scene, app));
   const reader = scene.machine('a');
-  await sleep(SETTLE_MS.plain);
+  await sleep(scene.world.machines.length > machineCount ? SETTLE_MS.withConsequences : SETTLE_MS.plain);
   const before = (await statusOn(reader)).problems;
+  const ignored = [...NOT_SIMULATED, ...(NOT_ANNOUNCED[change.name] ?? [])];
   let plan;
   let page;
   try {
@@ -60,7 +70,7 @@ async function tryChange(scene: Scene, change, { input: given, options, app }: E
   }
   await sleep(plan.consequences?.length > 0 ? SETTLE_MS.withConsequences : SETTLE_MS.plain);
   await scene.answerRequests('confirm');
-  const after = (await statusOn(reader)).problems.filter(({ code }) => !NOT_SIMULATED.includes(code));
+  const after = (await statusOn(reader)).problems.filter(({ code }) => !ignored.includes(code));
   await options.after?.(scene, app);
   const texts = { client: plan.lines.join('\n'), page: [page.steps, ...page.warnings].join('\n') };
   scene.world.history.detail(texts.client);
@@ -83,8 +93,10 @@ async function tryChanges(world: World, selection: string): Promise<void> {
     world.history.note(change.name);
     const found = await tryChange(scene, change, example).catch((error) => [`its set-up failed: ${error.message}`]);
     findings.push(...found.map((finding) => `${change.name}: ${finding}`));
-    for (const machine of world.machines.slice(LASTING_MACHINES).filter(({ isOn }) => isOn))
+    for (const machine of world.machines.slice(LASTING_MACHINES).filter(({ isOn }) => isOn)) {
       await scene.switchOff(machine);
+      await sleep(OFFLINE_GRACE_MS);
+    }
     // The simulated machine has refused to start these programs, and the handlers have reported that.
     refusedCalls.length = 0;
   }

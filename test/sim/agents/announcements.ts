@@ -11,6 +11,7 @@ const ANNOUNCEMENTS = {
   VOLUME_WAITING: ({ service }) => new RegExp(`${service} does not run`),
   // A hint that follows from any app's change of place.
   SERVICES_UNEVEN: () => /does not run|moves? /,
+  BOARD_REFLASHED: () => /which it replaces/,
   OBJECT_REDUNDANCY: () => /stored files/,
   NAME_UNSERVED: () => /no other node answers for/,
   BACKUP_FAILED: () => /the backup to \S+ on \w+ ends|A run cannot copy the volumes of/,

@@ -101,14 +101,17 @@ function meshClauses(stage: Graph, problems: readonly ListedProblem[], answered:
   const isAboutAll = (stepOf(stage, 'query')?.on.length ?? 0) === 0;
   const { isPresence, isNarrow, namesProblems } = scopeOf(stage);
   if (!namesProblems) return [];
+  const hasCauseElsewhere = ({ node, cause }: ListedProblem): boolean => (problems[cause ?? -1]?.node ?? node) !== node;
   const texts = entriesOf(problems)
     .flatMap(linesOf)
     .filter(isWorthSaying)
     .filter(({ code }) => !isNarrow || code !== 'BACKUP_MISSING')
     .filter(({ code }) => !isPresence || /^(SERVICE|WORKFLOW|BACKUP|VOLUME|POOL|PLUGIN|NAME|OBLIGATION)/.test(code))
-    .filter(({ nodes }) =>
-      nodes.length === 0 ? isAboutAll : isNarrow && nodes.some((node) => answered.includes(node)),
-    )
+    .filter((problem) => {
+      const { nodes } = problem;
+      if (nodes.length === 0) return isAboutAll;
+      return (isNarrow || hasCauseElsewhere(problem)) && nodes.some((node) => answered.includes(node));
+    })
     .map(({ text }) => text);
   // No count: the list is filtered.
   return texts.length === 0 ? [] : [`the mesh's problems include: ${listOf(texts, 3)}`];

@@ -203,13 +203,19 @@ export const scenarios: Record<string, Scenario> = {
     await deployApp(world, 'wiki');
     await world.must('node label a room=attic');
     await deployApp(world, 'meter', 'needs: room=attic', 'deploy: {mode: global}');
+    await deployApp(world, 'lab', 'needs: room=attic');
     if ((await a.api('volumes.list', { volume: 'wiki' }))[0].holder !== 'c')
       await world.must('volume move wiki --to c');
     world.faults.begin(world.machines);
     await sleep(10_000);
     const planOf = (line) => world.must(`${line} --dry-run`);
     assert.match(await planOf('node label b room=attic'), /New: meter starts on b/);
-    assert.match(await planOf('node label a room-'), /Stops: meter stops on a/);
+    assert.match(
+      await planOf('node label a room-'),
+      /Stops: meter stops on a[^]*At risk: lab stays on a, but cannot be changed/,
+    );
+    assert.doesNotMatch(await planOf('node drain c'), /wait for \w+ wiki/);
+    assert.match(await planOf('node rename c den'), /would rename node c to den/);
     assert.match(await planOf('config set tasks false --node c'), /Stops: wiki does not run on c any more/);
     assert.doesNotMatch(await planOf('config set log_level notice'), /wiki|meter|vote/);
 
@@ -240,6 +246,10 @@ export const scenarios: Record<string, Scenario> = {
       const { summary } = await a.api('language.plan', { sentence });
       for (const plan of [typed.out + typed.err, summary]) assert.match(plan, /ledger does not run while shop is off/);
     }
+    assert.match(
+      await world.must('node rename b c --dry-run'),
+      /c no longer means shop. Write shop in the files of ledger/,
+    );
     await world.must('node rename b c');
     await sleep(10_000);
     await world.must('node rename c den');
@@ -248,6 +258,26 @@ export const scenarios: Record<string, Scenario> = {
       (await a.api('act', { action: 'reboot', on: ['c'], dryRun: true })).targets.map(({ name }) => name),
       ['den'],
     );
+    await assert.rejects(deployApp(world, 'ledger', 'on: [c]'), /c is a former name of den/);
+  },
+
+  async 'a sentence blames no healthy node for the copy that an offline node misses'(world) {
+    await Owner.setUp(world, 3, 0);
+    await deployApp(world, 'wiki');
+    await sleep(10_000);
+    const [{ holder }] = await world.machines[0].api('volumes.list');
+    const standby = world.machines.find(({ name }) => name !== 'a' && name !== holder);
+    world.faults.begin(world.machines);
+    await world.must(`config set class edge --node ${standby.name}`);
+    const outage = inject(world, 'power-cut', standby, 100_000);
+    await sleep(10_000);
+    await world.must('app restart wiki --yes');
+    await sleep(75_000);
+    const { out } = await world.robonet(['do', 'is everything ok?']);
+    console.log(out, await world.robonet('status'));
+    assert.match(out, new RegExp(`${standby.name} is offline`));
+    assert.doesNotMatch(out, /volume-lagging/);
+    await outage;
   },
 
   async 'a plan knows that the nodes of one shutdown cannot take over from each other'(world) {

@@ -11,7 +11,7 @@ import { isUsbId } from '#agent/lib/facts/device-names.ts';
 import { isRemote, mayRunOwn } from '#agent/platform/peers/remote.ts';
 import { devicesOf, isTiedToNode, whyNotFollowed } from '../placement/devices.ts';
 import type { Draft } from './draft.ts';
-import { memberNamed } from '#agent/platform/peers/selection.ts';
+import { memberNamed, wasCalled } from '#agent/platform/peers/selection.ts';
 
 /** The nodes that may run the app, now or after a failover. */
 export function hostsFor({ acting, name }: Draft, on: readonly string[], isGlobal = false): readonly NodeView[] {
@@ -59,6 +59,7 @@ export async function nodesFor(
 ): Promise<readonly string[]> {
   const { current, name, effects } = draft;
   let { on } = spec;
+  refuseMoveByFormerName(draft, on);
   if (spec.mode === 'global') return on;
   const notice = (text: string): void => void effects.push({ kind: 'host-path', level: 'notice', subject: name, text });
   const members = draft.acting.members.list();
@@ -99,6 +100,24 @@ export async function nodesFor(
       );
   if (isTied) notice(`Its host paths tie ${name} to one node. To choose it, add --on NODE.`);
   return isChosen ? [best.name] : on;
+}
+
+/** Several nodes may have had one name in turn, so a former name never moves a pinned app. */
+function refuseMoveByFormerName({ acting, current, name }: Draft, on: readonly string[]): void {
+  const members = acting.members.list();
+  const pinned = (current?.on ?? []).flatMap((each) => memberNamed(members, each) ?? []);
+  if (pinned.length === 0) return;
+  for (const given of on) {
+    const node = memberNamed(members, given);
+    if (node === undefined || !wasCalled(node, given) || pinned.includes(node)) continue;
+    throw new Fault(
+      errors.invalidComposeFile,
+      `${given} is a former name of ${node.name}, where ${name} does not run`,
+      {
+        next: "Write the node's present name under `on`. `robonet nodes` lists the names.",
+      },
+    );
+  }
 }
 
 /**

@@ -29,6 +29,8 @@ export interface Placement {
   /** The identities of the nodes that run the app in the end. */
   readonly hosts: readonly string[];
   readonly departures: readonly Departure[];
+  /** The replicas that stay on a node that does not suit them, because no other node can take them. */
+  readonly stranded: readonly { readonly node: NodeView; readonly reasons: readonly string[] }[];
 }
 
 const TASKS_OFF = 'its setting `tasks` is false';
@@ -58,11 +60,16 @@ export class Forecast {
     const isGlobal = spec.mode === 'global';
     const hosts = new Set(present.map(({ aid }) => aid));
     const departures: Departure[] = [];
+    const stranded: Placement['stranded'][number][] = [];
     for (const from of present) {
       const standing = this.#standingOf(app, from);
       if (standing === 'stays') continue;
       const obstacle = isGlobal ? undefined : this.#whyStuck(app, from, hosts);
-      if (standing === 'misplaced' && (isGlobal || obstacle !== undefined)) continue;
+      if (standing === 'misplaced' && isGlobal) continue;
+      if (standing === 'misplaced' && obstacle !== undefined) {
+        stranded.push({ node: from, reasons: this.#obstacles(app, this.#nodes.find(from.aid) ?? from) });
+        continue;
+      }
       const [to] = isGlobal || obstacle !== undefined ? [] : this.#targetsFor(app, hosts);
       departures.push({ from, to, obstacle });
       hosts.delete(from.aid);
@@ -72,7 +79,7 @@ export class Forecast {
     const { stoppedOn = [] } = this.#parts.records.placementOf(name);
     const free = this.#targetsFor(app, hosts).filter(({ aid }) => !stoppedOn.includes(aid) && aid === (holder ?? aid));
     const added = isGlobal ? free : free.slice(0, Math.max(0, spec.replicas - present.length));
-    return { hosts: [...hosts, ...added.map(({ aid }) => aid)], departures };
+    return { hosts: [...hosts, ...added.map(({ aid }) => aid)], departures, stranded };
   }
 
   /** Returns why no other node could run the app in place of `host`. `taken` are the nodes of its replicas. */

@@ -17,6 +17,7 @@ import { type App, type Departure, Forecast, type Placement } from './forecast.t
 import type { Handover } from './handover.ts';
 import { passwordsToChange } from './readable-passwords.ts';
 import { definitionsReadableBy } from '../cluster/app-keys.ts';
+import { wasCalled } from '#agent/platform/peers/selection.ts';
 
 interface Local {
   foldersOn(node: string): Promise<readonly DataFolder[]>;
@@ -77,7 +78,25 @@ function differenceOf(parts: Parts, outlook: Outlook): readonly Item[] {
     before: failoverOf(present, app, before),
     after: failoverOf(supposed, app, after),
   }));
-  return [...comparisons.flatMap((each) => appItems(parts, outlook, each)), ...failoverItems(failovers)];
+  return [
+    ...comparisons.flatMap((each) => appItems(parts, outlook, each)),
+    ...failoverItems(failovers),
+    ...takenNames(parts, outlook),
+  ];
+}
+
+/** Names the apps whose files may use a former name of their node, which the change gives to another node. */
+function takenNames({ platform, records }: Parts, { edits }: Outlook): readonly Item[] {
+  return [...edits].flatMap(([taker, { settings }]) => {
+    const name = settings?.['name'];
+    const former = typeof name === 'string' ? platform.members.list().find((each) => wasCalled(each, name)) : undefined;
+    if (typeof name !== 'string' || former === undefined || former.aid === taker) return [];
+    const apps = records.all().flatMap(({ key, value }) => (value.spec.on.includes(former.aid) ? [key] : []));
+    const advice = apps.length === 0 ? '' : `. Write ${former.name} in the files of ${listOf(apps, Infinity)}`;
+    return [
+      { kind: 'name', name, impact: 'degrades', text: `the name ${name} no longer means ${former.name}${advice}` },
+    ];
+  });
 }
 
 function appItems(parts: Parts, outlook: Outlook, { app, before, after }: Comparison): readonly Item[] {
@@ -86,6 +105,11 @@ function appItems(parts: Parts, outlook: Outlook, { app, before, after }: Compar
     outlook.edits.get(from.aid)?.change !== undefined || before.hosts.includes(from.aid);
   const departures = after.departures.filter(isCaused);
   const items = departures.map((departure) => departureItem(outlook, app, departure, after));
+  for (const { node, reasons } of after.stranded) {
+    if (before.stranded.some((each) => each.node.aid === node.aid)) continue;
+    const text = `${name} stays on ${node.name}, but cannot be changed or restarted until a node suits it (${node.name}: ${reasons.join(', ')})`;
+    items.push({ kind: 'placement', name, impact: 'degrades', text });
+  }
   const nameOf = (node: string): string => outlook.members.get(node)?.name ?? node;
   const isNew = (node: string): boolean =>
     !before.hosts.includes(node) && !after.departures.some(({ to }) => to?.aid === node);

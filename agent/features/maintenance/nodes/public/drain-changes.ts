@@ -41,12 +41,17 @@ export const drainNode = defineChange({
     const order = { kind: 'act', operation: isOver ? 'undrain' : 'drain', targets: [node.aid] } as const;
     const approval = needsRequest ? await api.call('approvals.preview', order) : undefined;
     if (isOver) return { steps: [`return ${node.name} to service`], approval, resolved: node };
+    const consequences = await consequencesOf(api, node, 'drain');
+    const moving = consequences.flatMap(({ impact, name }) => (impact === 'moves' ? [name] : []));
+    const holdings = (await holdingsOn(api, node)).filter(
+      ({ kind, name, blocks }) => !(blocks && ['service', 'volume'].includes(kind) && moving.includes(name)),
+    );
     return {
       steps: [
         `stop scheduling on ${node.name}, wait for its running tasks, copy results that only it has, move its stored data, and hand over its vote`,
-        ...stepsForHoldings(await holdingsOn(api, node), node.name),
+        ...stepsForHoldings(holdings, node.name),
       ],
-      consequences: await consequencesOf(api, node, 'drain'),
+      consequences,
       approval,
       resolved: node,
     };

@@ -10,17 +10,18 @@ import type { Answerer, HealthSource } from './answer.ts';
 export const health: Answerer = ({ mesh, health: source }) => healthOf(mesh.ownStatus().self, source.current());
 
 /**
- * Returns a node's problems as rows. Most notices are included only if they concern the hardware. Throws for a node
- * that has no known problem but did not report its health.
+ * Returns a node's problems as rows, except those that another node causes. Most notices are included only if they
+ * concern the hardware. Throws for a node that has no known problem but did not report its health.
  */
 export function healthOf(
   { aid, name, conditions }: NodeView,
   { checks, problems }: ReturnType<HealthSource['current']>,
 ): readonly Row[] {
-  const rows = problems.flatMap(({ node, problem: { code, severity, text } }) => {
+  const rows = problems.flatMap(({ node, causes, problem: { code, severity, text } }) => {
     const condition = code.toLowerCase().replaceAll('_', '-');
     if (
       node?.aid !== aid ||
+      (causes?.at(-1)?.node?.aid ?? aid) !== aid ||
       code === 'HEALTH_UNKNOWN' ||
       (!isWorthSaying({ severity, code }) && !conditions.some(({ kind }) => kind === condition))
     )
