@@ -274,7 +274,6 @@ export const scenarios: Record<string, Scenario> = {
     await world.must('app restart wiki --yes');
     await sleep(75_000);
     const { out } = await world.robonet(['do', 'is everything ok?']);
-    console.log(out, await world.robonet('status'));
     assert.match(out, new RegExp(`${standby.name} is offline`));
     assert.doesNotMatch(out, /volume-lagging/);
     await outage;

@@ -132,6 +132,18 @@ export const scenarios: Record<string, Scenario> = {
     assert(await world.until(() => inbox.confirmed > confirmed, 1_000));
   },
 
+  async 'the advised rollback ends the warning about the undone update of a protected app'(world) {
+    const settings = { privileged: true };
+    const inbox = await deployed(world, 3, settings);
+    inbox.isFetching = false;
+    assert.match((await inbox.deploy('good', { ...settings, environment: { BUSY: 'yes' } })).err, /was undone/);
+    assert.match(await status(world), /was undone[^]*`robonet app rollback inbox/);
+    await world.must('app rollback inbox --yes');
+    await sleep(5_000);
+    assert.doesNotMatch(await status(world), /was undone/);
+    assert.equal(inbox.state, '1');
+  },
+
   async 'an app whose traffic is not seen waits only if the failed version has changed its data'(world) {
     const settings = { privileged: true };
     const inbox = await deployed(world, 1, settings);

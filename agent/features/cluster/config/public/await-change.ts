@@ -12,15 +12,17 @@ import type { ChangeView, Delivery } from './schemas.ts';
 
 const POLL_MS = 100;
 /**
- * The longest wait for new names to appear in the node list. The leader records a new name a moment after the node
+ * The longest wait for new names and labels to appear in the node list. The leader records a new name a moment after the node
  * announces it.
  */
-const RENAME_MS_MAX = 10_000;
-/** The interval between checks for new names. It is longer than the agent caches its node list. */
-const RENAME_POLL_MS = 300;
+const ANNOUNCE_MS_MAX = 10_000;
+/** The interval between checks for them. It is longer than the agent caches its node list. */
+const ANNOUNCE_POLL_MS = 300;
+const LABEL_PREFIX = 'labels.';
 export const TIMEOUT_MS = 4 * CONFIG_LIMITS.answerMsMax;
 
 type Client = ApiCaller<ClientOptions>;
+type Edit = ChangeView['edits'][number];
 type Context = Pick<Runner, 'output' | 'signal'>;
 export type Result = Delivery & { readonly change: ChangeView | null };
 
@@ -37,7 +39,7 @@ export async function awaitChange(client: Client, planned: ChangeView, context: 
     throw new Fault(errors.configRolloutReverted, printable(`version ${version} was reverted: ${why}`));
   }
   const delivery = await client.call('config.await', { version }, { signal: context.signal, timeoutMs: TIMEOUT_MS });
-  await awaitNames(client, planned, delivery, context);
+  await awaitAnnounced(client, planned, delivery, context);
   return { change: { ...planned, state, waitingFor: [] }, ...delivery };
 }
 
@@ -70,26 +72,33 @@ async function followRollout(
   throw new Fault(ERROR_CODE.interrupted, 'interrupted', { effect });
 }
 
-/** Waits until the node list shows the change's new names, so that the next command can use them. */
-async function awaitNames(
+/** Waits until the node list shows the change's new names and labels, so that the next command can use them. */
+async function awaitAnnounced(
   client: Client,
   { edits }: ChangeView,
   { pending }: Delivery,
   { output, signal }: Context,
 ): Promise<void> {
-  let names = edits.flatMap(({ key, layer, to }) =>
-    key === 'name' && typeof to === 'string' && !pending.some((name) => layer === `node ${name}`) ? [to] : [],
-  );
-  for (
-    const deadline = systemClock.mono() + RENAME_MS_MAX;
-    names.length > 0 && systemClock.mono() < deadline;
-    await systemClock.sleep(RENAME_POLL_MS)
-  ) {
+  const isAnnounced = ({ key, to }: Edit): boolean =>
+    typeof to === 'string' && (key === 'name' || key.startsWith(LABEL_PREFIX));
+  const isDelivered = ({ layer }: Edit): boolean => !pending.some((name) => layer === `node ${name}`);
+  const names = edits.filter(({ key }) => key === 'name');
+  const deadline = systemClock.mono() + ANNOUNCE_MS_MAX;
+  let awaited = edits.filter(isAnnounced).filter(isDelivered);
+  while (awaited.length > 0 && systemClock.mono() < deadline) {
     const { nodes } = await client.call('status', {}, { signal });
-    names = names.filter((name) => !nodes.some((node) => node.name === name));
+    const isShown = ({ key, layer, to }: Edit): boolean =>
+      nodes.some(({ name, capabilities }) => {
+        const isEdited = layer === `node ${name}` || names.some((each) => each.layer === layer && each.to === name);
+        const value = key === 'name' ? name : capabilities?.labels?.[key.slice(LABEL_PREFIX.length)];
+        return isEdited && value === to;
+      });
+    awaited = awaited.filter((edit) => !isShown(edit));
+    await systemClock.sleep(ANNOUNCE_POLL_MS);
   }
-  if (names.length > 0)
+  const missing = awaited.map(({ to }) => String(to)).join(', ');
+  if (awaited.length > 0)
     output.note(
-      `The member list does not show ${names.join(', ')} yet. After several renames in a row, that can take 10 minutes.`,
+      `The member list does not show ${missing} yet. After several renames in a row, that can take 10 minutes.`,
     );
 }

@@ -108,6 +108,10 @@ export class Registry {
     const asksToRun = request.kind === 'start' || request.kind === 'compose';
     if (asksToRun && this.#parts.diskStops.anywhere(name) !== undefined)
       note('retry', 'start: it was stopped for its disk space');
+    // The warning about an undone update is in a record that only an admin's key or an approval may change.
+    const acceptsUndo = request.kind !== 'update' && records.undoneTo(name, spec) !== undefined;
+    if (acceptsUndo && permissions.isClosedTo(name, by))
+      note('retry', 'keep: the version from before the failed update');
     if (isAdoption) note('author', `author: ${existing?.value.author?.name ?? '(none)'} -> ${by.name}`);
     if (restore !== undefined) note('restore', `volumes: return to ${describeRestore(spec, restore)}`);
     const diff = [
