@@ -225,7 +225,7 @@ test("with a dead voter, a manager edits, and an admin's phone revokes a device 
   expect(details.join()).toContain('lost asked to schedule a backup');
   await lost.api.call('services.apply', { name: 'late', spec: { command: ['true'], replicas: 0 } });
   const { newPlan } = await perform(tablet.session, action, { values, plan: id }, tablet.browser);
-  expect(newPlan.steps).toContain('You take over service late.');
+  expect(newPlan.steps).toContain('You take over the authorship of late, which keeps running.');
   const { message } = await perform(tablet.session, action, { values, plan: newPlan.id }, tablet.browser);
   expect(message).toBe('lost is revoked.');
   expect(await a.client.call('backups.list', {})).toMatchObject([{ schedule: { author: 'tablet', ended: null } }]);
@@ -233,6 +233,6 @@ test("with a dead voter, a manager edits, and an admin's phone revokes a device 
   const { key } = tablet.principalOn(0);
   expect(await a.client.call('services.dependants', { key })).toMatchObject([
     { what: 'service granted' },
-    { what: 'service late' },
+    { what: 'the authorship of late, which keeps running' },
   ]);
 });

@@ -25,13 +25,12 @@ test('no further handler refuses a caller by itself; declare `touches` instead',
     'backups/state/exporter.ts': 1,
     'sentinel/undo.ts': 1,
     'services/backups/host-paths.ts': 1,
-    'services/deployment/jobs.ts': 1,
     'ui/device-session.ts': 1,
     'voters/public/rejoin.ts': 1,
     'voters/rejoining.ts': 1,
     'workflows/authorizations.ts': 2,
   };
-  expect(exceeding(/new Fault\(\s*'RN-MESH-131'/g, known)).toEqual([]);
+  expect(exceeding(/new Fault\(\s*ERROR_CODE\.operatorNotPermitted/g, known)).toEqual([]);
 });
 
 test('no further handler asks whether its caller is an admin', () => {
@@ -44,7 +43,7 @@ test('no further handler asks whether its caller is an admin', () => {
     'services/cluster/permissions.ts': 2,
     'services/deployment/container-definition.ts': 1,
     'status/service.ts': 1,
-    'ui/manager-requests.ts': 1,
+    'ui/migrations.ts': 1,
     'workflows/registry.ts': 1,
   };
   expect(exceeding(/\.(?:actsAsAdmin|isAdmin)\(/g, known)).toEqual([]);

@@ -24,8 +24,8 @@ function factOf({ key, value }): [string, string] {
     return [`image ${key.slice(-8)} ${tags.join()}`, 'stored'];
   }
   if (key.startsWith('volumes/trusted/sets/')) {
-    const { epoch, holder, volumes, loss, isPaused, isPinned } = unpack(value.subarray());
-    return [`store ${key}`, JSON.stringify({ epoch, holder, volumes, loss, isPaused, isPinned })];
+    const { epoch, holder, volumes, loss, isPaused, policy } = unpack(value.subarray());
+    return [`store ${key}`, JSON.stringify({ epoch, holder, volumes, loss, isPaused, policy })];
   }
   return [`store ${key}`, Buffer.from(value).toString('latin1')];
 }

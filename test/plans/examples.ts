@@ -41,7 +41,6 @@ export const EXAMPLES: Examples = {
     settingOf('b', 'tasks', false),
     settingOf('c', 'name', 'shop', 'c'),
   ],
-  'changes.resume-operation': example((scene) => inputOf('operations.resume', scene), { fails: /has ended/ }),
   'ui.pair': { name: 'spare', role: 'manager', code: 'A'.repeat(RECOVERY_LETTERS), isRecoveryCode: true },
   'voters.follow': example({ node: 'c' }, { fails: /nothing to follow/ }),
   'voters.rejoin': example({ node: 'a' }, { fails: /no online node has another log/ }),

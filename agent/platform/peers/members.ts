@@ -99,6 +99,8 @@ export class Members {
 
   /** Returns the node with this name, fingerprint or identity. Throws with a suggestion if there is none. */
   find(reference: string): NodeView {
+    // A node with a recovered identity is not in its own list until the mesh admits it.
+    if (reference === this.self().aid) return this.get(reference) ?? this.self();
     return this.get(reference) ?? findMember(this.list(), reference);
   }
 

@@ -15,12 +15,13 @@ async function waiting(scene) {
   return { id, node: 'b' };
 }
 
-/** Its request was refused. */
+/** Its first step fails, because it names no valid key. */
 async function stopped(scene) {
-  const operation = await waiting(scene);
-  await scene.answerRequests('cancel');
+  const request = await unsigned(scene);
+  request.input.operator.key = scene.fresh('invalid');
+  const { id } = await scene.call(scene.ownerAt('b'), 'operations.start', request);
   await sleep(500);
-  return operation;
+  return { id, node: 'b' };
 }
 
 export const api: Examples = {

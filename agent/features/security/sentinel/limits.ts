@@ -8,7 +8,7 @@ export const SENTINEL_LIMITS = {
   learningMinutes: 60,
   /** The minutes over which a peer's baseline is averaged. */
   memoryMinutes: 360,
-  /** The most that a learnt baseline rises in a day, as a natural logarithm (0.7 is a doubling). */
+  /** The most that a learnt baseline rises in a day, as a natural logarithm. This is about a doubling. */
   driftPerDay: 0.7,
   /** The number of messages in a window that is never an anomaly. */
   messagesMin: 20,

@@ -32,7 +32,7 @@ export async function catalogUpdateOf(parts: Parts, name: string): Promise<Catal
   const compose = await followingFile(parts, name);
   if (compose === undefined) return undefined;
   if (parts.catalogUpdates === undefined)
-    throw refused(`${name} follows a catalogue, but none is loaded`, 'See `robonet app catalog list`.');
+    throw refused(`${name} follows a catalogue, but none is loaded`, 'See `robonet app catalog`.');
   return parts.catalogUpdates(name, compose);
 }
 

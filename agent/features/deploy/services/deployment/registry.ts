@@ -110,8 +110,8 @@ export class Registry {
       note('retry', 'start: it was stopped for its disk space');
     // The warning about an undone update is in a record that only an admin's key or an approval may change.
     const acceptsUndo = request.kind !== 'update' && records.undoneTo(name, spec) !== undefined;
-    if (acceptsUndo && permissions.isClosedTo(name, by))
-      note('retry', 'keep: the version from before the failed update');
+    const isClosed = permissions.isClosedTo(name, by);
+    if (acceptsUndo && isClosed) note('retry', 'keep: the version from before the failed update');
     if (isAdoption) note('author', `author: ${existing?.value.author?.name ?? '(none)'} -> ${by.name}`);
     if (restore !== undefined) note('restore', `volumes: return to ${describeRestore(spec, restore)}`);
     const diff = [
@@ -133,10 +133,7 @@ export class Registry {
     const onlyScales = !isNewVersion && diffOf({ ...before, replicas: spec.replicas }, spec).length === 0;
     const exceedsManager = by.isManager === true && !onlyScales && !permissions.isOpenToManagers(name);
     const needsApproval =
-      request.secretWrites !== undefined ||
-      needsGrant ||
-      exceedsManager ||
-      (delegated === undefined && permissions.isClosedTo(name, by));
+      request.secretWrites !== undefined || needsGrant || exceedsManager || (delegated === undefined && isClosed);
     if (ifRevision !== undefined && ifRevision !== revision)
       throw ifRevision === 0
         ? refused(`${name} already exists with another definition`, `Use \`robonet service update ${name}\`.`)
