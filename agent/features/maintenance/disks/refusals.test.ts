@@ -210,7 +210,7 @@ describe('a move', () => {
     const { platform } = platformWith({ dataDisk: { move: MOVE } });
     using _begin = vi.spyOn(Mover.prototype, 'begin').mockResolvedValue();
     using _progress = vi.spyOn(Mover.prototype, 'progress').mockImplementation(() => progress.shift() ?? null);
-    await expect(Array.fromAsync(start(platform).provides.move({}))).rejects.toThrow(message);
+    await expect(Array.fromAsync(start(platform).api['objects.move']({}, {}))).rejects.toThrow(message);
   });
 });
 

@@ -10,8 +10,9 @@ export function keptUpdateProblem(
   { name, awaitsChoiceAfter }: NodeReport['replicas'][number],
   role: Remedy['role'],
 ): Problem | undefined {
+  if (awaitsChoiceAfter === undefined) return undefined;
   const set = volumes.setOf(name);
-  const kept = awaitsChoiceAfter === undefined ? undefined : volumes.keptUpdateOf(set);
+  const kept = volumes.keptUpdateOf(set);
   if (kept === undefined) return undefined;
   const { snapshot, to } = kept;
   const rollback = (withData: boolean): Remedy =>
