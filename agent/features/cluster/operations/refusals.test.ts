@@ -38,7 +38,7 @@ test.each([
   [0, /^Nothing was changed/],
   [1, /^The earlier steps/],
 ])('a refusal after %i finished steps says what stays', (steps, effect) => {
-  const error = { code: 'RN-MESH-131', message: 'refused', effect: 'Nothing was changed.' };
+  const error = { code: 'RN-MESH-131', message: 'refused', effect: 'Nothing was changed.', changedNothing: true };
   expect(() => resultOf({ state: 'stopped', steps, error })).toThrow(
     expect.objectContaining({ effect: expect.stringMatching(effect) }),
   );

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { formatPublicKey } from '#mesh/driver/operator-key.ts';
 import { perform } from './actions.ts';
 import { devicePairing } from './pairing-kind.ts';
@@ -20,8 +20,10 @@ test('a pairing records only the signed device', () => {
   expect([approves(key, 'manager'), approves(key, 'admin'), approves(other, 'manager')]).toEqual([true, false, false]);
 });
 
-test('an action cannot ask for a second signature', async () => {
-  const session = { record() {}, client: { call: async () => ({ request: null }) } };
-  const run = ({ callApproved }) => callApproved('ui.add-device').then(() => callApproved('approvals.add-operator'));
-  await expect(perform(session, { input: {}, run }, {}, {})).rejects.toThrow('must be an operation');
+test('a button without a change makes one call, and asks for one signature', async () => {
+  const call = vi.fn(async (method) => (method === 'request' ? { phase: 'done' } : { request: 'r' }));
+  const session = { record() {}, confirm: vi.fn(), client: { call } };
+  await perform(session, { method: 'approvals.add-operator', input: device }, { values: {} }, {});
+  expect(call.mock.calls.map(([method]) => method)).toEqual(['approvals.add-operator', 'request']);
+  expect(session.confirm.mock.calls).toEqual([['r', { method: 'approvals.add-operator', input: device }, {}]]);
 });

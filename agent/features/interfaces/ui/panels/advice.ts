@@ -34,7 +34,7 @@ export function adviceActions(api: ApiCaller, { code, next, node }: Advised): Re
   const actions = new Map<string, Action>();
   for (const command of commandsIn(next)) {
     const words = wordsOf(command);
-    if (words === 'update' || words === 'update --everywhere') actions.set(command, startUpdateAction(api, undefined));
+    if (/^update(?: start| --everywhere)?$/.test(words)) actions.set(command, startUpdateAction(api, undefined));
     if (node === null || OUT_OF_REACH.test(code)) continue;
     if (words === 'doctor') actions.set(command, checkAction(node));
     if (words === 'systemctl restart robonet')

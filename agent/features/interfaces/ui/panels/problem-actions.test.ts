@@ -16,6 +16,7 @@ const EXCEPTIONS = {
   'a backup without a schedule was started from a terminal, maybe to that computer':
     /report.ts: 'repairs', words, null/,
   'it copies data or a key to a computer': /^(?:volume (?:get|export)|store key)/,
+  'it is the last resort for a node that the update from the page skips': /^update --file/,
   'the new certificate would cut off the page that ordered it': /^https local --renew/,
   'the page may be served by the very node that is to lose its rights': /^(?:node bar|voters remove)/,
   "it acts on one node's own index, and the page may be served by another": /^store rebuild/,
@@ -125,6 +126,7 @@ test.each([
       'approvals.preview': {},
       'members.holdings': { holdings: [] },
       'status.consequences': [],
+      'status.difference': { consequences: [], dependants: [], adopted: [] },
       'config.change': { change: null },
       'config.reflashed': [{ aid: 'new', formerAid: 'old', former: { name: 'a' } }],
       'backups.apps': [],

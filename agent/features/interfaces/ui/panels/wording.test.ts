@@ -63,6 +63,8 @@ test('no sentence of the features for apps, backups and disks reaches the page w
   const paths = globSync(['agent/features/{deploy,maintenance}/**/*.ts', 'core/errors/*.ts']);
   const texts = paths
     .filter((path) => !/test|command|vocabulary|documents|contract|options?\.ts/.test(path))
+    // The flags in these messages are those of the user's Dockerfile.
+    .filter((path) => !path.includes('/images/dockerfile/'))
     .flatMap((path) => readFileSync(path, 'utf8').split('\n'))
     .filter((line) => !/^\s*(?:\/?\*|\/\/|why:|help:)|remedy\(|describe\(/.test(line))
     .flatMap((line) => Array.from(line.replace(/\$\{[^{}]*\}/g, 'x').matchAll(/(['"`])((?:\\.|(?!\1).)*)\1/g)))
