@@ -23,12 +23,6 @@ const OFFLINE_GRACE_MS = 75_000;
 /** The simulator runs no plugin, has no release key, and nothing listens at the ports of added names. */
 const NOT_SIMULATED = ['PLUGIN_DISABLED', 'RELEASE_CHECK_FAILING', 'BACKEND_UNREACHABLE'];
 
-/** Known gaps, which docs/internals/dependencies.md lists. */
-const NOT_ANNOUNCED = {
-  'backups.set-up': ['BACKUP_FAILED'],
-  'members.close': ['SERVICES_UNEVEN'],
-};
-
 const declared = (
   await Promise.all(
     features.map(async (feature) =>
@@ -53,12 +47,13 @@ async function tryChange(scene: Scene, change, { input: given, options, app }: E
   await scene.answerRequests('cancel');
   await restoreApps(scene);
   const machineCount = scene.world.machines.length;
+  const reader = scene.machine('a');
+  // `status` withholds this hint while a node is missing, and the set-up of an example may switch one off.
+  const withheld = (await statusOn(reader)).problems.filter(({ code }) => code === 'SERVICES_UNEVEN');
   const input = await resolve(given, scene, app);
   const machine = scene.machine(await resolve(options.from ?? 'a', scene, app));
-  const reader = scene.machine('a');
   await sleep(scene.world.machines.length > machineCount ? SETTLE_MS.withConsequences : SETTLE_MS.plain);
-  const before = (await statusOn(reader)).problems;
-  const ignored = [...NOT_SIMULATED, ...(NOT_ANNOUNCED[change.name] ?? [])];
+  const before = [...withheld, ...(await statusOn(reader)).problems];
   let plan;
   let page;
   try {
@@ -70,7 +65,7 @@ async function tryChange(scene: Scene, change, { input: given, options, app }: E
   }
   await sleep(plan.consequences?.length > 0 ? SETTLE_MS.withConsequences : SETTLE_MS.plain);
   await scene.answerRequests('confirm');
-  const after = (await statusOn(reader)).problems.filter(({ code }) => !ignored.includes(code));
+  const after = (await statusOn(reader)).problems.filter(({ code }) => !NOT_SIMULATED.includes(code));
   await options.after?.(scene, app);
   const texts = { client: plan.lines.join('\n'), page: [page.steps, ...page.warnings].join('\n') };
   scene.world.history.detail(texts.client);

@@ -71,6 +71,8 @@ export interface Objects {
   activeKey(): Promise<string>;
   /** Whether a node that has been removed had this key. `key` is a key id, by default the store's first key. */
   isExposed(key?: string): boolean;
+  /** Whether a node has that key, which its removal would therefore expose. */
+  hasKey(node: string | undefined, key?: string): boolean;
   /** Prepares to move the file store to the data disk at `path`, or to the system disk if that is null. */
   beginMove(path: string | null): StoreMove;
   /** Starts the store on the new disk, and then empties its former folder. */
@@ -169,6 +171,11 @@ export function start(platform: Platform): Service<'objects'> {
       isExposed: (id) =>
         lifecycle.engine !== undefined &&
         isExposed(platform, lifecycle.engine.node, lifecycle.engine.keys, id ?? lifecycle.engine.keys.id),
+      hasKey: (aid = '', id) => {
+        const { engine } = lifecycle;
+        const ids = engine?.node.contacts.keyHolders().get(aid);
+        return ids !== undefined && (id === undefined || id === engine?.keys.id || ids.includes(id));
+      },
       soleHoldings: async () => (await lifecycle.startIfNeeded())?.node.soleHoldings(),
     },
     highRiskCommands: {

@@ -44,10 +44,10 @@ export class CredentialHolders {
     }
   }
 
-  dependants(holder: Holder): Dependant[] {
-    return this.#list.some((author) => dependsOn(author, holder))
-      ? [{ what: `the ${SUBJECT}`, ends: true, next: ROTATE.command }]
-      : [];
+  /** `isDerivable` is true if the holder is a node with the key from which the credentials are derived. */
+  dependants(holder: Holder, isDerivable: boolean): Dependant[] {
+    const ends = this.#list.some((author) => dependsOn(author, holder));
+    return ends || (isDerivable && this.areInUse) ? [{ what: `the ${SUBJECT}`, ends, next: ROTATE.command }] : [];
   }
 
   problems(): readonly Problem[] {

@@ -114,9 +114,11 @@ export class NamedKeys {
   }
 
   dependants(holder: Holder): Dependant[] {
-    return this.#all().flatMap(({ key, value }) =>
-      dependsOn(value.author, holder) ? { what: `the S3 key ${key}`, ends: true, next: removal(key).command } : [],
-    );
+    return this.#all().flatMap(({ key, value }) => {
+      const ends = dependsOn(value.author, holder);
+      const isKnown = this.#objects.hasKey(holder.node, value.source);
+      return ends || isKnown ? { what: `the S3 key ${key}`, ends, next: removal(key).command } : [];
+    });
   }
 
   problems(): Problem[] {

@@ -107,7 +107,10 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
     },
     inventory: (outlook) => [
       ...endpoint.inventory(outlook, 'robonet store s3'),
-      ...dependantItems(outlook, (holder) => [...holders.dependants(holder), ...named.dependants(holder)]),
+      ...dependantItems(outlook, (holder) => [
+        ...holders.dependants(holder, objects.hasKey(holder.node, keyNow())),
+        ...named.dependants(holder),
+      ]),
     ],
     problems: () => [
       ...endpoint.problems(),
