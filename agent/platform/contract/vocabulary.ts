@@ -230,7 +230,7 @@ type Frame<Method extends ApiMethod, Slots extends Readonly<Record<string, Frame
   change?(slots: FrameValues<Slots>): AskedChange;
   /** Returns a warning about what the change would lose, which is shown with the plan before the confirmation. */
   warning?(slots: FrameValues<Slots>, api: ApiCaller): Promise<string | undefined>;
-  /** `warning` names the method's losses, so the confirmation accepts them. Otherwise the agent refuses a loss. */
+  /** The plan of `change` names the losses, so the confirmation accepts them. Otherwise the agent refuses a loss. */
   readonly acceptsLosses?: true;
   /** Builds the method's input from the slots. Required if the method has a required field. */
   input?(slots: FrameValues<Slots>, now: number): InputOf<Api[Method]>;
@@ -395,8 +395,9 @@ export const LOG_TROUBLE = {
 
 export type Progress = 'running' | 'done' | { readonly failure: string };
 
-interface ProgressContext {
+export interface ProgressContext {
   readonly api: ApiCaller;
+  readonly signal: AbortSignal;
   /** When the call was made. */
   readonly startedAt: number;
 }

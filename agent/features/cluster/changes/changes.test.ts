@@ -188,11 +188,10 @@ test.each(['store prune --unreferenced', 'image prune', 'https off domain'])(
   },
 );
 
-test('the API waits for a request that is open, and fails if it expires', async () => {
-  const phases = ['open', 'certified', 'done', 'open', 'expired'];
-  const call = async () => ({ id: 'r', what: 'open the valve', phase: phases.shift(), outcomes: [], decisions: [] });
-  const { approved } = unsignedRunner({ call }, { sleep: async () => undefined }, new AbortController().signal);
+test('the API waits until a request has ended, and fails if it has expired', async () => {
+  const phases = ['done', 'expired'];
+  const settled = async () => ({ id: 'r', what: 'open the valve', phase: phases.shift(), outcomes: [], decisions: [] });
+  const { approved } = unsignedRunner({}, { settled }, new AbortController().signal);
   await approved('r');
-  expect(phases).toEqual(['open', 'expired']);
   await expect(approved('r')).rejects.toMatchObject({ code: 'RN-MESH-072' });
 });

@@ -25,7 +25,7 @@ export function start(platform: Platform): Service<'changes'> {
         requireConfirmed(confirmed, plan, 'Call `changes.plan` again, and pass its `id`.');
         const { api } = platform.as(context.principal);
         const outcome = await applyChange(change, input, plan, (ended) =>
-          unsignedRunner(api, platform.clock, AbortSignal.any([context.signal, ended])),
+          unsignedRunner(api, platform.approvals, AbortSignal.any([context.signal, ended])),
         );
         const { message, details = [], skipped = [], lost = [], result } = outcome;
         return { state: stateOf(outcome), message, details, skipped, lost, result };

@@ -10,26 +10,19 @@ import {
 import type { Runner } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { isPending } from '#mesh/approvals/state.ts';
 import { withoutTimeLimit } from './public/plan.ts';
-
-const POLL_MS = 200;
 
 const ignore = (): void => undefined;
 
-export function unsignedRunner(caller: ApiCaller, clock: Platform['clock'], signal: AbortSignal): Runner {
+export function unsignedRunner(caller: ApiCaller, approvals: Platform['approvals'], signal: AbortSignal): Runner {
   const api = withoutTimeLimit(caller, signal);
   return {
     api,
     output: { note: ignore, progress: ignore },
     signal,
     async approved(request) {
-      for (;;) {
-        const view = await api.call('request', { request });
-        if (view.phase === 'done') return;
-        if (!isPending(view)) throw failureOf(view);
-        await clock.sleep(POLL_MS, { signal });
-      }
+      const view = await approvals.settled(request, signal);
+      if (view.phase !== 'done') throw failureOf(view);
     },
     async operate(kind, input, options = {}) {
       const follower: Follower = {

@@ -1,11 +1,9 @@
 /** `robonet app up`, `update`, `rollback`, `stop`, `start` and `restart`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
-import { restartContainers } from '#agent/features/deploy/services/public/changes.ts';
+import { restartContainers } from '#agent/features/deploy/services/public/replica-changes.ts';
 import { composeRequest, optionsOf } from '#agent/features/deploy/services/public/compose/load.ts';
 import { type CommandRequest, runDeployment } from '#agent/features/deploy/services/public/deploy.ts';
-import { viewOf } from '#agent/features/deploy/services/public/follow-deployment.ts';
-import { awaitReplicas } from '#agent/features/deploy/services/public/rollout-progress.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -67,11 +65,6 @@ export async function restart(invocation: Invocation, context: VerbContext): Pro
   checkContainer(app, container);
   if (container === undefined)
     return runDeployment({ name: app.name, target: { kind: 'restart' } }, invocation, context);
-  const read = invocation.flag('detach') ? viewOf : awaitReplicas;
-  const run: typeof restartContainers.run = async (resolved, runner) => {
-    const { message } = await restartContainers.run(resolved, runner);
-    return { message, result: await read(client, app.name, context) };
-  };
-  const input = { name: app.name, containers: [container] };
-  return runChange({ ...restartContainers, run }, input, invocation, context, { document: 'app-status' });
+  const input = { name: app.name, containers: [container], isDetached: invocation.flag('detach') };
+  return runChange(restartContainers, input, invocation, context, { document: 'app-status' });
 }

@@ -1,4 +1,5 @@
-import { dismissData, removeService, restartContainers, setOnNode, spreadApps } from './public/changes.ts';
+import { dismissData, removeService, spreadApps } from './public/changes.ts';
+import { restartContainers, setOnNode } from './public/replica-changes.ts';
 import { deployService } from './public/deploy-change.ts';
 import { confirmNode, prepareNode } from './public/node-changes.ts';
 

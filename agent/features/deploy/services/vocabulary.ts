@@ -33,6 +33,7 @@ import {
   type NameType,
   optionWords,
   type Progress,
+  type ProgressContext,
   type Restatement,
   restatedFrame,
   STATE_WORDS,
@@ -52,6 +53,7 @@ import { usageAnswer } from './answers/usage-answer.ts';
 import { consequencesOf, findMember } from '#agent/features/cluster/changes/public/node-plan.ts';
 import { warningsOf } from '#agent/features/cluster/changes/public/wording.ts';
 import { deployment } from './public/asked-change.ts';
+import { followDeployment } from './public/follow-deployment.ts';
 
 const SERVICE: NameType = {
   nouns:
@@ -311,20 +313,18 @@ const rolledBack = (_: unknown, { name }: { name: string }): Answer => ({
 });
 
 async function rollout(
-  { version }: Applied,
+  { change, version }: Applied,
   { name }: { readonly name: string },
-  { api }: Pick<AnswerContext, 'api'>,
+  { api, signal }: ProgressContext,
 ): Promise<Progress> {
-  const [service] = await api.call('services.list', { name });
-  if (service?.version !== version) return { failure: `another command changed ${name}` };
-  // A replica of the earlier version may be failing; that is often why it is replaced.
-  const isFailing = service.replicas.some((replica) => replica.state === 'failing' && replica.version === version);
-  const isSettled = service.replicas.every(
-    (replica) => replica.state === 'unreachable' || (replica.state === 'healthy' && replica.version === version),
-  );
-  if (isFailing || service.stalled != null || (service.state === 'degraded' && isSettled && service.unplaced !== null))
-    return { failure: stateOf(service).slice(0, -1) };
-  return service.state === 'healthy' ? 'done' : 'running';
+  if (change === 'unchanged') return 'done';
+  const started = await api.call('services.deployment', { name });
+  if (started?.version !== version) return { failure: `another command changed ${name}` };
+  const work = { output: { note: () => undefined }, signal };
+  const { deployment: followed, waiting } = await followDeployment(api, started, work, { until: 'postponed' });
+  if (followed.error !== null) return { failure: followed.error.message };
+  if (waiting !== undefined) return { failure: stateOf(waiting).slice(0, -1) };
+  return followed.phase === 'done' ? 'done' : 'running';
 }
 
 const ABOUT_PORTS =

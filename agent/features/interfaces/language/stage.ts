@@ -89,7 +89,7 @@ export async function awaitChange(
   const stopped = (why: string): Fault =>
     new Fault(ERROR_CODE.approvedCommandFailed, `"${phrase}": ${why}`, { effect, next: 'Run `robonet status`.' });
   for (let waitedMs = 0; progress !== undefined; waitedMs += LIMITS.stepPollMs) {
-    const state = await progress(output, input, { api, startedAt });
+    const state = await progress(output, input, { api, signal, startedAt });
     if (state === 'done') return;
     if (state !== 'running') throw stopped(state.failure);
     if (waitedMs > LIMITS.stepMsMax) throw stopped('it has not finished in time');

@@ -9,13 +9,17 @@ import { errors } from '#agent/features/cluster/config/public/errors.ts';
 import { changeRequestOf, previewChange } from '#agent/features/cluster/config/public/submit-change.ts';
 import { operate } from '#agent/features/cluster/operations/public/command.ts';
 import { composeRequest } from '#agent/features/deploy/services/public/compose/load.ts';
-import { type CommandRequest, importFolders, requestOf } from '#agent/features/deploy/services/public/deploy.ts';
+import {
+  type CommandRequest,
+  importFolders,
+  reportRollout,
+  requestOf,
+} from '#agent/features/deploy/services/public/deploy.ts';
 import type { DeploymentPlan } from '#agent/features/deploy/services/public/deployment.ts';
 import { readEnvFiles } from '#agent/features/deploy/services/public/env-file.ts';
 import { viewOf } from '#agent/features/deploy/services/public/follow-deployment.ts';
 import { appChangeOf } from '#agent/features/deploy/services/public/operations.ts';
 import { remarksOf } from '#agent/features/deploy/services/public/plan-texts.ts';
-import { reportRollout } from '#agent/features/deploy/services/public/rollout-progress.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { digestOf, salted } from '#agent/platform/operations/signature.ts';

@@ -1,9 +1,7 @@
 /** The changes of running services. */
 import * as z from 'zod';
-import { reportingWaits } from '#agent/features/cluster/holds/public/report-waits.ts';
 import { defineChange, methodChange, type Runner } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import { findMember } from '#agent/platform/peers/selection.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { spreading, spreadingOf } from './operations.ts';
@@ -68,27 +66,6 @@ export const dismissData = methodChange({
   }),
 });
 
-export const setOnNode = methodChange({
-  method: 'services.set-on-node',
-  summary: 'Pin, unpin, stop or start a global app on one node.',
-  steps({ node }, { name, isPinned, isStopped }) {
-    const steps: string[] = [];
-    if (isPinned === true) steps.push(`pin ${name} on ${node}, so that updates leave that node out`);
-    if (isPinned === false) steps.push(`unpin ${name} on ${node}, so that it is updated again`);
-    if (isStopped === true) steps.push(`stop ${name} on ${node}, and keep its data`);
-    if (isStopped === false) steps.push(`start ${name} on ${node}`);
-    return steps;
-  },
-  outcome({ node, pinned }, { name, isPinned, isStopped }) {
-    const sentences: string[] = [];
-    if (isPinned === true) sentences.push(`${node} stays on its version (${pinned?.slice(0, 7) ?? ''}) of ${name}.`);
-    if (isPinned === false) sentences.push(`${node} follows the updates of ${name}.`);
-    if (isStopped === true) sentences.push(`${name} stops on ${node}. Its data stays.`);
-    if (isStopped === false) sentences.push(`${name} starts on ${node}.`);
-    return { message: sentences.join(' '), result: {} };
-  },
-});
-
 const describeMove = ({ name, from, to, needsCopy }: SpreadMove): string =>
   `${name} from ${from} to ${to}${needsCopy ? ', after copying its volumes there' : ''}`;
 
@@ -111,30 +88,5 @@ export const spreadApps = defineChange({
     const hasMoved = (await operate(spreading, spreadingOf(planned), { onData })) as Record<string, boolean>;
     const moves = planned.filter(({ name }) => hasMoved[name]).map((move) => ({ ...move, state: 'moved' }));
     return { message: moves.map(({ name, to }) => `${name} runs on ${to}.`).join(' '), result: { moves } };
-  },
-});
-
-export const restartContainers = defineChange({
-  name: 'services.restart-containers',
-  summary: 'Restart containers of an app, one after another.',
-  method: 'services.restart-container',
-  input: z.strictObject({
-    name: z.string(),
-    containers: z.array(z.string()),
-    node: z.string().optional().describe('only this replica'),
-  }),
-  isDirect: true,
-  async plan({ name, containers, node }, { api }) {
-    for (const container of containers)
-      await api.call('services.restart-container', { name, container, node, dryRun: true });
-    const where = node === undefined ? '' : ` on ${findMember((await api.call('status', {})).nodes, node).name}`;
-    return { steps: containers.map((each) => `restart the container ${each} of ${name}${where}`), resolved: null };
-  },
-  async run(_, context) {
-    const { api, input } = context;
-    const { name, containers, node } = input;
-    for (const container of containers)
-      await reportingWaits(api, name, context, api.call('services.restart-container', { name, container, node }));
-    return { message: `Restarted ${containers.join(', ')} of ${name}.`, result: {} };
   },
 });

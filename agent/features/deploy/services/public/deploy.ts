@@ -15,9 +15,10 @@ import { printable } from '#core/terminal/table.ts';
 import { describePrivileges } from './containers.ts';
 import { deployService, type DeployInput, planDeployment } from './deploy-change.ts';
 import type { DeploymentPlan, DeployRequest } from './deployment.ts';
+import { describeRollout } from './describe-rollout.ts';
 import { signedDeployment } from './operations.ts';
 import { remarksOf, textsOf } from './plan-texts.ts';
-import { reportRollout } from './rollout-progress.ts';
+import type { ServiceView } from './schemas.ts';
 import { reportVolumes } from './volume-options.ts';
 
 /** The differences from Docker that no particular Compose key causes. They are shown once, when an app is created. */
@@ -129,6 +130,14 @@ export function runDeployment(
       },
     },
   });
+}
+
+/** Prints the result of a rollout, and returns the exit code. */
+export function reportRollout(view: ServiceView, { output }: VerbContext, isUnderWay = false): ExitCode {
+  const { lines, complaints, exit } = describeRollout(view, isUnderWay);
+  output.line(...lines.map(printable));
+  output.complain(...complaints.map(printable));
+  return exit;
 }
 
 /** Prints the plan's notices and questions. Returns whether it has waited for an answer. */

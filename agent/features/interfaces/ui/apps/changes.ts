@@ -1,6 +1,7 @@
 /** The buttons that install or change an app. */
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
-import { removeService, restartContainers } from '#agent/features/deploy/services/public/changes.ts';
+import { removeService } from '#agent/features/deploy/services/public/changes.ts';
+import { restartContainers } from '#agent/features/deploy/services/public/replica-changes.ts';
 import type { Rendered } from '#agent/features/deploy/catalog/contract.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { PRIVATE_VALUES } from '#agent/features/deploy/services/public/containers.ts';

@@ -1,6 +1,6 @@
 /** The nodes of a global app, with what can be done on each. */
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
-import { setOnNode } from '#agent/features/deploy/services/public/changes.ts';
+import { setOnNode } from '#agent/features/deploy/services/public/replica-changes.ts';
 import { toneCell } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { versionWord } from '#agent/features/deploy/services/public/state-words.ts';
