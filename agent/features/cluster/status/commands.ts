@@ -15,7 +15,11 @@ export const commands: readonly CommandGroup[] = [
           ['robonet status --verbose', 'a line for each app'],
           ['robonet status --json | jq .problems', 'for scripts'],
         ],
-        exits: [[EXIT.ok, 'no critical problem'], [EXIT.failed, 'there is a critical problem'], agentSilent],
+        exits: [
+          [EXIT.ok, 'no critical problem, and no app is down'],
+          [EXIT.failed, 'there is a critical problem, or an app is down or waits for its node'],
+          agentSilent,
+        ],
         run: async (invocation, context) => (await import('./status-command.ts')).showStatus(invocation, context),
       },
       {

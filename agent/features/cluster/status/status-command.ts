@@ -17,6 +17,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { printStatus, healthWords } from './public/print-status.ts';
 import { readCheckedStatus } from './public/read-status.ts';
+import { isFailing } from './public/verdict.ts';
 
 /** `robonet status`. */
 export async function showStatus(invocation: Invocation, { output, signal }: VerbContext): Promise<ExitCode> {
@@ -29,7 +30,7 @@ export async function showStatus(invocation: Invocation, { output, signal }: Ver
     client.call('status.availability', {}, { signal }).catch(() => []),
   ]);
   printStatus(status, output, overview, availability);
-  return status.problems.some((problem) => problem.severity === 'critical') ? EXIT.failed : EXIT.ok;
+  return isFailing(status) ? EXIT.failed : EXIT.ok;
 }
 
 /** `robonet nodes`. */

@@ -376,6 +376,8 @@ function failing(
 ): readonly Problem[] {
   const isLooping = failures >= LIMITS.crashLoopFailures;
   const isPartlyDown = isServing && containers.some((each) => each.state === 'unhealthy');
+  // No restart policy starts such a container again.
+  const staysDown = containers.some((each) => each.state === 'failed');
   if (state !== 'failing' && !isLooping && !isPartlyDown) {
     if (closedPort !== undefined) {
       const advice = advise`Read ${logsOf(name)}. Correct the port, or remove it if it is unused.`;
@@ -401,7 +403,7 @@ function failing(
   return [
     {
       code: 'SERVICE_FAILING',
-      severity: isLooping || isBlocked || (isLeftRunning && !isServing) ? 'critical' : 'warning',
+      severity: isLooping || isBlocked || staysDown || (isLeftRunning && !isServing) ? 'critical' : 'warning',
       subject: name,
       text,
       summary: isBlocked ? 'cannot start without the volumes' : undefined,
