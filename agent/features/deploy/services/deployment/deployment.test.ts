@@ -367,6 +367,17 @@ test('`app stop` reports a stop only when the nodes have confirmed it', async ()
   expect(await run('app', 'stop', 'slow')).toContain('is stopped');
 });
 
+test('a deployment fails if the app is stopped before it is healthy, and a repeated stop does not', async () => {
+  const target = { kind: 'compose', source: { files: { 'compose.yaml': composeFile().replace('"replicas":0', '') } } };
+  const started = await client.call('services.deploy', { name: 'halted', target });
+  await reaches(started, 'rolling-out', 'failed');
+  const repeated = await client.call('services.deploy', { name: 'halted', target });
+  await deploy('halted', { kind: 'stop' });
+  for (const each of [started, repeated])
+    expect((await reaches(each, 'failed')).error.message).toBe('another command stopped halted');
+  await deploy('halted', { kind: 'stop' });
+});
+
 describe('`app up`', () => {
   test('deploys an export without a change', async () => {
     const files = {

@@ -14,6 +14,7 @@ import {
   type DeploymentOrder,
   deploymentIdOf,
   mustOutlastRestart,
+  STILL_STOPPED,
   UNCHANGED,
   unsignedDeployment,
 } from '../public/operations.ts';
@@ -58,7 +59,8 @@ export class Preparations {
     requireImports(planned);
     const keepsDefinition = plan.change === 'unchanged' && !plan.needsApproval && planned.draft.newSecret === undefined;
     if (keepsDefinition) {
-      const id = deploymentIdOf(UNCHANGED + handle.slice(0, 8), { node, version });
+      const prefix = plan.spec.replicas === 0 ? STILL_STOPPED : UNCHANGED;
+      const id = deploymentIdOf(prefix + handle.slice(0, 8), { node, version });
       await applyNow(planned, id);
       return id;
     }

@@ -22,6 +22,14 @@ export const superseded = (name: string): Rollout =>
     }),
   );
 
+export const stoppedMeanwhile = (name: string): Rollout =>
+  failed(
+    new Fault(errors.serviceDefinitionRefused, `another command stopped ${name}`, {
+      effect: 'This version is stored, but does not run, and is not known to be healthy.',
+      next: `Run \`robonet service history ${name}\` to see who stopped it.`,
+    }),
+  );
+
 /**
  * Returns the phase and progress of a committed deployment. `canUndo` is true if the last healthy version will replace
  * this version should it fail.

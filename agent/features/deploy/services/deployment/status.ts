@@ -13,13 +13,13 @@ import { PRIVATE_VALUES } from '../public/containers.ts';
 import { type DeploymentView, hasEnded, isUncommitted } from '../public/deployment.ts';
 import { errors } from '../public/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
-import { deploymentIdOf, isDeployment, partsOfId, UNCHANGED } from '../public/operations.ts';
+import { deploymentIdOf, isDeployment, partsOfId, STILL_STOPPED, UNCHANGED } from '../public/operations.ts';
 import { versionOf } from '../public/versions.ts';
 import { KEYS } from '../records/records.ts';
 import { listServices } from '../status/views.ts';
 import { fallbackOf } from './outcomes.ts';
 import type { Preparations } from './preparations.ts';
-import { failed, judgeRollout, type Rollout, superseded } from './rollout.ts';
+import { failed, judgeRollout, type Rollout, stoppedMeanwhile, superseded } from './rollout.ts';
 
 /** Events that follow each other within this time cause one query of the nodes. */
 const COALESCE_MS = 20;
@@ -90,6 +90,9 @@ async function deploymentOf(parts: Parts, { name, id }: Query): Promise<Deployme
     const spec = records.definitions.local.get(name)?.value.spec;
     const known = [last?.version, spec && versionOf(spec)];
     const version = known.find((each) => each?.startsWith(found.version)) ?? found.version;
+    // A stop keeps the version, and its rollout is complete at once, which says nothing about an earlier deployment.
+    if (spec?.replicas === 0 && !found.id.startsWith(STILL_STOPPED))
+      return { ...found, version, ...stoppedMeanwhile(name) };
     const undo = last?.version === version ? last.undo : undefined;
     return { ...found, version, ...(await judge(parts, name, { version, undo })) };
   }

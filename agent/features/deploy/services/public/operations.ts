@@ -48,6 +48,8 @@ export interface DeploymentOrder extends Pick<AppChange, 'name' | 'revision' | '
 
 /** Begins the id of a deployment that has left the definition as it is, and so had no operation. */
 export const UNCHANGED = 'same-';
+/** Begins that id if the service was stopped already. */
+export const STILL_STOPPED: string = `${UNCHANGED}stopped-`;
 
 /** The id names the version, because the record of an operation that has ended no longer does. */
 export const deploymentIdOf = (
