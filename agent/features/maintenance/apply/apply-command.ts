@@ -34,6 +34,7 @@ import { printable } from '#core/terminal/table.ts';
 import { type Application, application, TASKS_LABEL } from './kind.ts';
 import { APPLY_LIMITS as LIMITS } from './limits.ts';
 import { type MachinePlans, newReplacements, planMachines, upload, uploadManifests } from './machines.ts';
+import { checkServiceCount } from './mesh-limits.ts';
 import { type MeshFile, readMeshFile } from './mesh-file.ts';
 import { linesOf } from './plan-lines.ts';
 import type { Task } from './tasks.ts';
@@ -90,6 +91,7 @@ async function compare(
   const folder = resolve(dirname(path));
   const reason = invocation.text('reason');
   const client = clientFor(invocation);
+  await checkServiceCount(client, file, signal);
   const apps: CommandRequest[] = [];
   for (const [name, { file: files, profiles, env_file: envFiles }] of file.apps) {
     const options = { workingDirectory: folder, files, environment: context.env, name, profiles, envFiles };

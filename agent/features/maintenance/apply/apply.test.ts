@@ -21,6 +21,8 @@ const values = (key) => mesh.agents.map((agent) => agent.platform('config').sett
 const services = async () =>
   (await mesh.agents[0].client.call('services.list', {})).map(({ name, spec }) => [name, spec.command]);
 
+const manyServices = (count) => Array.from({ length: count }, (_, index) => `  s${index}: {command: x}\n`).join('');
+
 const FILE = `settings:
   tasks_per_user: 8
 labels:
@@ -64,6 +66,8 @@ test.each([
   ['settings:\n  log_level: debug\nservices:\n  web: {command: x, on: nobody}', /nobody/],
   ['labels:\n  attic:\n    tasks: off', /room=attic/],
   ['nodes:\n  bb: {tasks: off}', /'bb'/],
+  [`settings:\n  log_level: debug\nservices:\n${manyServices(65)}`, /at most 64 services.*have 66/],
+  [`settings:\n  log_level: debug\nservices:\n${manyServices(64)}`, /at most 64 services[^]*First remove/],
   ['# nothing', /no settings or services/],
 ])('a mistake anywhere changes nothing, even with --prune: %j', async (text, message) => {
   const { code, err } = await apply(text, '--yes', '--prune');
