@@ -3,27 +3,22 @@
  * request never starts it twice.
  */
 import type { DatabaseSync } from 'node:sqlite';
-import type { Listing } from '#agent/features/storage/objects/contract.ts';
-import { isFolderMarker } from '#agent/features/storage/objects/public/file-attributes.ts';
-import type { CallOptions } from '#agent/platform/contract/contract.ts';
 import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import { touchesOfFile } from '#agent/features/storage/objects/public/reserved-files.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/contract/principal.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Authorizations } from './authorizations.ts';
+import { runCall } from './call-step.ts';
 import type { AttemptId, AttemptReport, AttemptRequest } from './contract.ts';
 import type { Outcome } from './public/schemas.ts';
 import { isGranted, kindOf } from './public/definition.ts';
-import { WORKFLOW_LIMITS as LIMITS } from './public/limits.ts';
-import { callable, needsAdmin } from './methods.ts';
+import { needsAdmin } from './methods.ts';
 import { type Repository, subjectOf } from './repository.ts';
 import { followRequest, requestApproval } from './run-request.ts';
 import { type ClaimGrant, finishTask, startTask } from './run-task.ts';
-import { outcomeOf } from './stored-values.ts';
 
 /**
  * The number of newest attempts whose records are kept even if their runs seem to have ended, because this node's copy
@@ -31,12 +26,6 @@ import { outcomeOf } from './stored-values.ts';
  */
 const NEWEST_KEPT = 256;
 const STOP_MS_MAX = 4_000;
-
-/** The API for a method whose name is known only at run time. */
-interface UntypedApi {
-  call(method: string, input: unknown, options: CallOptions): Promise<unknown>;
-  stream(method: string, input: unknown, options: CallOptions): AsyncIterable<unknown>;
-}
 
 interface Running {
   readonly stop: AbortController;
@@ -141,7 +130,7 @@ export class Attempts {
       const problem = outcome.error === undefined ? null : await input;
       return problem === null ? outcome : { error: problem };
     }
-    if (kind === 'call') return this.#call(request, principal, stop);
+    if (kind === 'call') return runCall(platform, request, principal, stop);
     if (!isAuthorized && (kind !== 'action' || from !== aid))
       return { error: `no admin submitted this step to ${name}; run or apply the file again as an admin` };
     const requested = await requestApproval(platform, request, isAuthorized);
@@ -157,34 +146,6 @@ export class Attempts {
       if (isFault(error, ERROR_CODE.taskNotFound)) return this.#interrupted();
       throw error;
     });
-  }
-
-  /** Runs a `call` step, which calls an API method. The output of a streaming method is its last item. */
-  async #call({ activity, isOutputUsed }: AttemptRequest, principal: Principal, stop: AbortSignal): Promise<Outcome> {
-    const { call = '', with: input = {} } = activity;
-    const api = this.#platform.as(principal).api as UntypedApi;
-    const options: CallOptions = {
-      signal: AbortSignal.any([stop, this.#platform.signal]),
-    };
-    let output: unknown;
-    if (call === 'objects.list' && !Object.hasOwn(input ?? {}, 'limit'))
-      output = await listAll(api, input ?? {}, options);
-    else if ((await callable(this.#platform.features, call)).streams === undefined)
-      output = await api.call(call, input, options);
-    else {
-      for await (const item of api.stream(call, input, options)) output = item;
-      stop.throwIfAborted();
-    }
-    // A change to a service may return a high-risk request, as for a service with a grant. The change is made only once
-    // that request is approved.
-    const request = call.startsWith('services.')
-      ? (output as { readonly request?: unknown } | null | undefined)?.request
-      : undefined;
-    const { error } =
-      typeof request === 'string'
-        ? await followRequest(this.#platform, { request, skipped: [] }, stop)
-        : { error: undefined };
-    return error === undefined ? outcomeOf(this.#platform.api, output, isOutputUsed) : { error };
   }
 
   #interrupted(): Outcome {
@@ -229,23 +190,4 @@ export class Attempts {
   #end(id: string, outcome: Outcome): void {
     this.#database.prepare('UPDATE attempts SET outcome = ? WHERE id = ?').run(JSON.stringify(outcome), id);
   }
-}
-
-/**
- * Calls `objects.list` for every page and joins the results, because a step cannot loop over pages and one page would
- * silently leave files out. Drops the markers of empty folders, which are not files.
- */
-async function listAll(api: UntypedApi, input: object, options: CallOptions): Promise<Listing> {
-  const all = (await api.call('objects.list', input, options)) as Listing;
-  while (all.next !== null) {
-    if (all.objects.length + all.folders.length > LIMITS.batchedItemsMax)
-      throw new Error(`the folder has more than ${String(LIMITS.batchedItemsMax)} files; give a longer prefix`);
-    const { objects, folders, next } = (await api.call(
-      'objects.list',
-      { ...input, after: all.next },
-      options,
-    )) as Listing;
-    Object.assign(all, { objects: [...all.objects, ...objects], folders: [...all.folders, ...folders], next });
-  }
-  return { ...all, objects: all.objects.filter((object) => !isFolderMarker(object)) };
 }
