@@ -164,9 +164,9 @@ describe('a program', () => {
   it('suggests the choice that was meant, and where words for others go', async () => {
     expect((await run('paint gren')).err).toContain('(did you mean green?)');
     expect((await run('paint --tone drk')).err).toContain('(did you mean dark?)');
-    for (const line of ['paint green wall -a', 'paint green wall -v'])
+    for (const line of ['paint green -a wall', 'paint green wall -v'])
       expect(await run(line)).toMatchObject({ code: EXIT.usage, err: expect.stringContaining('Put -- in front') });
-    for (const line of ['paint green wall --json', 'paint -v green wall', 'paint green -- wall -v'])
+    for (const line of ['paint green wall --version', 'paint -v green wall', 'paint green -- wall -v'])
       expect((await run(line)).code, line).toBe(EXIT.ok);
     expect((await run('greet Ada -a')).err).not.toContain('Put --');
   });

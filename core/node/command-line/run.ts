@@ -6,12 +6,13 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildCommand, type Chosen, ParseStop } from '#core/node/command-line/build.ts';
+import { withForeignSeparator } from '#core/node/command-line/foreign-words.ts';
 import { ALL_TOPICS, topicPage } from '#core/node/command-line/help-topics.ts';
 import { nameFlag } from '#core/node/command-line/name-flag.ts';
 import { Output } from '#core/node/command-line/output.ts';
 import type { ProgramIo } from '#core/node/command-line/program-io.ts';
 import { reportError } from '#core/node/command-line/report.ts';
-import { foreignFault, usageFault } from '#core/node/command-line/usage.ts';
+import { usageFault } from '#core/node/command-line/usage.ts';
 import type { ProgramSpec } from '#core/node/command-line/verb.ts';
 
 const CLEAN_UP_MS_MAX = 2_000;
@@ -47,8 +48,9 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
         help += text;
       },
     );
+    const argv = withForeignSeparator(spec, io.argv);
     try {
-      await command.parseAsync(io.argv, { from: 'user' });
+      await command.parseAsync(argv, { from: 'user' });
     } catch (error) {
       const fault = usageFault(error, spec, io.argv);
       if (fault !== undefined) throw fault;
@@ -64,8 +66,6 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
       return withoutVerb(spec, help === '' ? command.helpInformation() : help, output, io);
     }
     const invocation = choice.invocation.withEnv(io.env);
-    const mistaken = foreignFault(choice.verb, invocation.arguments, io.argv);
-    if (mistaken !== undefined) throw mistaken;
     output = outputFor(io, {
       json: invocation.flag('json'),
       quiet: invocation.flag('quiet'),

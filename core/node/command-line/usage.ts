@@ -96,25 +96,6 @@ function verbInside({ commands }: Command, word: string): string | undefined {
     : groups.map((group) => `${group.name()} ${word}`).join(' or ');
 }
 
-/**
- * Returns a fault if a short option follows the name of a program to run, without `--`. The option could be meant for
- * either program, and would be dropped silently if it were parsed as ours.
- */
-export function foreignFault(verb: VerbSpec, words: readonly string[], argv: readonly string[]): Fault | undefined {
-  if (!takesForeign(verb)) return undefined;
-  const foreign = words.slice((verb.arguments ?? []).findIndex(({ isForeign }) => isForeign === true));
-  const [first] = foreign;
-  const end = argv.includes('--') ? argv.indexOf('--') : argv.length;
-  // Counted from the end, because one of our own words may be the same, as in `app exec -i wiki app`.
-  const places = argv.flatMap((each, index) => (each === first ? index : []));
-  const from = places.at(-foreign.filter((each) => each === first).length) ?? end;
-  const word = argv.slice(from, end).find((each) => /^-\w$/.test(each));
-  if (word === undefined) return undefined;
-  return new Fault(ERROR_CODE.invalidCommandLine, `'${word}' could also be an option of ${String(first)}`, {
-    next: 'Put -- in front of the command. Everything after it is passed to the command.',
-  });
-}
-
 function takesForeign(verb: VerbSpec | undefined): boolean {
   return verb?.arguments?.some(({ isForeign }) => isForeign === true) === true;
 }

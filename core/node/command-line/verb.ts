@@ -13,8 +13,10 @@ export interface ArgumentSpec {
   readonly form: string;
   readonly text: string;
   readonly choices?: readonly string[];
-  /** Whether the argument is the command line of another program. Options within it must follow `--`. */
+  /** Whether the argument is the command line of another program. The options after its first word belong to it. */
   readonly isForeign?: boolean;
+  /** Whether the first word of that command line may instead be a name, such as that of a container. */
+  readonly mayBeginWithName?: boolean;
   /** Returns values for shell completion, such as node names. It must return quickly and never throw. */
   readonly complete?: () => Promise<readonly string[]>;
 }

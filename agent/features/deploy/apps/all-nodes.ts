@@ -1,4 +1,5 @@
 /** `--all` of `robonet app exec` and `app cp`. */
+import type { Readable } from 'node:stream';
 import type { AgentClient } from '#agent/api/client.ts';
 import { errors } from '#agent/features/deploy/services/public/errors.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
@@ -48,13 +49,14 @@ export async function execWithPrefix(
   client: AgentClient,
   input: InputOf<Api['services.exec']> & { readonly node: string },
   { output, signal }: VerbContext,
+  body?: Readable,
 ): Promise<number> {
   const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder() };
   const unfinished = { stdout: '', stderr: '' };
   const print = (stream: 'stdout' | 'stderr', line: string): void =>
     output.passOn(stream, Buffer.from(`${printable(`${input.node} | ${line}`)}\n`));
   try {
-    for await (const item of client.stream('services.exec', input, { signal })) {
+    for await (const item of client.stream('services.exec', input, { signal, ...(body && { body }) })) {
       output.document('app-exec', { ...item, node: input.node });
       if ('code' in item) return item.code;
       const { stream, data } = item;

@@ -13,6 +13,7 @@ import { printable } from '#core/terminal/table.ts';
 import { portText } from '#agent/features/deploy/services/public/difference.ts';
 import { checkContainer, containerNames, findApp, listApps, warnIfUpdating } from './find-app.ts';
 import { execWithPrefix, onAllNodes } from './all-nodes.ts';
+import { replayable } from './replayable.ts';
 
 const COLUMNS = ['APP', 'STATE', 'NODE', 'CONTAINER', 'STATUS', 'IMAGE', 'PORTS', 'VERSION'];
 
@@ -115,8 +116,12 @@ export async function exec(invocation: Invocation, context: VerbContext, oneOff?
     node: invocation.text('on'),
     user: invocation.text('user'),
   };
-  if (!oneOff && invocation.flag('all'))
-    return onAllNodes(app, context, (node) => execWithPrefix(client, { ...target, node, input: '' }, context));
+  const hasInput = invocation.flag('interactive') || !process.stdin.isTTY;
+  const input = { ...target, input: hasInput ? undefined : '' };
+  if (!oneOff && invocation.flag('all')) {
+    const copyOfInput = hasInput ? replayable(process.stdin) : undefined;
+    return onAllNodes(app, context, (node) => execWithPrefix(client, { ...input, node }, context, copyOfInput?.()));
+  }
   if (invocation.flag('tty')) {
     if (output.json)
       throw new Fault(ERROR_CODE.invalidCommandLine, 'a terminal has no JSON output', { next: 'Leave out --tty.' });
@@ -125,8 +130,6 @@ export async function exec(invocation: Invocation, context: VerbContext, oneOff?
       client.stream('services.exec', { ...target, terminal: { ...size, term } }, { signal, body }),
     );
   }
-  const hasInput = invocation.flag('interactive');
-  const input = { ...target, input: hasInput ? undefined : '' };
   for await (const item of client.stream('services.exec', input, {
     signal,
     ...(hasInput && { body: process.stdin }),

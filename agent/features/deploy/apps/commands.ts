@@ -26,7 +26,7 @@ const fileOptions: readonly OptionSpec[] = [
   { flags: '--env-file <file>', text: 'read variables from this file instead of .env (repeatable)', repeatable: true },
 ];
 const execOptions = [
-  { flags: '-i, --interactive', text: 'pass standard input to the command' },
+  { flags: '-i, --interactive', text: 'pass typed input to the command; a pipe or a file is always passed' },
   { flags: '-t, --tty', text: 'run it in a terminal' },
   { flags: '-u, --user <user>', text: "as USER or USER:GROUP of the image (default: the container's)" },
   { flags: '--on <node>', text: "use the app's replica on this node", complete: nodeNames },
@@ -133,6 +133,7 @@ const verbs: readonly VerbSpec[] = [
         form: '<command...>',
         text: 'the container, unless the app has only one; then --, a program and its arguments',
         isForeign: true,
+        mayBeginWithName: true,
       },
     ],
     options: [
@@ -147,7 +148,7 @@ const verbs: readonly VerbSpec[] = [
       ['robonet app exec sensor --all -- uptime', 'on the whole fleet'],
       ['robonet app exec -it wiki web -- sh', 'open a shell'],
       ['robonet app exec wiki db -- pg_dump -U wiki', 'print a dump'],
-      ['robonet app exec -i wiki db -- psql -U wiki', 'read SQL from standard input'],
+      ['robonet app exec wiki db -- psql -U wiki <dump.sql', 'restore a dump'],
     ],
     exits: [[EXIT.partlyFailed, 'with --all, it failed on some nodes'], unknown, agentSilent],
     run: async (invocation, context) => (await import('./app-command.ts')).exec(invocation, context),
@@ -161,6 +162,7 @@ const verbs: readonly VerbSpec[] = [
         form: '[command...]',
         text: "the container, unless the app has only one; then -- and what replaces the container's command",
         isForeign: true,
+        mayBeginWithName: true,
       },
     ],
     options: execOptions,
