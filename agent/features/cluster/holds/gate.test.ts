@@ -64,3 +64,13 @@ test('an override frees what waits now, and neither later holds nor other apps',
   expect(gate.check(update, at(300_000, [motors]))).toBeNull();
   expect(gate.check(update, at(301_000, [{ ...motors, id: '5' }]))).not.toBeNull();
 });
+
+test('an override ends with its change, which passes a lock that was taken again', () => {
+  const gate = new Gate();
+  gate.check({ ...update, id: 'second' }, at(0, [motors]));
+  gate.override({ dryRun: false }, at(0, [motors]));
+  const later = at(1_000, [{ ...motors, id: '6' }]);
+  expect(gate.check({ ...update, id: 'second' }, later)).toBeNull();
+  expect(gate.check({ ...update, id: 'second' }, later)).toBeNull();
+  expect(gate.check({ ...update, id: 'third' }, later)).not.toBeNull();
+});

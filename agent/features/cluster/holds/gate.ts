@@ -17,6 +17,7 @@ export interface Situation extends Rules {
 
 export interface WaitingChange {
   readonly what: string;
+  readonly id: string | undefined;
   readonly app: string | undefined;
   readonly postponement: Postponement;
   /** Monotonic time at which the limit ends the last of the holds that the change waits for. */
@@ -46,10 +47,11 @@ export class Gate {
   /**
    * Returns why a change must wait, or null if it may proceed. Records the change as waiting, unless it is a preview.
    */
-  check({ what, app, isUnattended, isPreview }: Interruption, situation: Situation): Postponement | null {
+  check(interruption: Interruption, situation: Situation): Postponement | null {
+    const { what, id, app, isUnattended, isPreview } = interruption;
     const { now, limitMs } = situation;
     this.#forgetEnded(situation);
-    if (this.#waiting.get(what)?.isOverridden === true) return null;
+    if (this.#isOverridden(interruption)) return null;
     const closed = isUnattended === true ? closedWindow(situation) : null;
     const holds = closed === null ? this.#activeHolds(app, situation) : [];
     const postponement = closed ?? postponementFor(holds);
@@ -57,15 +59,15 @@ export class Gate {
     this.#waiting.delete(what);
     if (postponement === null) return null;
 
-    for (const { id } of holds) this.#firstWaits.set(id, this.#firstWaits.get(id) ?? now.mono);
-    const endsAt = Math.max(now.mono, ...holds.map(({ id }) => (this.#firstWaits.get(id) ?? now.mono) + limitMs));
+    for (const hold of holds) this.#firstWaits.set(hold.id, this.#firstWaits.get(hold.id) ?? now.mono);
+    const endsAt = Math.max(now.mono, ...holds.map((hold) => (this.#firstWaits.get(hold.id) ?? now.mono) + limitMs));
     const expiresAt = now.mono + postponement.retryMs + LIMITS.overdueMs;
     if (this.#waiting.size < LIMITS.waitingMax)
-      this.#waiting.set(what, { what, app, postponement, endsAt, expiresAt, isOverridden: false });
+      this.#waiting.set(what, { what, id, app, postponement, endsAt, expiresAt, isOverridden: false });
     return postponement;
   }
 
-  /** Forgets a change that was cancelled. */
+  /** Forgets a change that was cancelled or is complete, and its override. */
   withdraw(what: string): void {
     this.#waiting.delete(what);
   }
@@ -94,6 +96,17 @@ export class Gate {
       for (const change of changes) this.#waiting.set(change.what, { ...change, isOverridden: true });
     }
     return { holds: holds.map(describeHold), changes: changes.map(({ what }) => what) };
+  }
+
+  /**
+   * Whether the owner has let this very change proceed. It then also passes a lock that its program has taken again,
+   * since the program could otherwise defeat every override. Not each of a change's checks knows its ID.
+   */
+  #isOverridden({ what, id }: Interruption): boolean {
+    const known = this.#waiting.get(what);
+    if (known?.isOverridden !== true) return false;
+    this.#waiting.set(what, { ...known, id: known.id ?? id });
+    return id === undefined || id === (known.id ?? id);
   }
 
   #activeHolds(app: string | undefined, situation: Situation): readonly Hold[] {

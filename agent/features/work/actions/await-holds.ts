@@ -55,7 +55,7 @@ export async function awaitHolds(platform: Platform, { name, operation }: OwnAct
   const deadline = clock.mono() + LIMITS.holdMsMax;
   const holds = await platform.use('holds');
   for (;;) {
-    const postponement = await holds.check(self, { what });
+    const postponement = await holds.check(self, { what, id: requests[0] });
     if (postponement === null) return;
     if (clock.mono() > deadline) {
       const cause = `it gave up after ${formatDuration(LIMITS.holdMsMax)} of ${postponement.text}`;

@@ -122,6 +122,69 @@ export const scenarios: Record<string, Scenario> = {
     await reaches(world, app, '1,-');
   },
 
+  async 'a hold outlasts a network outage and restarts of the agents while a removal waits'(world) {
+    await Owner.setUp(world, 2, 0);
+    const [a, b] = world.machines;
+    for (const { name } of world.machines) await world.must(`node label ${name} role=rover`);
+    const app = new GlobalApp(world);
+    app.settings = 'needs: role=rover';
+    await succeeds(app.deploy());
+    const hold = holdApp(b, 'sensor');
+    await world.must('node label b role=spare');
+    for (const [fault, machine] of [
+      ['unplug', b],
+      ['agent-restart', b],
+      ['agent-restart', a],
+    ] as const) {
+      await sleep(10_000);
+      await inject(world, fault, machine, 2 * MINUTE);
+      await sleep(MINUTE);
+      assert(hold.isKept(), `${fault} of ${machine.name}`);
+    }
+    assert.match(await world.must('node holds'), /b: the removal of sensor waits for the hold/);
+    hold.release();
+    await reaches(world, app, '1,-');
+  },
+
+  async 'a hold outlasts a restart of the agent while an update or a restart waits'(world) {
+    const { app } = await globalApp(world, 2);
+    const [, b] = world.machines;
+    for (const line of ['app restart sensor --yes --detach', 'node label b room=attic']) {
+      const hold = holdApp(b, 'sensor');
+      await world.must(line);
+      await sleep(30_000);
+      await inject(world, 'agent-restart', b, 20_000);
+      await sleep(MINUTE);
+      assert(hold.isKept(), `${line} did not wait`);
+      hold.release();
+      assert(await world.until(() => !hold.isKept(), MINUTE), `${line} did not continue`);
+      await reaches(world, app, '1,1');
+      await sleep(30_000);
+    }
+  },
+
+  async 'an override ends with its change'(world) {
+    const { app } = await globalApp(world, 1);
+    const [a] = world.machines;
+    for (const line of ['app restart sensor --yes', 'app restart sensor logger']) {
+      holdApp(a, 'sensor');
+      const first = world.robonet(line);
+      await sleep(5_000);
+      await world.must('node holds override a');
+      const isReplaced = (old) => () => a.programs('sensor').some((each) => !old.includes(each));
+      assert(await world.until(isReplaced([...a.programs('sensor')])));
+      if (line.endsWith('logger')) await succeeds(first);
+      const hold = holdApp(a, 'sensor');
+      const second = world.robonet(line);
+      await sleep(30_000);
+      assert(hold.isKept(), `the second ${line} did not wait`);
+      hold.release();
+      await succeeds(second);
+      await reaches(world, app, '1');
+      await sleep(15_000);
+    }
+  },
+
   async 'a cancelled restart no longer waits for its hold'(world) {
     await globalApp(world, 2);
     const [a, b] = world.machines;

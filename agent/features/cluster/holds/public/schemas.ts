@@ -3,6 +3,7 @@ import * as z from 'zod';
 
 export const interruption = z.object({
   what: z.string().min(1).max(200).describe('a noun phrase for `status`, such as "the reboot"'),
+  id: z.string().max(200).optional().describe('distinguishes it from the next change with the same `what`'),
   app: z.string().max(100).optional().describe('the only app that it interrupts; without it, the whole node'),
   isUnattended: z.boolean().optional().describe('a schedule started it, so it also waits for the weekly window'),
   isPreview: z.boolean().optional().describe('a plan asks, so `status` lists nothing and no limit starts'),

@@ -7,6 +7,6 @@ import type { Records } from '../records/records.ts';
 export function interruptionByUpdate(records: Records, name: string, version: string): Interruption {
   const { last } = records.deploymentsOf(name);
   const deployment = last?.version === version ? last : undefined;
-  if (deployment?.kind === 'restart') return interruptionByRestart(name);
-  return { what: `the update of ${name}`, app: name, isUnattended: deployment?.isUnattended === true };
+  if (deployment?.kind === 'restart') return { ...interruptionByRestart(name), id: version };
+  return { what: `the update of ${name}`, id: version, app: name, isUnattended: deployment?.isUnattended === true };
 }

@@ -2,6 +2,7 @@
  * Restarts the replica of a global service when a new name or label of its node changes its variables. Until the holds
  * permit that, the replica keeps its earlier variables, so that the repair of one container replaces no other.
  */
+import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { Holds } from '#agent/features/cluster/holds/contract.ts';
 import { interruptionByRestart } from '#agent/features/cluster/holds/public/interruptions.ts';
@@ -47,13 +48,15 @@ export class LabelRestarts {
 
   async #restartWhenFree(replica: Replica): Promise<void> {
     const { members, clock, signal } = this.#platform;
-    const interruption = interruptionByRestart(replica.assignment.name);
+    const restart = interruptionByRestart(replica.assignment.name);
+    let id = randomUUID();
     while (this.#pending.has(replica)) {
-      const postponement = await this.#holds.check(members.self().aid, interruption);
+      const postponement = await this.#holds.check(members.self().aid, { ...restart, id });
       const next = this.#pending.get(replica);
       if (postponement !== null) await clock.sleep(postponement.retryMs, { signal });
       else if (next !== undefined) {
         await replica.restartWith(next);
+        id = randomUUID();
         if (this.#pending.get(replica) === next) this.#pending.delete(replica);
       }
     }

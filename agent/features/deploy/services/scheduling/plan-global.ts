@@ -155,11 +155,11 @@ class Step {
 
   /**
    * Removes the replicas on nodes that no longer match. A version that selects fewer nodes stops the other nodes only
-   * once it is proven. A postponed replica stays, and so does one whose node is away and cannot report its holds.
+   * once it is proven. A postponed replica stays, and so does one whose node is offline and cannot report its holds.
    */
   removeUnmatched(): void {
     this.#replicas = this.#replicas.filter(
-      ({ node, standing, isPostponed }) => this.#isMatched(node) || isPostponed === true || standing === 'away',
+      (replica) => this.#isMatched(replica.node) || replica.isPostponed === true || !isUp(replica),
     );
   }
 
