@@ -14,9 +14,15 @@ export interface Power {
   uptimeMs(): Millis;
   /** Returns the name of a program that the action needs and this machine lacks, or undefined. */
   missingProgram(action: PowerAction): Promise<string | undefined>;
-  /** Requests the reboot or power-off. Resolves once the system has accepted it. */
+  /**
+   * Requests the reboot or power-off, and resolves once the system has accepted it. No inhibitor prevents it, so the
+   * caller must have checked the holds.
+   */
   request(action: PowerAction): Promise<void>;
 }
+
+/** Without a code, the shutdown itself has killed the command. */
+const isAccepted = (code: number | null): boolean => code === 0 || code === null;
 
 export function powerThrough(run: typeof outputOf, isSystemd: boolean): Power {
   return {
@@ -30,8 +36,12 @@ export function powerThrough(run: typeof outputOf, isSystemd: boolean): Power {
     },
     request: async (action) => {
       const { code, stderr } = await run(isSystemd ? ['systemctl', action] : [action], MINUTE);
-      // Without a code, the shutdown itself has killed the command.
-      if (code !== 0 && code !== null) throw scriptError(stderr, `exited with code ${String(code)}`);
+      if (isAccepted(code)) return;
+      // From systemd 257 on, logind refuses even root while an inhibitor blocks, and `--ignore-inhibitors` needs polkit.
+      // Starting the target is what logind would do, after waiting for the inhibitors in the mode `delay`.
+      const start = ['systemctl', 'start', '--no-block', '--job-mode=replace-irreversibly', `${action}.target`];
+      if (isSystemd && isAccepted((await run(start, MINUTE)).code)) return;
+      throw scriptError(stderr, `exited with code ${String(code)}`);
     },
   };
 }

@@ -128,9 +128,19 @@ describe('Q-24: a reboot', () => {
   it('that the machine refuses has failed, with its words', async () => {
     const { actions, ran } = machineOf(() => ({ code: 1, text: 'Failed to reboot:\nAccess denied' }));
     await expect(act(actions, 'reboot')).rejects.toThrow('Access denied');
-    expect(ran).toEqual(['systemctl reboot']);
+    expect(ran).toEqual(['systemctl reboot', expect.stringMatching(/ reboot.target$/)]);
     expect(existsSync(join(folder, 'reboot'))).toBe(false);
   });
+});
+
+it.each(['reboot', 'poweroff'] as const)('a %s that logind refuses for an inhibitor goes ahead', async (action) => {
+  const ran: string[] = [];
+  const run = async (command) => {
+    ran.push(command.at(-1));
+    return command.includes('start') ? { code: 0, stderr: '' } : { code: 1, stderr: 'Access denied' };
+  };
+  await powerThrough(run, true).request(action);
+  expect(ran).toEqual([action, `${action}.target`]);
 });
 
 it('Q-24: a reboot that ends the command which ordered it has not failed', async () => {
