@@ -44,7 +44,7 @@ const lan = useLan(
     await mkdir(a.path('/root/rover'));
     await writeFile(
       a.path('/root/base.tar'),
-      await tinyImage({ name: 'localhost/tiny:1', text: '', programs: ['/usr/bin/flock'], applets: ['rm'] }),
+      await tinyImage({ name: 'localhost/tiny:1', text: '', programs: ['/usr/bin/flock'], applets: ['rm', 'mkdir'] }),
     );
     await writeFile(a.path('/root/rover/compose.yaml'), COMPOSE);
     await sh('robonet image push ../base.tar; robonet app up --yes');
@@ -80,6 +80,21 @@ test('systemd-inhibit holds an update until an admin overrides it', LONG, async 
   await sh('robonet node holds override a');
   await eventually(runs(4));
   await sh('systemctl stop survey');
+});
+
+test('a program that has emptied /tmp can still take a hold', LONG, async () => {
+  await eventually('robonet app list --check');
+  const ways = [
+    'rm -rf /tmp/*; : >$BALENA_APP_LOCK_PATH',
+    'rm -rf /tmp/*; sleep 5; : >/tmp/balena/updates.lock',
+    'rm -rf /tmp/*; mkdir -p /tmp/balena; : >/tmp/balena/updates.lock',
+  ];
+  for (const way of ways) {
+    await sh(inContainer('tidy', way));
+    await sh("robonet node holds | grep 'container tidy.* keeps a hold'");
+    await sh(inContainer('tidy', 'rm -f $BALENA_APP_LOCK_PATH /tmp/balena/updates.lock'));
+    await sh("robonet node holds | grep 'No program keeps a hold'");
+  }
 });
 
 test('a lock ends with its container', LONG, async () => {

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -10,9 +10,11 @@ import { LockFiles } from './lock-files.ts';
 function container() {
   const root = mkdtempSync(join(tmpdir(), 'locks-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  const folder = join(root, 'robot.motor.driver');
-  mkdirSync(folder);
-  return { files: new LockFiles(root), folder, lock: join(folder, 'updates.lock') };
+  const paths = { locks: join(root, 'locks'), tmp: join(root, 'tmp'), memory: join(root, 'memory') };
+  const [folder, tmp] = [paths.locks, paths.tmp].map((parent) => join(parent, 'robot.motor.driver'));
+  for (const each of [folder, tmp]) mkdirSync(each, { recursive: true });
+  chmodSync(tmp, 0o1777);
+  return { files: new LockFiles(paths), paths, tmp, folder, lock: join(folder, 'updates.lock') };
 }
 
 test.each([
@@ -44,8 +46,45 @@ test('the hold of flock ends with its process, although its file stays', async (
   }
 });
 
+async function flock(path) {
+  const child = spawn('flock', [path, 'sh', '-c', 'echo locked; cat']);
+  await once(child.stdout, 'data');
+  return () => (child.stdin.end(), once(child, 'close'));
+}
+
+test('a lock that has ended is no hold for the next agent', async () => {
+  const { files, paths, lock } = container();
+  const release = await flock(lock);
+  const holds = files.read();
+  expect(new LockFiles(paths).read()).toEqual(holds);
+  await release();
+  expect(new LockFiles(paths).read()).toEqual([]);
+});
+
+test('the hold of flock outlasts the deletion of its file', async () => {
+  const { files, lock } = container();
+  const release = await flock(lock);
+  const holds = files.read();
+  rmSync(lock);
+  expect([holds.length, files.read()]).toEqual([1, holds]);
+  await release();
+  expect(files.read()).toEqual([]);
+});
+
+test('after /tmp was emptied, the links are missing, and a folder in place of one counts', () => {
+  const { files, tmp, folder } = container();
+  expect(files.missingLinks()).toEqual([join(tmp, 'balena'), join(tmp, 'resin')]);
+  mkdirSync(join(tmp, 'balena'));
+  writeFileSync(join(tmp, 'balena/updates.lock'), '');
+  symlinkSync(join(tmp, 'balena'), join(tmp, 'resin'));
+  expect(files.missingLinks()).toEqual([]);
+  expect(files.read()).toMatchObject([{ app: 'robot' }]);
+  rmSync(folder, { recursive: true });
+  expect(files.read()).toEqual([]);
+});
+
 test('a machine without containers has no lock files', () => {
-  expect(new LockFiles('/nowhere').read()).toEqual([]);
+  expect(new LockFiles({ locks: '/nowhere', tmp: '/nowhere', memory: '/nowhere' }).read()).toEqual([]);
 });
 
 test('only an inhibitor that blocks a shutdown is a hold', () => {

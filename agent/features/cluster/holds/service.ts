@@ -22,7 +22,10 @@ export function start(platform: Platform): Service<'holds'> {
   const { members, rpc, clock, config } = platform;
   const locks = platform.machine.use(LOCKS);
   const gate = new Gate();
-  platform.loop("reading the apps' lock files", { every: HOLD_LIMITS.scanMs }, () => locks.ofContainers());
+  platform.loop("reading the apps' lock files", { every: HOLD_LIMITS.scanMs }, async () => {
+    locks.ofContainers();
+    await locks.restoreLinks();
+  });
 
   const observe = async (): Promise<Situation> => {
     const rules = rulesOf(config.read(settings));
@@ -65,7 +68,7 @@ export function start(platform: Platform): Service<'holds'> {
           for (;;) {
             for (const node of remaining) {
               if ((await check(node, interruption, signal)) !== null) continue;
-              await work(node);
+              await work(node).finally(() => withdraw(node, interruption));
               remaining.delete(node);
             }
             if (remaining.size === 0) return;

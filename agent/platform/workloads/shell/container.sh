@@ -129,6 +129,7 @@ create_one_off() {
 }
 
 # link_locks ROOT: points balena's paths to the folder for locks. It follows no link of the image, and deletes no file.
+# It also mounts the container's /tmp where the agent sees it, because a program may delete the links.
 link_locks() {
   [ -n "$LOCK_LINKS" ] && [ ! -L "$1/tmp" ] || return 0
   [ -e "$1/tmp" ] || mkdir -m 1777 "$1/tmp"
@@ -137,6 +138,9 @@ link_locks() {
     if [ -d "$1$path" ]; then rmdir "$1$path"; fi
     ln -sT "$LOCK_FOLDER" "$1$path"
   done
+  release_folder "$TMP_MOUNT"
+  install -d -m 700 "${TMP_MOUNT%/*}" "$TMP_MOUNT"
+  mount --bind "$1/tmp" "$TMP_MOUNT"
 }
 
 # The OCI hook, which gets the container's state as JSON.

@@ -19,6 +19,7 @@ export class FakeLocks {
     const present = (): Hold[] => [...this.#holds].flatMap(([hold, isAlive]) => (isAlive() ? hold : []));
     return {
       ofContainers: () => present().filter(({ app }) => app !== null),
+      restoreLinks: async () => undefined,
       ofHost: async () => present().filter(({ app }) => app === null),
     };
   }
