@@ -13,6 +13,8 @@ const TYPE_EXEC_VERSION = 240;
 
 /** The version that introduced each newer property. systemd-run refuses a property that it does not know. */
 const INTRODUCED: Readonly<Record<string, number>> = {
+  LogRateLimitIntervalSec: 240,
+  LogRateLimitBurst: 240,
   ProtectHostname: 242,
   OOMPolicy: 243,
   ProtectKernelLogs: 244,

@@ -241,3 +241,6 @@ export function endpointArguments(service: string, name: string, spec: Container
   });
   return [...namesOf(service, name, spec).map((alias) => `--network-alias=${alias}`), ...published];
 }
+
+export const containerUnit = (service: string, container: string): string =>
+  `robonet-container-${service}.${container}.service`;

@@ -6,7 +6,7 @@ import { MINUTE } from '#core/time/time.ts';
 import { outputOf, type Spawned, spawnConfined } from '../sandbox/execution.ts';
 import { invocationOf, systemdRun } from '../sandbox/systemd-run.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
-import { podmanName } from './container-arguments.ts';
+import { containerUnit, podmanName } from './container-arguments.ts';
 import { withheldContainers } from './container-devices.ts';
 import { execThroughRuntime } from './container-exec.ts';
 import { serviceFiles } from './container-files.ts';
@@ -24,16 +24,7 @@ import {
   portLabel,
   specsOf,
 } from './container-plan.ts';
-import {
-  awaitStarts,
-  bindTo,
-  containerUnit,
-  hasEnded,
-  launchErrorOf,
-  showUnits,
-  starterUnit,
-  stopUnits,
-} from './container-units.ts';
+import { awaitStarts, bindTo, hasEnded, launchErrorOf, showUnits, starterUnit, stopUnits } from './container-units.ts';
 import type { ContainerGroup, ExecOptions, Peer } from './containers.ts';
 import { isInTheWay, listenersOf } from './listening.ts';
 import { NameServers } from './name-servers.ts';

@@ -2,10 +2,9 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import type { ContainerMount } from './container-spec.ts';
-import { type BundledFile, type ContainerGroup, localImage } from './containers.ts';
+import { type BundledFile, CONTAINER_DATA, type ContainerGroup, localImage } from './containers.ts';
 import type { ServiceWorkload } from './workloads.ts';
 import { bindArgument, quoted, resolverOf } from './container-arguments.ts';
-import { CONTAINER_DATA } from './systemd-driver.ts';
 
 export const file = (path: string, content: string, mode = 0o600): BundledFile => ({
   path,

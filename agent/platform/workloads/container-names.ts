@@ -1,6 +1,6 @@
 /** A container's /etc/hosts and /etc/resolv.conf, as Docker writes them, and where it finds its peers. Pure. */
 import { join } from 'node:path';
-import { namesOf, shellFunction, shellVariables } from './container-arguments.ts';
+import { containerUnit, namesOf, shellFunction, shellVariables } from './container-arguments.ts';
 import { DOCKER_DNS, PODMAN_DOMAIN } from './container-peers.ts';
 import {
   networkOwnerOf,
@@ -10,7 +10,6 @@ import {
   specsOf,
 } from './container-plan.ts';
 import type { ContainerSpec } from './container-spec.ts';
-import { containerUnit } from './container-units.ts';
 
 const DOCKER_HOSTS = `127.0.0.1\tlocalhost
 ::1\tlocalhost ip6-localhost ip6-loopback

@@ -1,7 +1,7 @@
 /** A service's network, which shell/network.sh creates and removes. Pure. */
 import { DYNAMIC_UIDS } from '../sandbox/accounts.ts';
 import { shellVariables } from './container-arguments.ts';
-import { CONTAINER_DATA } from './systemd-driver.ts';
+import { CONTAINER_DATA } from './containers.ts';
 import { DNS_FUNCTIONS, NETWORK_FUNCTIONS } from './shell/scripts.ts';
 
 /** Where Podman keeps each network, as NAME.json. */

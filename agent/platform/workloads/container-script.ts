@@ -5,6 +5,7 @@ import { SECOND } from '#core/time/time.ts';
 import { PATH } from '../sandbox/sandbox.ts';
 import { systemdRun } from '../sandbox/systemd-run.ts';
 import {
+  containerUnit,
   containerArguments,
   endpointArguments,
   healthCheckOf,
@@ -23,8 +24,9 @@ import { nameResolutionOf } from './container-names.ts';
 import { type PlannedContainer, type ScriptPart, type ServiceContext, specsOf } from './container-plan.ts';
 import { type ContainerSpec, namespaceOwnersOf } from './container-spec.ts';
 import { portZoneVariables } from './container-udp.ts';
-import { bindTo, containerUnit } from './container-units.ts';
+import { bindTo } from './container-units.ts';
 import { type BundledFile, type ContainerGroup, IMAGE_FACTS } from './containers.ts';
+import { LOG_LIMIT_PROPERTIES } from './log-limit.ts';
 import { unitOf } from './systemd-driver.ts';
 import type { ServiceWorkload } from './workloads.ts';
 import {
@@ -68,19 +70,19 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
     ...mounts.map((mount) => mount.option),
     ...words.slice(0, words.indexOf('--')),
   ];
-  const own = [
+  const ownWith = (lockOptions: readonly string[]): readonly string[] => [
     '--sdnotify=conmon',
     '--log-driver=journald',
     `--log-opt=tag=${unitOf(service.name)}`,
     `--pidfile=${join(folder, `${name}.pid`)}`,
     `--label-file=${name}.label`,
-    ...locks.options,
+    ...lockOptions,
     ...endpointArguments(service.name, name, service.isOffline === true ? { ...spec, ports: [] } : spec),
     '--',
     imageName,
     ...command,
   ];
-  const label = fingerprintOf(spec, resolve, [common, own, hostNumber]);
+  const label = fingerprintOf(spec, resolve, [common, ownWith(locks.labelled), hostNumber]);
   const container = podmanName(service.name, name);
   const runCheck = check && [
     'timeout',
@@ -115,7 +117,7 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
     shellFunction('prepare_mounts', ...mounts.flatMap((mount) => mount.steps), locks.step),
     shellFunction('release_mounts', ...mounts.flatMap((mount) => mount.cleanUp ?? []), locks.cleanUp),
     shellFunction('create', `create_like_docker ${quoted(common)} "$@"`),
-    shellFunction('create_permanent', `create ${quoted(own)}`),
+    shellFunction('create_permanent', `create ${quoted(ownWith(locks.options))}`),
     shellFunction('with_own_command', `"$@" ${quoted(command)}`),
     shellFunction('on_check', runCheck === undefined ? 'true' : `exec ${quoted(runCheck)} >/dev/null 2>&1`),
     HOST_PATH_FUNCTIONS,
@@ -217,6 +219,7 @@ function launchCommand(context: ServiceContext, name: string, spec: ContainerSpe
     `ExecStopPost=${script.join(' ')} exited`,
     `TimeoutStopSec=${String(stopMs)}ms`,
     `LogExtraFields=ROBONET_VERSION=${service.version}`,
+    ...LOG_LIMIT_PROPERTIES,
   ];
   const description = `roboNet container ${name} of service ${service.name}`;
   return systemdRun(

@@ -1,6 +1,7 @@
 /** The systemd units of a service with containers. */
 import { SECOND } from '#core/time/time.ts';
 import { systemClock } from '../time/clock.ts';
+import { containerUnit } from './container-arguments.ts';
 import { mayBeLoaded, run } from './systemd-driver.ts';
 
 /** The output of `systemctl show`. */
@@ -10,9 +11,6 @@ const UNIT_NOT_LOADED = 5;
 const START_MS_MAX = 30 * SECOND;
 const START_CHECK_MS = SECOND / 4;
 const PROPERTIES = 'LoadState,SubState,Job,Description,MainPID,ExecMainPID,NRestarts,ActiveEnterTimestampMonotonic';
-
-export const containerUnit = (service: string, container: string): string =>
-  `robonet-container-${service}.${container}.service`;
 
 /**
  * Returns the name of the unit that starts a service's containers. The fence kills it by this name, which no container

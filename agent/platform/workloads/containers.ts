@@ -4,6 +4,8 @@ import type { ContainerSpec } from './container-spec.ts';
 
 /** The skill that a node with Podman announces. */
 export const CONTAINERS_SKILL = 'containers';
+/** The folder for containers' data. Only root can enter it, because containers write files as root. */
+export const CONTAINER_DATA = '/var/lib/robonet-containers';
 export const IMAGE_REPOSITORY = 'localhost/robonet';
 
 export const containerSkills = (engine: ContainerEngine): readonly string[] =>

@@ -12,10 +12,13 @@ import { listUnits, systemdRun } from '../sandbox/systemd-run.ts';
 import { sandboxedUnit, writePasswd } from '../sandbox/systemd-unit.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
 import type { CommandResult, DataFolder, Driver, OutputLine, ProcessState, ServiceWorkload } from './workloads.ts';
-import { podmanName } from './container-arguments.ts';
+import { containerUnit, podmanName } from './container-arguments.ts';
+import { ServiceFolder } from './container-folder.ts';
+import { CONTAINER_DATA } from './containers.ts';
 import { dataFolders, PortOwners, resultOf, type RunAsRoot } from './probes.ts';
 import { readProc, residentBytes } from './processes.ts';
 import type { Exit } from './exit.ts';
+import { LOG_LIMIT_PROPERTIES } from './log-limit.ts';
 import { OWNER_SCRIPT } from './shell/scripts.ts';
 import { rootShells } from './root-shell.ts';
 import { GateSetup } from './sync-gate-setup.ts';
@@ -30,8 +33,6 @@ const STATE_FOLDER = 'robonet-services';
 const HOMES = `/var/lib/${STATE_FOLDER}`;
 /** Where systemd keeps the folders of dynamic users. `HOMES` links to them. */
 const PRIVATE_HOMES = `/var/lib/private/${STATE_FOLDER}`;
-/** The folder for containers' data. Only root can enter it, because containers write files as root. */
-export const CONTAINER_DATA = '/var/lib/robonet-containers';
 
 export const TRANSIENT_UNITS = '/run/systemd/transient';
 const CLD_EXITED = '1';
@@ -39,11 +40,15 @@ const UNIT_NOT_LOADED = 5;
 /** systemd's journal messages for "out of memory" and "process could not be executed". */
 const CAUSES = ['fe6faa94e7774663a0da52717891d8ef', '641257651c1b4ec9a8624d7a40a9e1e7'];
 
-/** A journal entry as JSON. journalctl gives a message with control characters as bytes, and one above 4 KB as null. */
+/** journald's message that it has dropped a unit's lines. It comes with the next line that journald accepts. */
+const DROPPED = 'a596d6fe7bfa4994828e72309e95d61e';
+
+/** A journal entry as JSON. journalctl gives a message with control characters as bytes. */
 const journalEntry = z.object({
   __CURSOR: z.string(),
   __REALTIME_TIMESTAMP: z.string(),
-  MESSAGE: z.union([z.string(), z.array(z.int())]).catch('(line too long)'),
+  MESSAGE: z.union([z.string(), z.array(z.int())]).catch(''),
+  N_DROPPED: z.string().optional().catch(undefined),
   ROBONET_VERSION: z.string().optional().catch(undefined),
   CONTAINER_NAME: z.string().optional().catch(undefined),
 });
@@ -85,6 +90,7 @@ export class SystemdDriver implements Driver {
       'IOAccounting=yes',
       `SyslogIdentifier=${name}`,
       `LogExtraFields=ROBONET_VERSION=${version}`,
+      ...LOG_LIMIT_PROPERTIES,
       ...this.#volumeProperties(spec),
       ...(gate?.properties ?? []),
     ]);
@@ -154,13 +160,21 @@ export class SystemdDriver implements Driver {
       container === undefined
         ? [...own, '+', ...ofContainers]
         : [...ofContainers, `CONTAINER_NAME=${podmanName(name, container)}`];
+    const folder = new ServiceFolder(join(this.#runDirectory, 'containers', name));
+    const containers = container === undefined ? folder.readPlan().containers.map((each) => each.name) : [container];
+    const units = [unitOf(name), ...containers.map((each) => containerUnit(name, each))];
+    const gaps = [`MESSAGE_ID=${DROPPED}`, '_TRANSPORT=driver', ...units.map((unit) => `OBJECT_SYSTEMD_UNIT=${unit}`)];
     const text = await run([
       'journalctl',
       '--quiet',
+      // Without it, journalctl leaves out a message above 4 KB.
+      '--all',
       '--output=json',
-      '--output-fields=MESSAGE,ROBONET_VERSION,CONTAINER_NAME',
+      '--output-fields=MESSAGE,ROBONET_VERSION,CONTAINER_NAME,N_DROPPED',
       ...range,
       ...matches,
+      '+',
+      ...gaps,
     ]);
     return text
       .split('\n')
@@ -290,13 +304,14 @@ function pidsOf(unit: Properties): readonly number[] {
   return group === '' || file === undefined ? [] : (readProc(file).match(/\d+/g) ?? []).map(Number);
 }
 
-function parseEntry(json: string): OutputLine {
+export function parseEntry(json: string): OutputLine {
   const {
     __CURSOR: cursor,
     __REALTIME_TIMESTAMP: micros,
     MESSAGE: message,
     ROBONET_VERSION: version,
     CONTAINER_NAME: name,
+    N_DROPPED: dropped,
   } = journalEntry.parse(JSON.parse(json));
   const text = typeof message === 'string' ? message : Buffer.from(message).toString();
   const ofContainer = name !== undefined && {
@@ -306,7 +321,7 @@ function parseEntry(json: string): OutputLine {
   return {
     cursor,
     at: Math.floor(Number(micros) / 1_000),
-    text,
+    text: dropped === undefined ? text : `(${dropped} lines were dropped here, because they came too fast)`,
     ...(version !== undefined && { version }),
     ...ofContainer,
   };

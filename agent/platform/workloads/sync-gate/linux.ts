@@ -8,7 +8,7 @@ import { SECOND } from '#core/time/time.ts';
 import { invocationOf } from '../../sandbox/systemd-run.ts';
 import { systemClock } from '../../time/clock.ts';
 import { ServiceFolder } from '../container-folder.ts';
-import { containerUnit } from '../container-units.ts';
+import { containerUnit } from '../container-arguments.ts';
 import { readProc } from '../processes.ts';
 import { TRANSIENT_UNITS, unitOf } from '../systemd-driver.ts';
 import { type Gap, GAP_CAUSES, type GateState, type SyncGates } from './calls.ts';

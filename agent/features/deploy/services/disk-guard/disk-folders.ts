@@ -1,7 +1,7 @@
 /** The places in which a replica can fill a disk. Its output goes to the journal, which limits its own size. */
 import { PODMAN_STORAGE } from '#agent/platform/workloads/service-manager.ts';
 import { join } from 'node:path';
-import { CONTAINER_DATA } from '#agent/platform/workloads/systemd-driver.ts';
+import { CONTAINER_DATA } from '#agent/platform/workloads/containers.ts';
 import { writtenPathsOf } from '../replicas/obligations.ts';
 import type { Parts } from '../cluster/parts.ts';
 import type { Assignment } from '../records/records.ts';

@@ -185,8 +185,6 @@ export const SERVICE_LIMITS = {
   startDiskBytes: 64 * MIB,
   /** The most log lines per replica in one request. */
   logLinesMax: 1_000,
-  /** The most characters of one log line. */
-  logLineCharactersMax: 2_000,
   /** The shortest time between checks of the free space of a disk that apps write to. */
   diskCheckMs: 2 * SECOND,
   /** Time between checks of the devices that replicas use or wait for. */

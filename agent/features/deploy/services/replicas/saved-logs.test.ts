@@ -12,7 +12,7 @@ test('lines survive a reboot once and masked, and a quiet app causes no writes',
     state: {
       file: () => ({
         readJson: (parse) => ({ value: parse(writes.at(-1) ?? []) }),
-        writeJson: (lines) => writes.push(lines),
+        writeJson: (lines) => writes.push(JSON.parse(JSON.stringify(lines))),
       }),
     },
     workloads: { services: { hasSystemd: () => true, isSystemStopping: async () => true, logs: () => journal } },
@@ -22,6 +22,10 @@ test('lines survive a reboot once and masked, and a quiet app causes no writes',
   const report = { replicas: [{ name: 'shop', version: '1' }] };
   for (; now < 1e7; now += 1e6) await logs.round(report);
   expect(writes).toHaveLength(1);
+  const beforePowerCut = journal;
+  journal = [line('started')];
+  expect(await read(9)).toEqual(['key ***', expect.stringContaining('may be missing'), 'started']);
+  journal = beforePowerCut;
   journal.push(line('last', 'db'));
   await logs.close(report);
   expect(await read(9)).toHaveLength(2);

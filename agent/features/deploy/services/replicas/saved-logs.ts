@@ -9,6 +9,7 @@ import type { Parts } from '../cluster/parts.ts';
 const LINES_SAVED = 200;
 /** The cursor of a saved line that the journal no longer has. The whole journal comes after such a line. */
 const SAVED = 'saved';
+const GAP = '(lines may be missing here: the journal has lost them, as in a power cut)';
 
 const savedLine = z.object({
   at: z.number(),
@@ -16,7 +17,10 @@ const savedLine = z.object({
   cursor: z.string(),
   version: z.string().exactOptional(),
   container: z.string().exactOptional(),
+  /** Set on the last line if the service went on running after the save. */
+  mayContinue: z.literal(true).exactOptional(),
 });
+type SavedLine = z.output<typeof savedLine>;
 
 export class SavedLogs {
   readonly #parts: Parts;
@@ -33,10 +37,15 @@ export class SavedLogs {
     const present = await services.logs(name, lines, after === SAVED ? undefined : after, container);
     if (after !== undefined || present.length >= lines) return present;
     const cursors = new Set(present.map(({ cursor }) => cursor));
-    const lost = this.#load(name)
-      .filter((line) => !cursors.has(line.cursor) && (container === undefined || line.container === container))
-      .map((line) => ({ ...line, cursor: SAVED }));
-    return [...lost, ...present].slice(-lines);
+    const saved = this.#load(name);
+    const own = saved.filter((line) => container === undefined || line.container === container || line.text === GAP);
+    const lost = own
+      .filter(({ cursor }) => !cursors.has(cursor))
+      .map(({ mayContinue: _mayContinue, ...line }) => ({ ...line, cursor: SAVED }));
+    const last = own.at(-1);
+    const hasLostLast = last !== undefined && last.cursor !== SAVED && !cursors.has(last.cursor);
+    const gap = hasLostLast && saved.at(-1)?.mayContinue === true ? [{ at: last.at, text: GAP, cursor: SAVED }] : [];
+    return [...lost, ...gap, ...present].slice(-lines);
   }
 
   /**
@@ -49,7 +58,7 @@ export class SavedLogs {
       const { since, dueAt } = known?.version === version ? known : { since: now, dueAt: now };
       if (now < dueAt) continue;
       this.#schedule.set(name, { version, since, dueAt: now + Math.min(now - since, HOUR) });
-      await this.#save(name);
+      await this.#save(name, true);
     }
     for (const name of this.#schedule.keys()) {
       if (replicas.some((each) => each.name === name)) continue;
@@ -66,16 +75,18 @@ export class SavedLogs {
       await Promise.allSettled([...names].map((name) => this.#save(name)));
   }
 
-  async #save(name: string): Promise<void> {
+  async #save(name: string, mayContinue?: true): Promise<void> {
     const { workloads, redactor } = this.#parts.platform;
     if (!workloads.services.hasSystemd()) return;
     const lines = await this.read(name, LINES_SAVED);
     const last = lines.at(-1)?.cursor ?? SAVED;
-    if (last === SAVED || last === this.#load(name).at(-1)?.cursor) return;
-    this.#fileOf(name).writeJson(lines.map((line) => ({ ...line, text: redactor.mask(line.text) })));
+    const known = this.#load(name).at(-1);
+    if (last === SAVED || (last === known?.cursor && mayContinue === known.mayContinue)) return;
+    const masked = lines.map((line) => ({ ...line, text: redactor.mask(line.text) }));
+    this.#fileOf(name).writeJson(masked.map((line) => (line.cursor === last ? { ...line, mayContinue } : line)));
   }
 
-  #load(name: string): readonly OutputLine[] {
+  #load(name: string): readonly SavedLine[] {
     return this.#fileOf(name).readJson((json) => savedLine.array().parse(json)).value ?? [];
   }
 
