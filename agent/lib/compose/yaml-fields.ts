@@ -80,7 +80,7 @@ export function parseFields(text: string, file: string): Field {
  * Parses YAML, inserting spaces to repair what only Compose accepts: a comment right after a quote, and any indentation
  * inside quotes and brackets. The spaces change no value.
  */
-function parseLeniently(typed: string): YamlSource {
+export function parseLeniently(typed: string): YamlSource {
   const original = parseYaml(typed);
   let source = original;
   for (let repairs = 0; source.errors.length > 0; repairs++) {
@@ -101,7 +101,7 @@ function parseLeniently(typed: string): YamlSource {
 
 const isCommentWithoutSpace = ({ message }: Error): boolean => message.startsWith('Comments must be separated');
 
-function scalar(node: YamlScalar): Pick<Field, 'value' | 'spelling'> {
+export function scalar(node: YamlScalar): Pick<Field, 'value' | 'spelling'> {
   const typed = scalarText(node);
   if (node.type !== 'PLAIN' || node.tag === 'tag:yaml.org,2002:str') return { value: typed };
   if (/^(?:|~|null|Null|NULL)$/.test(typed)) return { value: null };

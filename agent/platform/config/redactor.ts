@@ -5,7 +5,7 @@ import type { Log } from '#core/log/log.ts';
 const LINE_CHARACTERS_MIN = 8;
 const FIELD_CHARACTERS_MIN = 6;
 
-const PRIVATE_NAME = /pass|pwd|pw(?![a-z])|psk|secret|token|key|salt|cred|auth(?![a-z])|webhook|dsn/i;
+const PRIVATE_NAME = /pass|pwd|pw(?![a-z])|psk|secret|token|key|salt|cred|auth(?![a-z])|(?<![a-z])pin(?![a-z])|webhook|dsn/i;
 /**
  * Matches values that look like ordinary settings: a path, or words and numbers with separators, as in a time zone, a
  * size, a host name or a URL without credentials.
@@ -33,7 +33,7 @@ function privateFieldsOf(secret: string): readonly string[] {
 }
 
 /** The passwords in a line of a configuration file or in a URL. A plain word is left out, because it is often the name of the user or the database too. */
-export function passwordsIn(line: string): readonly string[] {
+function passwordsIn(line: string): readonly string[] {
   const assigned =
     /(?:pass(?:word|wd|phrase)?|pwd?|psk|secret|token|key)["']?\s*[=:]\s*(?:"([^"]+)"|'([^']+)'|([^\s"']\S*))/gi;
   return [...line.matchAll(assigned), ...line.matchAll(/:\/\/[^/:@\s]*:([^/@\s]+)@/g)]

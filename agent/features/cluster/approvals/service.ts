@@ -1,5 +1,6 @@
 /** The approvals feature inside the running agent. */
 import { explainRequest, stagedFor } from '#agent/lib/requests/explain-request.ts';
+import { requestFor } from '#agent/lib/requests/for-caller.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { encodeOperator } from '#mesh/approvals/operators.ts';
 import { formatPublicKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
@@ -20,9 +21,10 @@ export function start(platform: Platform): Service<'approvals'> {
         losses: await platform.lossesOf(method, input, context),
       }),
       'approvals.request': async (operation) => ({ request: await approvals.request(operation) }),
-      'approvals.entry': async ({ request }) => {
+      'approvals.entry': async ({ request }, { principal }) => {
         const entry = await node.approvals.entry(request);
-        const { bytes } = stagedFor(platform, entry);
+        // A viewer signs nothing, and may not read the variables in a transaction.
+        const bytes = principal.role === 'viewer' ? undefined : stagedFor(platform, entry).bytes;
         return {
           entry: Buffer.from(entry).toString('base64url'),
           ...(bytes && { transaction: Buffer.from(bytes).toString('base64url') }),
@@ -39,7 +41,7 @@ export function start(platform: Platform): Service<'approvals'> {
       'set-admission': ({ admission }) => node.setAdmission(admission),
       'set-quorum': ({ command, quorum }) => node.setQuorum(command, quorum),
       answer: ({ request, approves, reason }) => node.answerRequest(request, approves, reason),
-      request: ({ request }) => explainRequest(platform, node.highRiskRequest(request)),
+      request: async ({ request }, { principal }) => requestFor(principal, await explainRequest(platform, node.highRiskRequest(request))),
       policy: () => node.policy(),
       log: () => [...node.log(), ...node.keys.forAudit()].map((entry) => Buffer.from(entry).toString('base64url')),
     },

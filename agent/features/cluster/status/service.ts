@@ -22,6 +22,7 @@ import { type Assessed, factOf, ObligationTracker, unexplained } from './health/
 import { forReader } from './health/rights.ts';
 import type { HealthInterface } from './contract.ts';
 import type { Verdict } from './public/verdict.ts';
+import { requestFor } from '#agent/lib/requests/for-caller.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { recordRun } from './run-record.ts';
 import { raftOf, sandboxOf } from './self-report.ts';
@@ -42,7 +43,7 @@ function addressedTo({ authority }: Platform, principal: Principal, status: Stat
   const voters = status.nodes.filter(({ voter }) => voter);
   const onlyVoter = voters.length === 1 ? voters[0]?.name : undefined;
   const reader = { role: principal.role, actsAsAdmin: authority.actsAsAdmin(principal), onlyVoter };
-  return { ...status, problems: status.problems.map((problem) => forReader(problem, reader)) };
+  return { ...status, approvals: status.approvals.map((view) => requestFor(principal, view)), problems: status.problems.map((problem) => forReader(problem, reader)) };
 }
 
 async function withExplainedRequests(platform: Platform, status: StatusView): Promise<StatusView> {

@@ -586,7 +586,7 @@ export const contract = {
     SERVICES_UNEVEN: 'the apps use far more of the memory of one node than of another, as after a failover',
     SERVICE_DEVICE_AMBIGUOUS: 'a device name of a service fits several devices of its node',
     SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author, or its author is a revoked device',
-    SERVICE_PASSWORD_READABLE: 'a definition seems to hold a password, and was stored unencrypted on remote devices',
+    SERVICE_PASSWORD_READABLE: 'a definition seems to hold a password, and every node or remote device can read it',
     SERVICE_ULIMITS_UNAPPROVED: 'a service has raised ulimits that nobody has approved',
     NODE_PREPARED: 'this node has shared secrets with a node that the owner confirmed',
     NODE_UNPREPARED: 'a node lacks the packages, the private values or the certificate of an app that it may run',

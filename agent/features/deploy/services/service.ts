@@ -6,6 +6,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { listCatalogUpdates } from './deployment/catalog-updates.ts';
 import { Changes } from './status/changes.ts';
 import type { DataFolder, NodeReport } from './public/schemas.ts';
+import { specFor } from './public/hidden-values.ts';
 import { errors } from './public/errors.ts';
 import { compareHere } from './data/deliver-files.ts';
 import { Preparations } from './deployment/preparations.ts';
@@ -194,7 +195,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       move: (move, caller) => moveApp(parts, move, caller),
     },
     api: {
-      'services.definitions': () => records.all().map(({ key, value }) => ({ name: key, spec: value.spec })),
+      'services.definitions': (_, { principal }) => records.all().map(({ key, value }) => ({ name: key, spec: specFor(principal, value.spec) })),
       'services.drill': (request, context) => drills.run(request, context),
       'services.fill-host-path': async ({ node, ...input }, { principal, body: upload, signal }) => {
         const results = platform.as(principal).streams.open(node, 'services.fill-here', input, { signal, upload });
@@ -242,8 +243,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         path: await dismiss(parts, name, node, principal, dryRun),
       }),
       'services.revert-node': (input, context) => new Revert(parts, registry, input, context).run(changes),
-      'services.list': ({ name, skipRemote }) =>
-        listServices(parts, name, skipRemote === true ? reportsViaLeader(parts) : undefined),
+      'services.list': ({ name, skipRemote }, { principal }) =>
+        listServices(parts, principal, name, skipRemote === true ? reportsViaLeader(parts) : undefined),
       'services.versions': ({ name }) => listVersions(parts, name),
       'services.catalog-updates': ({ name }) => listCatalogUpdates(parts, name),
       'services.delegated': () =>
@@ -252,7 +253,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
           .map(({ key }) => key)
           .filter((name) => parts.permissions.delegations.activeOf(name) !== undefined),
       'services.delegate-updates': (input) => delegateUpdates(parts, input),
-      'services.history': ({ name }) => listHistory(parts, changes, name),
+      'services.history': ({ name }, { principal }) => listHistory(parts, changes, principal, name),
       async *'services.logs'(query, { principal, signal }) {
         const named = query.node === undefined ? undefined : [members.find(query.node)];
         if (named === undefined) records.find(query.name);

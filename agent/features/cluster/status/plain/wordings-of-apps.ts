@@ -35,7 +35,7 @@ export const APP_WORDINGS: Wordings = {
     UNKNOWN,
     'Check them, then take the app over.',
   ],
-  SERVICE_PASSWORD_READABLE: ['{text}', 'Whoever steals a remote device can read that password.'],
+  SERVICE_PASSWORD_READABLE: ['{text}', 'Whoever steals such a machine can read that password.'],
   SERVICE_ULIMITS_UNAPPROVED: ['{apps} {runs|run} with lower system limits than {it asks|they ask} for', UNKNOWN],
   SERVICES_UNEVEN: ['{text}', UNAFFECTED],
   OBLIGATION_PENDING: ['{text}', UNKNOWN, 'Wait a few minutes.'],

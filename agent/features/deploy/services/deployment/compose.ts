@@ -1,6 +1,7 @@
 /** Builds a service definition from a Compose source. */
 import { errors } from '../public/compose/errors.ts';
 import { locate, privateText, type Reading, readSource, refusal } from '../public/compose/read-source.ts';
+import { haveSameValues, withPrivatePasswords } from '../public/compose/private-source.ts';
 import { readRestricted } from '../public/compose/restricted-edit.ts';
 import { SourceTree } from '../public/compose/source-tree.ts';
 import type { PortsInUse } from '../public/compose/translation/publish.ts';
@@ -46,7 +47,20 @@ function translate(draft: Draft, source: AppSource, volumes: ExistingVolumes): T
   const ports = { own: own.map(({ target }) => target), others: others.map(({ port }) => port) };
   const { tree, project, app, findings } = readForCaller(draft, source, volumes, ports);
   if (project === undefined || app === undefined) throw refusal(findings.errors, tree.directory);
-  return { source, tree, project, app };
+  const moved = withPrivatePasswords(source, project);
+  if (moved === undefined) return { source, tree, project, app };
+
+  const names = moved.names.join(', ');
+  const next = readSource(name, moved.source, volumes.names, ports);
+  if (next.project === undefined || next.app === undefined || !haveSameValues(project, next.project))
+    throw new Fault(errors.invalidComposeFile, `the passwords in the Compose file cannot be made private: ${names}`, {
+      next: 'Move them to .env, and write ${NAME} in their place. Keep large ones in a file under `secrets`.',
+    });
+  if (next.app.privateValues.size > 0 && current?.secrets[PRIVATE_VALUES] === undefined) {
+    const text = `The passwords in the Compose file are stored encrypted, as if they were in .env: ${names}. This protects ${name}: changing it needs an admin.`;
+    draft.effects.push({ kind: 'source', level: 'notice', subject: name, text });
+  }
+  return { source: moved.source, tree: next.tree, project: next.project, app: next.app };
 }
 
 export async function checkSource(draft: Draft, source: AppSource): Promise<OutputOf<Api['services.check']>> {
@@ -71,6 +85,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const asked = withUsableMode(draft, translation);
   const app = { ...translation.app, spec: withDockerVolumes(draft, asked, volumes.names) };
   draft.renamed = app.renamed;
+  draft.privateValues = app.privateValues;
   const named = source.on === undefined || source.on.length === 0 ? app.spec.on : source.on;
   const on = await nodesFor(draft, { ...app.spec, on: named }, volumes.holder);
   // Private values must survive the loss of one SD card. If the owner has named the nodes, only confirmed nodes get

@@ -621,3 +621,57 @@ describe('a deployment', () => {
     await b.start();
   });
 });
+
+test('a password in the Compose file is private, and plans name the private values that change', async () => {
+  const web = { environment: { DB_PASSWORD: 'first-7391', TZ: 'UTC' }, command: 'serve --token other-2210' };
+  const textsOf = async (target) =>
+    (await client.call('services.plan', { name: 'inline', target })).effects.map(({ text }) => text).join('\n');
+  expect(await textsOf(compose(web))).toContain('DB_PASSWORD, TOKEN. This protects inline');
+  await deploy('inline', compose(web));
+  const shown = ['services.list', 'services.history', 'services.source'].map((method) =>
+    client.call(method, { name: 'inline' }),
+  );
+  expect(JSON.stringify(await Promise.all(shown))).not.toMatch(/7391|2210/);
+  expect((await client.call('services.plan', { name: 'inline', target: compose(web) })).change).toBe('unchanged');
+
+  const edit = { kind: 'edit', variables: { DB_PASSWORD: 'second-7391' } };
+  expect(await textsOf(edit)).toContain('These private values change: DB_PASSWORD.');
+  await deploy('inline', edit);
+  expect(await textsOf({ kind: 'rollback' })).toContain('These private values change: DB_PASSWORD.');
+});
+
+test("a viewer sees no variable's value in a definition, and a user no password", async () => {
+  const environment = { DB_PASSWORD: 'plain-7391', TZ: 'Europe/Oslo' };
+  const containers = { web: { image: 'localhost/web:1', environment, command: ['serve', '-pplain-7391'] } };
+  await deploy('older', { kind: 'spec', spec: { containers, replicas: 0 } });
+  const platform = a.platform('apps');
+  const platformAs = (role) => platform.as({ kind: 'key', name: 'kim', node: platform.members.self().aid, role });
+  const seenBy = async (role) => {
+    const { api } = platformAs(role);
+    const calls = ['services.list', 'services.history', 'services.definitions'].map((method) => api.call(method, {}));
+    return JSON.stringify(await Promise.all(calls));
+  };
+  expect(await seenBy('viewer')).not.toMatch(/7391|Oslo/);
+  expect(await seenBy('user')).not.toContain('7391');
+  expect(await seenBy('user')).toContain('Oslo');
+
+  const planWith = (DB_PASSWORD) => {
+    const spec = { containers: { web: { ...containers.web, environment: { DB_PASSWORD } } }, replicas: 0 };
+    return client.call('services.plan', { name: 'older', target: { kind: 'spec', spec } });
+  };
+  expect((await planWith('new-7391')).lines).toContain('  ~ environment DB_PASSWORD: "(hidden)" -> "(hidden)"');
+  const spec = { containers: { web: { ...containers.web, privileged: true } }, replicas: 0 };
+  const started = await b.client.call('services.deploy', { name: 'asked', target: { kind: 'spec', spec } });
+  const { request } = await reaches(started, 'approval');
+  await eventually(async () => expect((await client.call('request', { request })).what).toContain('Oslo'));
+  const { api } = platformAs('viewer');
+  expect(JSON.stringify([await api.call('request', { request }), await api.call('status', {})])).not.toContain('Oslo');
+  expect(await api.call('approvals.entry', { request })).not.toHaveProperty('transaction');
+  await b.client.call('approvals.cancel', { request });
+  await expect(planWith('(hidden)')).rejects.toThrow('in place of a value');
+});
+
+test('logs mask a password that a variable has put into a command', async () => {
+  await deploy('argument', compose({ command: ['sh', '-c', 'login $DB_PASSWORD'] }, { '.env': 'DB_PASSWORD=sunshine' }));
+  await eventually(() => expect(a.platform('apps').redactor.mask('bad sunshine')).toBe('bad ***'));
+});

@@ -34,6 +34,8 @@ export interface Draft {
   fromDocker?: readonly DockerVolume[] | undefined;
   /** A secret that no node has yet. The secret is stored with the commit, or just before it. */
   newSecret?: NewSecret;
+  /** The private values of the new version. Set only if it is made from Compose files. */
+  privateValues?: ReadonlyMap<string, string>;
   /** The name in the mesh of each renamed volume, keyed by its name in the Compose file. */
   renamed?: ReadonlyMap<string, string>;
   /** The images that a dry run has not built. */

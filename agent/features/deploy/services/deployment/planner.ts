@@ -15,6 +15,7 @@ import type { Parts } from '../cluster/parts.ts';
 import { preferredNodes, withoutSecret } from '../cluster/rank-nodes.ts';
 import type { Registry } from './registry.ts';
 import { loadSource } from '../records/stored-source.ts';
+import { changedValues } from './changed-values.ts';
 import { dataEffects, windowEffects } from './data-effects.ts';
 import type { Draft } from './draft.ts';
 import { effectsOf } from './effects.ts';
@@ -96,6 +97,7 @@ async function planRequest(
   const effects = [
     ...draft.effects,
     ...preview.effects,
+    ...(await changedValues(draft, spec)),
     ...(await dataEffects(draft, planned)),
     ...(await windowEffects(draft, planned)),
     ...(await effectsOf(draft, planned)),

@@ -6,6 +6,7 @@ import { editSource } from '../public/compose/edit-source.ts';
 import { bundlesOf, imagesOf } from '../public/containers.ts';
 import type { Target } from '../public/deployment.ts';
 import { errors, refused } from '../public/errors.ts';
+import { HIDDEN } from '../public/hidden-values.ts';
 import type { AppSource } from '../public/source.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { rolledBack, versionOf } from '../public/versions.ts';
@@ -39,6 +40,8 @@ export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceS
     }
     case 'spec': {
       const { spec, source } = target;
+      if (JSON.stringify(spec).includes(`${HIDDEN}"`))
+        throw refused(`the definition of ${name} has ${HIDDEN} in place of a value`, 'Read it again as an admin.');
       if (source !== undefined) await (await import('./compose.ts')).attachSource(draft, source, spec);
       return { ...spec, containers: spec.containers && (await planImages(draft, spec.containers)) };
     }

@@ -2,6 +2,7 @@
 import type { ContainerMount, ContainerSpec, ContainerValue } from '#agent/platform/workloads/container-spec.ts';
 import type { FieldDiff } from './deployment.ts';
 import { SERVICE_FIELDS, type ServiceField, VALUE_KINDS } from './fields.ts';
+import { withHiddenValues } from './hidden-values.ts';
 import { serviceSpec, type ServiceSpec } from './spec.ts';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 
@@ -17,7 +18,21 @@ type Fact = Pick<FieldDiff, 'field' | 'key'> & { readonly text: string };
 const show = (value: unknown): string => canonicalJson(value ?? '').replace(/^(?:""|\[\]|\{\})$/, NONE);
 const optionOf = (field: string): ServiceField | undefined => SERVICE_FIELDS.find((each) => each.field === field);
 
+/** Returns the fields that differ. Their texts show no password, so a changed one has the same text on both sides. */
 export function fieldDiffs(before: Partial<ServiceSpec> | undefined, after: Partial<ServiceSpec>): FieldDiff[] {
+  const idOf = ({ container, field, key }: FieldDiff): string => JSON.stringify([container, field, key]);
+  const textsOf = (spec: Partial<ServiceSpec> = {}): ReadonlyMap<string, string | null> =>
+    new Map(exactDiffs(undefined, withHiddenValues(spec, 'passwords')).map((diff) => [idOf(diff), diff.after]));
+  const old = textsOf(before);
+  const wanted = textsOf(after);
+  return exactDiffs(before, after).map((diff) => ({
+    ...diff,
+    before: old.get(idOf(diff)) ?? null,
+    after: wanted.get(idOf(diff)) ?? null,
+  }));
+}
+
+function exactDiffs(before: Partial<ServiceSpec> | undefined, after: Partial<ServiceSpec>): FieldDiff[] {
   const old = new Map(Object.entries(before?.containers ?? {}));
   const wanted = new Map(Object.entries(after.containers ?? {}));
   const ofContainers = [...new Set([...old.keys(), ...wanted.keys()])].flatMap((container) =>

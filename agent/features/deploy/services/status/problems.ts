@@ -19,7 +19,7 @@ import { deviceProblems, missingDevice, outOfReach } from './device-problems.ts'
 import { diskStopProblem } from '../disk-guard/disk-problems.ts';
 import { describeFailures, isMissingOn, whyUpdateWaits, isExpectedlyAbsent } from '../cluster/global-services.ts';
 import { keptUpdateProblem } from './kept-update.ts';
-import { readablePasswords } from './readable-passwords.ts';
+import { plainPasswords, readablePasswords } from './readable-passwords.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { mayBeAway } from '#agent/platform/peers/absence.ts';
 import { isUnencrypted } from '../cluster/app-keys.ts';
@@ -105,7 +105,7 @@ export class Problems {
               ...ulimits(entry),
               ...(hasRemoteDevice && isUnencrypted(this.#parts.platform, entry.key)
                 ? readablePasswords(entry.key, entry.value.spec)
-                : []),
+                : this.#parts.records.sourceOf(entry.key) === undefined ? [] : plainPasswords(entry.key, entry.value.spec)),
             ].map((problem) => ({ ...problem, service: entry.key })),
           ),
         ];

@@ -2,13 +2,10 @@
  * Finds passwords that are written in a definition. A stolen remote device reveals those of its own apps, and of
  * definitions that were stored before mesh version 3. Pure.
  */
-import { passwordsIn } from '#agent/platform/config/redactor.ts';
+import { findPasswords } from '#agent/lib/secrets/passwords.ts';
 import type { Dependant } from '#agent/platform/authority/dependants.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import type { ServiceSpec } from '../public/spec.ts';
-
-const PASSWORD_NAME = /(?:pass(?:word|wd|phrase)?|secret|token)$/i;
-const NO_PASSWORD = /^(?:|true|false|yes|no|[01]|\/.*)$/i;
 
 /** Returns the names of the variables and files that seem to hold a password. */
 function placesOfPasswords({ containers = {} }: ServiceSpec): readonly string[] {
@@ -16,10 +13,9 @@ function placesOfPasswords({ containers = {} }: ServiceSpec): readonly string[] 
     ...Object.entries(environment),
     ...mounts.flatMap((mount) => (mount.type === 'text' ? [[mount.target, mount.content] as const] : [])),
   ]);
-  const places = values.flatMap(([name, value]) => {
-    if (typeof value !== 'string' || NO_PASSWORD.test(value)) return [];
-    return PASSWORD_NAME.test(name) || passwordsIn(`${name}=${value}`).length > 0 ? [name] : [];
-  });
+  const places = values.flatMap(([name, value]) =>
+    typeof value === 'string' && findPasswords(name, value).length > 0 ? [name] : [],
+  );
   return [...new Set(places)];
 }
 
@@ -30,6 +26,15 @@ export function readablePasswords(name: string, spec: ServiceSpec): readonly Pro
   const text = `the card of each remote device reveals ${places.join(', ')} of ${name}`;
   const next =
     'If that is a password, change it, and deploy the app again. Once the update is finalized, the new one is encrypted.';
+  return [{ code: 'SERVICE_PASSWORD_READABLE', severity: 'notice', subject: name, text, next }];
+}
+
+/** Returns a notice if an app from Compose files has a password that is not a private value. */
+export function plainPasswords(name: string, spec: ServiceSpec): readonly Problem[] {
+  const places = placesOfPasswords(spec);
+  if (places.length === 0) return [];
+  const text = `every node can read ${places.join(', ')} of ${name}`;
+  const next = `Run \`robonet app up\` in its folder, or apply its Compose file on the web page. That encrypts the passwords; also change them, because the history keeps the old ones.`;
   return [{ code: 'SERVICE_PASSWORD_READABLE', severity: 'notice', subject: name, text, next }];
 }
 

@@ -1,8 +1,9 @@
 /** What `services.list` and `services.history` return. They read the local copy of the store, so they need no quorum. */
-import { describePrincipal } from '#agent/platform/contract/principal.ts';
+import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { Changes } from './changes.ts';
 import type { HistoryEntry, ReplicaStatus, ServiceView } from '../public/schemas.ts';
+import { specFor } from '../public/hidden-values.ts';
 import { leftBehind } from '../replicas/left-data.ts';
 import type { Reports } from '../cluster/nodes.ts';
 import type { Parts } from '../cluster/parts.ts';
@@ -15,14 +16,15 @@ import { isAway } from '#agent/platform/peers/absence.ts';
 
 export function listServices(
   parts: Parts,
+  by: Principal,
   name: string | undefined,
   reports: Reports = parts.nodes.reports(),
 ): Promise<ServiceView[]> {
   const entries = name === undefined ? parts.records.all() : [parts.records.find(name)];
-  return Promise.all(entries.map((entry) => viewOf(parts, entry, reports)));
+  return Promise.all(entries.map((entry) => viewOf(parts, by, entry, reports)));
 }
 
-export function listHistory({ records, nodes }: Parts, changes: Changes, only: string | undefined): HistoryEntry[] {
+export function listHistory({ records, nodes }: Parts, changes: Changes, by: Principal, only: string | undefined): HistoryEntry[] {
   if (only !== undefined && changes.historyOf(only).length === 0) records.find(only);
   const names = only === undefined ? records.histories.local.list('').entries.map(({ key }) => key) : [only];
   return names.flatMap((name) => {
@@ -34,7 +36,7 @@ export function listHistory({ records, nodes }: Parts, changes: Changes, only: s
         at: at || null,
         action,
         author: author === undefined ? null : describePrincipal(author),
-        spec: spec && nodes.withNames(spec),
+        spec: spec && specFor(by, nodes.withNames(spec)),
         version,
         outcome,
       };
@@ -42,7 +44,7 @@ export function listHistory({ records, nodes }: Parts, changes: Changes, only: s
   });
 }
 
-async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports): Promise<ServiceView> {
+async function viewOf(parts: Parts, by: Principal, entry: Entry<Definition>, reports: Reports): Promise<ServiceView> {
   const { platform, records, nodes } = parts;
   const { key: name, revision } = entry;
   const { spec, author } = entry.value;
@@ -96,8 +98,8 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
   const delegation = parts.permissions.delegations.activeOf(name);
   const view = {
     name,
-    spec: nodes.withNames(spec),
-    previous: previous && nodes.withNames(previous),
+    spec: specFor(by, nodes.withNames(spec)),
+    previous: previous && specFor(by, nodes.withNames(previous)),
     revision,
     version,
     links: parts.publisher.linksOf(name, spec, replicas[0]?.page),

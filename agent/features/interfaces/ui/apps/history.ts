@@ -109,7 +109,9 @@ function describeChange(history: readonly HistoryEntry[], at: number | null): st
   );
   const more = all.size > CHANGES_SHOWN ? ` And ${all.size - CHANGES_SHOWN} more.` : '';
   const withoutLongValues = [...all].map((text) => text.replace(/ (?:from|to) (?:.{160,}|.*"rn1.*)/, '.'));
-  return withoutLongValues.slice(0, CHANGES_SHOWN).join(' ') + more || 'Restart it.';
+  // Hidden values look alike.
+  const otherwise = before.generation === after.spec.generation ? 'Change its variables.' : 'Restart it.';
+  return withoutLongValues.slice(0, CHANGES_SHOWN).join(' ') + more || otherwise;
 }
 
 export async function snapshotsTable({ api }: PanelRequest, { name: app, spec }: ServiceView): Promise<Table> {

@@ -74,6 +74,7 @@ export function appOf(
     .map(([name]) => name);
   const rollout = rolloutOf(draft, [...new Map(services).values()], settings);
   checkNetworks(draft);
+  draft.concealVariables();
   for (const [name, service] of services) {
     if (!containerName.safeParse(name).success)
       findings.error(service.at, 'expected a name of at most 63 letters, digits, dots, dashes and underscores');

@@ -3,6 +3,7 @@ import { PRIVATE_VALUES } from '#agent/features/deploy/services/public/container
 import type { ContainerValue } from '#agent/platform/workloads/container-spec.ts';
 import { child, entriesOf, type Field, type Findings, isOmitted, itemsOf, textOf } from '#agent/lib/compose/field.ts';
 import type { Project } from '#agent/lib/compose/project.ts';
+import { isPasswordName } from '#agent/lib/secrets/passwords.ts';
 import type { Host } from '#agent/lib/compose/sources.ts';
 
 export class Draft {
@@ -48,6 +49,19 @@ export class Draft {
    */
   valueOf(field: Field, label: string): ContainerValue {
     return field.isPrivate === true && textOf(field) !== '' ? this.conceal(textOf(field), label) : textOf(field);
+  }
+
+  /**
+   * Adds each password that a variable has put into another private value, such as a command, under the variable's
+   * name. Logs then mask the password by itself.
+   */
+  concealVariables(): void {
+    for (const name of [...this.project.variables].filter(isPasswordName).sort()) {
+      const password = this.project.lookup(name) ?? '';
+      const uses = [...this.privateValues].filter(([, value]) => password !== '' && value.includes(password));
+      const isMasked = uses.some(([key, value]) => value === password && isPasswordName(key.replace(/#\d+$/, '')));
+      if (uses.length > 0 && !isMasked) this.conceal(password, name);
+    }
   }
 
   conceal(value: string, label: string): ContainerValue {

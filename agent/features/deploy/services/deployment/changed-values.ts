@@ -1,0 +1,44 @@
+/** Names the private values that a deployment changes, without showing them. */
+import { ignoreFault } from '#core/errors/fault.ts';
+import { PRIVATE_VALUES } from '../public/containers.ts';
+import type { Effect } from '../public/deployment.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import type { SourceReference } from '../records/records.ts';
+import { wholeSource } from '../records/stored-source.ts';
+import type { Draft } from './draft.ts';
+
+type Values = ReadonlyMap<string, string>;
+
+export async function changedValues(draft: Draft, spec: ServiceSpec): Promise<readonly Effect[]> {
+  const { name, current, parts } = draft;
+  const before = current?.secrets[PRIVATE_VALUES];
+  const after = spec.secrets[PRIVATE_VALUES];
+  if (before === undefined || after === undefined || before === after) return [];
+  const old = await valuesOf(draft, parts.records.sourceOf(name));
+  const wanted = draft.privateValues ?? (await valuesOf(draft, draft.source));
+  const names = old === undefined || wanted === undefined ? [] : differingNames(old, wanted);
+  const text =
+    names.length === 0 ? `The private values of ${name} change.` : `These private values change: ${names.join(', ')}.`;
+  return [{ kind: 'source', level: 'notice', subject: name, text }];
+}
+
+/**
+ * Returns the private values of a stored source. Undefined if no online node can decrypt them, or the caller may not
+ * use them, who could otherwise test a guess of a single value.
+ */
+async function valuesOf(
+  { name, by, parts }: Draft,
+  reference: SourceReference | null | undefined,
+): Promise<Values | undefined> {
+  if (reference == null) return undefined;
+  const view = await wholeSource(parts.platform, name, reference.digest, by).catch(ignoreFault);
+  if (view === undefined) return undefined;
+  const { readSource } = await import('../public/compose/read-source.ts');
+  return readSource(name, view.source, []).app?.privateValues;
+}
+
+function differingNames(old: Values, wanted: Values): readonly string[] {
+  const keys = [...old.keys(), ...wanted.keys()].filter((key) => old.get(key) !== wanted.get(key));
+  const names = keys.map((key) => key.replace(/#\d+$/, '').replace(/^argument$/, 'a part of a command'));
+  return [...new Set(names)].sort();
+}

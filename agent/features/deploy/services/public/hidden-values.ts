@@ -1,0 +1,69 @@
+/** What a caller sees of a definition. Pure. */
+import { findPasswords, optionOf, replaceSpans } from '#agent/lib/secrets/passwords.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { ContainerSpec, ContainerValue } from '#agent/platform/workloads/container-spec.ts';
+import type { ServiceSpec } from './spec.ts';
+
+export const HIDDEN = '(hidden)';
+
+/**
+ * A viewer sees no value of a variable, and a user none that looks like a password. Whoever may deploy gets the exact
+ * definition, because they may change it and send it back.
+ */
+export function specFor({ role, deviceMethods = [] }: Principal, spec: ServiceSpec): ServiceSpec {
+  if (role === 'admin' || role === 'local' || deviceMethods.includes('services.deploy')) return spec;
+  return { ...spec, ...withHiddenValues(spec, role === 'viewer' ? 'all' : 'passwords') };
+}
+
+/** Returns the definition with `HIDDEN` for the chosen values of its variables, and for passwords in its commands. */
+export function withHiddenValues(spec: Partial<ServiceSpec>, which: 'all' | 'passwords'): Partial<ServiceSpec> {
+  const { command, healthCommand, env, nodeEnv, containers } = spec;
+  const known = passwordsInVariables(spec);
+  const hide = <Value extends ContainerValue>(value: Value, name: string): Value | string =>
+    typeof value === 'string' ? replaceSpans(value, findPasswords(name, value, known), () => HIDDEN) : value;
+  const ofVariable = <Value extends ContainerValue>(value: Value, name: string): Value | string =>
+    which === 'all' && typeof value === 'string' ? HIDDEN : hide(value, name);
+  const ofWords = <Value extends ContainerValue>(words: readonly Value[]): (Value | string)[] =>
+    words.map((word, index) => hide(word, optionOf(words[index - 1])));
+  const ofContainer = (container: ContainerSpec): ContainerSpec => {
+    const { entrypoint, command: words, environment, healthCheck, mounts } = container;
+    return {
+      ...container,
+      ...(entrypoint && { entrypoint: ofWords(entrypoint) }),
+      ...(words && { command: ofWords(words) }),
+      ...(environment && { environment: mapValues(environment, ofVariable) }),
+      ...(healthCheck?.command && { healthCheck: { ...healthCheck, command: ofWords(healthCheck.command) } }),
+      ...(mounts && {
+        mounts: mounts.map((each) => (each.type === 'text' ? { ...each, content: ofVariable(each.content, '') } : each)),
+      }),
+    };
+  };
+  return {
+    ...spec,
+    ...(command && { command: ofWords(command) }),
+    ...(healthCommand && { healthCommand: ofWords(healthCommand) }),
+    ...(env && { env: mapValues(env, ofVariable) }),
+    ...(nodeEnv && { nodeEnv: mapValues(nodeEnv, (variables) => mapValues(variables, ofVariable)) }),
+    ...(containers && { containers: mapValues(containers, ofContainer) }),
+  };
+}
+
+function passwordsInVariables({ env = {}, nodeEnv = {}, containers = {} }: Partial<ServiceSpec>): readonly string[] {
+  const sets: readonly Readonly<Record<string, ContainerValue>>[] = [
+    env,
+    ...Object.values(nodeEnv),
+    ...Object.values(containers).map(({ environment = {} }) => environment),
+  ];
+  return sets
+    .flatMap((variables) => Object.entries(variables))
+    .flatMap(([name, value]) =>
+      typeof value === 'string' ? findPasswords(name, value).map((span) => value.slice(...span)) : [],
+    );
+}
+
+function mapValues<From, To>(
+  record: Readonly<Record<string, From>>,
+  change: (value: From, key: string) => To,
+): Record<string, To> {
+  return Object.fromEntries(Object.entries(record).map(([key, value]) => [key, change(value, key)]));
+}
