@@ -19,6 +19,7 @@ export const api: Examples = {
 };
 
 export const peer: Examples = {
+  'ingress.connect': example({ name: 'vault', port: 22 }, { body: [], fails: /is not published/ }),
   'ingress.drain': onApps((_scene, app) => ({ service: app })),
   'ingress.lease': { address: '10.77.0.200', claim: 'claim', release: false },
   'ingress.probe': { ports: [{ port: 8080, protocol: 'tcp' }], hasHttp: false, service: null },

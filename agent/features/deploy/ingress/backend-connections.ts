@@ -1,7 +1,8 @@
 /** Connections to backends. Each carries one request at a time. */
-import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { SECOND } from '#core/time/time.ts';
-import { connectBackend } from './backend-tls.ts';
+import { connectBackend, tunnelToBackend } from './backend-tls.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import type { Target } from './pool.ts';
 import { ResponseParser, type ResponsePart } from './response-parser.ts';
@@ -9,6 +10,8 @@ import { ResponseParser, type ResponsePart } from './response-parser.ts';
 const IDLE_MS = 30 * SECOND;
 /** The most idle connections that are kept to each backend. */
 const IDLE_MAX = 256;
+/** The same for tunnels, of which all backends of a node share a limited number. */
+const IDLE_TUNNELS_MAX = 32;
 /** The read buffer of all connections. Sharing it is safe, because every read is parsed before the next. */
 const readBuffer = Buffer.allocUnsafe(65_536);
 
@@ -32,11 +35,11 @@ export interface Exchange {
 export class BackendConnections {
   /** The idle connections by target, the most recently used last. */
   readonly #idle = new Map<string, Connection[]>();
-  readonly #sockets = new Set<Socket>();
+  readonly #sockets = new Set<Duplex>();
 
   /** Sends a request that can be repeated, on an idle connection if there is one. `head` is the whole request. */
   send(target: Target, method: string, head: string, receiver: Receiver): Exchange {
-    const key = `${target.host} ${String(target.http)} ${target.serverName ?? ''}`;
+    const key = `${target.tunnel === undefined ? target.host : target.node} ${String(target.http)} ${target.serverName ?? ''}`;
     const idle = this.#idle.get(key)?.pop();
     return (idle ?? this.#open(key, target)).send(method, head, receiver, idle !== undefined);
   }
@@ -50,7 +53,7 @@ export class BackendConnections {
     method: string,
     head: string,
     receiver: Receiver,
-    onConnect: (socket: Socket) => void,
+    onConnect: (socket: Duplex) => void,
   ): Exchange {
     const connection: Connection = new Connection(target, () => connection.socket.destroy());
     const { socket } = connection;
@@ -66,7 +69,7 @@ export class BackendConnections {
   #open(key: string, target: Target): Connection {
     const connection = new Connection(target, () => {
       const idle = this.#idle.get(key) ?? [];
-      if (idle.length >= IDLE_MAX) connection.socket.destroy();
+      if (idle.length >= (target.tunnel === undefined ? IDLE_MAX : IDLE_TUNNELS_MAX)) connection.socket.destroy();
       else if (idle.push(connection) === 1) this.#idle.set(key, idle);
     });
     this.#sockets.add(connection.socket);
@@ -81,7 +84,7 @@ export class BackendConnections {
 }
 
 class Connection {
-  readonly socket: Socket;
+  readonly socket: Duplex;
   readonly #parser = new ResponseParser(LIMITS.headerBytesMax);
   readonly #onIdle: () => void;
   #receiver: Receiver | undefined;
@@ -89,9 +92,7 @@ class Connection {
 
   constructor(target: Target, onIdle: () => void) {
     this.#onIdle = onIdle;
-    const onread = { buffer: readBuffer, callback: (size: number) => this.#read(readBuffer.subarray(0, size)) };
-    this.socket = connectBackend(target, { onread, timeout: IDLE_MS });
-    this.socket.once('connect', () => this.socket.setNoDelay().setKeepAlive(true, SECOND));
+    this.socket = this.#openTunnel(target) ?? this.#openSocket(target);
     this.socket
       .on('timeout', () => this.#receiver ?? this.socket.destroy())
       .on('end', () => this.#read(null))
@@ -108,6 +109,24 @@ class Connection {
       resume: () => void (this.#receiver === receiver && this.socket.resume()),
       abort: () => void (this.#receiver === receiver && this.#fail(new Error('the connection was lost'), false)),
     };
+  }
+
+  #openSocket(target: Target): Duplex {
+    const onread = { buffer: readBuffer, callback: (size: number) => this.#read(readBuffer.subarray(0, size)) };
+    const socket = connectBackend(target, { onread, timeout: IDLE_MS });
+    return socket.once('connect', () => socket.setNoDelay().setKeepAlive(true, SECOND));
+  }
+
+  #openTunnel(target: Target): Duplex | undefined {
+    const tunnel = tunnelToBackend(target);
+    if (tunnel === undefined) return undefined;
+    const idle = systemClock.after(IDLE_MS, () => tunnel.emit('timeout')).unref();
+    return tunnel
+      .once('close', () => clearTimeout(idle))
+      .on('data', (bytes: Buffer) => {
+        idle.refresh();
+        if (!this.#read(bytes)) tunnel.pause();
+      });
   }
 
   /** Parses bytes from the backend, or its end for null. Returns whether to continue reading. */

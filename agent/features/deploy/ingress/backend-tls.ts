@@ -1,9 +1,9 @@
 /** HTTPS to an app whose HTTP port only redirects there, whatever `X-Forwarded-Proto` says. */
 import { connect, isIP, type Socket, type TcpNetConnectOpts } from 'node:net';
 import { connect as connectTls } from 'node:tls';
+import type { Duplex } from 'node:stream';
 import { HTTPS_PORT, type Publication } from './public/publication.ts';
 import { fieldsOf, isSecure, type Request } from './http-messages.ts';
-import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import type { Target } from './pool.ts';
 import { limitConnect } from './port-proxy.ts';
 import { hostOf } from './request-host.ts';
@@ -37,7 +37,7 @@ export function isRedirectLoop(request: Request, { head }: ResponsePart): boolea
  * verified, just as the plain connection that it replaces is not.
  */
 export function connectBackend(
-  { host, http: port = 80, serverName }: Target,
+  { host, http: port = 80, serverName }: Pick<Target, 'host' | 'http' | 'serverName'>,
   options: Pick<TcpNetConnectOpts, 'onread' | 'timeout'> = {},
 ): Socket {
   const plain = { ...options, host, port };
@@ -45,6 +45,13 @@ export function connectBackend(
     serverName === undefined
       ? connect(plain)
       : connectTls({ ...plain, servername: isIP(serverName) === 0 ? serverName : '', rejectUnauthorized: false });
-  limitConnect(socket, LIMITS.connectMs);
+  limitConnect(socket);
   return socket;
+}
+
+/** Connects to a backend through its node's agent. Returns undefined if the target has no tunnel. */
+export function tunnelToBackend({ tunnel, http: port = 80, serverName }: Target): Duplex | undefined {
+  const connection = tunnel?.(port, serverName);
+  if (connection !== undefined) limitConnect(connection);
+  return connection;
 }

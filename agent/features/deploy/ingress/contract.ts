@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import * as z from 'zod';
+import { tunnelMessage } from '#agent/platform/calls/tunnel.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
@@ -148,6 +149,16 @@ export const contract = {
       touches: 'unprotected',
       input: z.object({ name: publishedName }),
       output: z.string(),
+    },
+  },
+  streams: {
+    'ingress.connect': {
+      summary: "Carry a proxy's connection to a published port of this node's replica.",
+      access: 'read',
+      touches: 'unprotected',
+      input: z.object({ name: publishedName, port, serverName: z.string().max(255).optional() }),
+      upload: 'bytes',
+      output: tunnelMessage,
     },
   },
   errors,

@@ -36,6 +36,7 @@ import {
   type Publication,
 } from './public/publication.ts';
 import { Reachability } from './reachability.ts';
+import { Tunnels } from './tunnels.ts';
 
 export const DNS_PORT = 53;
 /** How long after the agent's start a backend may be in each state only because the agent has not heard from it. */
@@ -67,6 +68,8 @@ export class Gateway {
     this.#directory = directory;
     this.#interim = platform.machine.use(INTERIM_PROXY);
     this.networks = new Networks(platform.members, (node) => directory.recordOf(node)?.addresses ?? []);
+    const tunnels = new Tunnels(platform);
+    this.networks.hops = { tunnelTo: (node) => tunnels.to(node), hasProxy: (node, name) => this.#hasProxy(node, name) };
     this.reachability = new Reachability(this.networks);
     this.names = new MulticastNames(() => platform.node.ownStatus().mesh?.id ?? '');
     this.keys = new MeshKeys(platform, directory, secrets);
@@ -209,6 +212,11 @@ export class Gateway {
     return `service ${occupant} uses port ${String(port.port)}`;
   }
 
+  #hasProxy(node: string, name: string): boolean {
+    const record = this.#directory.recordOf(node);
+    return record !== undefined && !Object.hasOwn(record.obstacles, name);
+  }
+
   #ownRecord(): Directory['own'] {
     const isListening = this.listeners.has(HTTPS_PORT, 'tcp') && !this.listeners.isOpening(HTTPS_PORT, 'tcp');
     return {
@@ -239,6 +247,7 @@ export class Gateway {
       mesh: node.ownStatus().mesh?.id ?? '',
       members: members.list().map((each) => ({ ...each, lanAddresses: directory.recordOf(each.aid)?.addresses ?? [] })),
       served: this.served,
+      proxies: Object.fromEntries(this.served.map(({ name, backends }) => [name, backends.map((each) => each.node).filter((each) => this.#hasProxy(each, name))])),
       listeners: this.#wanted,
       // The interim proxy would give this node's own hosts, and so the keys of paired browsers, to an app.
       certificates: this.certificates.list().filter(({ host }) => hosts.includes(host) && !isIP(host)),

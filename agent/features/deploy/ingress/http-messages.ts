@@ -1,7 +1,7 @@
 /** What the proxy changes in a message: hop-by-hop fields, forwarding fields, and the framing of HTTP/1.1 and HTTP/2. */
 import { IncomingMessage, type OutgoingHttpHeaders, ServerResponse, STATUS_CODES } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
-import type { Socket } from 'node:net';
+import type { Writable } from 'node:stream';
 import { clientOf } from './port-proxy.ts';
 import type { ResponseHead } from './response-parser.ts';
 
@@ -74,7 +74,7 @@ export function requestHead(request: Request, sendsForwardedFor: boolean, connec
   return headOf(`${method} ${url} HTTP/1.1`, fields);
 }
 
-export function sendBody(request: Request, backend: Socket): void {
+export function sendBody(request: Request, backend: Writable): void {
   const needsChunks = isChunked(request);
   const onData = (bytes: Buffer): void => {
     if (bytes.length === 0 || !backend.writable) return;

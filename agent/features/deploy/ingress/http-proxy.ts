@@ -26,7 +26,7 @@ import {
 } from './http-messages.ts';
 import { forwardUpgrade } from './http-upgrade.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
-import { type Outcome, OWN_HOST, type Pool, type Target } from './pool.ts';
+import { type Outcome, type Pool, type Target } from './pool.ts';
 import { HTTP_PORT, HTTPS_PORT } from './public/publication.ts';
 import { clientOf } from './port-proxy.ts';
 import { hostOf } from './request-host.ts';
@@ -151,14 +151,17 @@ export class HttpProxy {
     if (!pool.admits(clientOf(socket))) return refuse(403, 'this name is served only to local networks');
     const send = (target: Target): Promise<Outcome> => {
       const tlsPort = this.#needingTls.has(pool) && isSecure(request) ? tlsPortOf(pool.publication) : undefined;
+      const isExposed = pool.isExposed(target);
+      // Without a tunnel, what arrived encrypted goes to the proxy of the backend's node, encrypted too.
+      const isPlainBackend = tlsPort === undefined && (port !== undefined || target.isTls !== true);
+      if (isExposed && isSecure(request) && (isPlainBackend || target.isLoopbackOnly === true))
+        return pool.hasProxy(target)
+          ? attempt(pool, { ...target, http: HTTPS_PORT, serverName: host })
+          : Promise.resolve(new Error('it takes no encrypted connection now'));
       if (tlsPort === undefined && port !== undefined) return attempt(pool, { ...target, http: port });
       if (target.http === undefined && tlsPort === undefined)
         return Promise.resolve(new Error('it serves no page yet'));
-      if (target.isLoopbackOnly === true && target.host !== OWN_HOST)
-        return attempt(
-          pool,
-          isSecure(request) ? { ...target, http: HTTPS_PORT, serverName: host } : { ...target, http: HTTP_PORT },
-        );
+      if (isExposed && target.isLoopbackOnly === true) return attempt(pool, { ...target, http: HTTP_PORT });
       if (tlsPort === undefined) return attempt(pool, target.isTls === true ? { ...target, serverName: host } : target);
       return attempt(pool, { ...target, http: tlsPort, serverName: host }).then((outcome) => {
         if (!(outcome instanceof Error)) return outcome;

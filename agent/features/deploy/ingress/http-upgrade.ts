@@ -1,7 +1,8 @@
 /** Forwards a request for another protocol, such as WebSocket, and joins the two connections if the backend agrees. */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import { connectBackend } from './backend-tls.ts';
+import type { Duplex } from 'node:stream';
+import { connectBackend, tunnelToBackend } from './backend-tls.ts';
 import { endToEnd, headOf, requestHead, statusLine } from './http-messages.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import type { Outcome, Pool, Target } from './pool.ts';
@@ -18,7 +19,7 @@ export function forwardUpgrade(
   const bodyBytes = Number(headers['content-length'] ?? 0);
   const parser = new ResponseParser(LIMITS.headerBytesMax);
   parser.expect(method);
-  const backend = connectBackend(target);
+  const backend: Duplex = tunnelToBackend(target) ?? connectBackend(target);
   const abort = (): void => void backend.destroy(new Error('the connection was lost'));
   backend.once('close', pool.track(target.node, abort));
   client.once('close', abort);
@@ -67,7 +68,7 @@ export function forwardUpgrade(
 }
 
 /** Sends only the body. A backend that declines the upgrade would read further bytes as an unchecked request. */
-function sendBytes(client: Socket, backend: Socket, count: number): void {
+function sendBytes(client: Socket, backend: Duplex, count: number): void {
   const send = (): void => {
     const body = client.read(count) as Buffer | null;
     if (body === null) client.once('readable', send);

@@ -30,6 +30,8 @@ export interface Routes {
   readonly mesh: string;
   readonly members: readonly (NodeView & { readonly lanAddresses: readonly string[] })[];
   readonly served: readonly Publication[];
+  /** The nodes of each name's backends whose own proxy serves that name. */
+  readonly proxies: Readonly<Record<string, readonly string[]>>;
   readonly listeners: readonly Listener[];
   readonly certificates: ReturnType<Certificates['list']>;
   /** The hosts of the web page. `announced` has the hosts for which this node answers by multicast DNS. */
@@ -71,7 +73,7 @@ export const INTERIM_PROXY: Port<InterimProxy> = {
 
 /** The entry point of the interim proxy's process. */
 export async function serveInterim(): Promise<void> {
-  const [{ mesh, members, served, listeners, certificates, reserved, announced, dns }] = (await once(
+  const [{ mesh, members, served, proxies, listeners, certificates, reserved, announced, dns }] = (await once(
     process,
     'message',
   )) as [Routes];
@@ -79,6 +81,7 @@ export async function serveInterim(): Promise<void> {
     { list: () => members },
     (node) => members.find(({ aid }) => aid === node)?.lanAddresses ?? [],
   );
+  networks.hops = { tunnelTo: () => undefined, hasProxy: (node, name) => proxies[name]?.includes(node) === true };
   networks.refresh();
   const byHost = new Map(certificates.map((each) => [each.host, { ...each, context: createSecureContext(each.pair) }]));
   const handle = (_request: unknown, response: Response): void => sendText(response, 503, 'the agent is restarting');

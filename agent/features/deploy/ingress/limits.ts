@@ -7,6 +7,12 @@ export const INGRESS_LIMITS = {
   ttlSeconds: 5,
   /** The timeout for connecting to a backend. It allows for one lost SYN. */
   connectMs: 1.5 * SECOND,
+  /** The timeout for connecting to a backend through its node's agent. */
+  tunnelConnectMs: 4 * SECOND,
+  /** The most tunnels to one node. The rest of the streams between two nodes stay free for other features. */
+  tunnelsMax: 384,
+  /** How long a node that has declined a tunnel is reached without one. */
+  declinedMs: 5 * SECOND,
   /** How long a request waits for a replica that is starting. */
   holdMs: 5 * SECOND,
   /** How long a request waits for a replica during an update. */

@@ -4,11 +4,12 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { fixedInterfaces, inNetworks, isContainerInterface } from '#core/node/own-interfaces.ts';
 import { isLocalAddress, parseAddress } from '#mesh/membership/address-policy.ts';
-import { type Network, OWN_HOST } from './pool.ts';
+import { type Hops, type Network, OWN_HOST } from './pool.ts';
 
 const isLoopback = inNetworks(['127.0.0.0/8', '::1']);
 
 export class Networks implements Network {
+  hops: Hops | undefined;
   lans: readonly Lan[] = [];
   /** This node's IPv4 addresses, without loopback and floating addresses. */
   addresses: readonly { readonly address: string; readonly isContainer: boolean }[] = [];

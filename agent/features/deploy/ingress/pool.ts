@@ -1,4 +1,5 @@
 /** The backends of one name: chooses among the healthy backends, and tracks their open connections. */
+import type { Tunnel } from '#agent/platform/calls/tunnel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { inNetworks } from '#core/node/own-interfaces.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
@@ -9,7 +10,25 @@ const POLL_MS = 50;
 /** A backend that refused a connection is tried last for this long. */
 const AVOID_MS = 5_000;
 
+export interface TunnelRequest {
+  /** The published name. */
+  readonly name: string;
+  readonly port: number;
+  /** Set if the backend's node must speak TLS to that port. */
+  readonly serverName?: string | undefined;
+}
+export type OpenTunnel = (request: TunnelRequest) => Tunnel;
+
+/** How this node reaches the backends on other nodes without plain text on the LAN. */
+export interface Hops {
+  /** Undefined for this node, and while the node's agent takes no tunnel. */
+  tunnelTo(node: string): OpenTunnel | undefined;
+  /** Whether the node's own proxy serves this name. */
+  hasProxy(node: string, name: string): boolean;
+}
+
 export interface Network {
+  readonly hops?: Hops | undefined;
   /** Where this node reaches a member. */
   hostOf(node: string, avoidsLoopback?: boolean): string | undefined;
   nameOf(node: string): string;
@@ -22,6 +41,8 @@ export interface Target extends Backend {
   readonly host: string;
   /** The TLS server name. Set only if the port `http` expects TLS. */
   readonly serverName?: string | undefined;
+  /** Opens a connection to a port of the backend. Undefined if the proxy connects to `host` itself. */
+  readonly tunnel?: ((port: number, serverName?: string) => Tunnel) | undefined;
 }
 
 /**
@@ -75,7 +96,23 @@ export class Pool {
     const choices = preferred.length > 0 ? preferred : usable;
     this.#turn += 1;
     const backend = choices[this.#turn % choices.length];
-    return backend && { ...backend, host: this.#network.hostOf(backend.node, backend.avoidsLoopback) ?? '' };
+    if (backend === undefined) return undefined;
+    const open = this.#network.hops?.tunnelTo(backend.node);
+    const { name } = this.publication;
+    return {
+      ...backend,
+      host: this.#network.hostOf(backend.node, backend.avoidsLoopback) ?? '',
+      tunnel: open && ((port, serverName) => open({ name, port, serverName })),
+    };
+  }
+
+  /** Whether a plain connection to the target would cross the network. */
+  isExposed({ node, tunnel }: Target): boolean {
+    return tunnel === undefined && this.#network.hostOf(node) !== OWN_HOST;
+  }
+
+  hasProxy({ node }: Target): boolean {
+    return this.#network.hops?.hasProxy(node, this.publication.name) === true;
   }
 
   /** Tries backends until an attempt returns null. Resolves with null, or with why no backend could serve. */
@@ -102,9 +139,11 @@ export class Pool {
         tried.clear();
         continue;
       }
-      const outcome = target.host === '' ? new Error('its address is unknown') : await attempt(target);
+      const isUnknown = target.host === '' && target.tunnel === undefined;
+      const outcome = isUnknown ? new Error('its address is unknown') : await attempt(target);
       if (outcome === null) break;
-      if (outcome === 'again') continue;
+      const wasDeclined = target.tunnel !== undefined && this.#network.hops?.tunnelTo(target.node) === undefined;
+      if (outcome === 'again' || wasDeclined) continue;
       tried.add(target.node);
       failures.set(target.node, outcome.message);
       this.avoid(target.node);

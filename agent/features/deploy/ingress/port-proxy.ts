@@ -1,16 +1,18 @@
 /** Forwards TCP connections and UDP datagrams. */
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
-import { connect, type Socket } from 'node:net';
+import { connect, Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
-import type { Outcome, Pool } from './pool.ts';
+import type { Outcome, Pool, Target } from './pool.ts';
 
 const KEEP_ALIVE_MS = 30_000;
 
 export const clientOf = ({ remoteAddress = '' }: Socket): string => remoteAddress.replace(/^::ffff:(?=\d+\.)/, '');
 
-export function limitConnect(socket: Socket, ms: number): void {
+export function limitConnect(socket: Duplex & { readonly connecting: boolean }): void {
   if (!socket.connecting) return;
+  const ms = socket instanceof Socket ? LIMITS.connectMs : LIMITS.tunnelConnectMs;
   const timer = systemClock.after(ms, () => socket.destroy(new Error('it does not accept connections')));
   socket.once('connect', () => clearTimeout(timer)).once('close', () => clearTimeout(timer));
 }
@@ -19,7 +21,7 @@ export function limitConnect(socket: Socket, ms: number): void {
  * Pipes a client's and a backend's connections into each other. Each direction ends by itself, and an error on one side
  * ends both.
  */
-export function splice(pool: Pool, node: string, client: Socket, backend: Socket): void {
+export function splice(pool: Pool, node: string, client: Duplex, backend: Duplex): void {
   const abort = (): void => {
     client.destroy();
     backend.destroy();
@@ -28,18 +30,26 @@ export function splice(pool: Pool, node: string, client: Socket, backend: Socket
   if (client.destroyed) return abort();
   for (const [from, to] of [[client, backend] as const, [backend, client] as const]) {
     from.allowHalfOpen = true;
-    from.setTimeout(0).setNoDelay().setKeepAlive(true, KEEP_ALIVE_MS);
-    from.on('error', abort).once('close', () => to.destroySoon());
+    if (from instanceof Socket) from.setTimeout(0).setNoDelay().setKeepAlive(true, KEEP_ALIVE_MS);
+    from.on('error', abort).once('close', () => closeSoon(to));
     from.pipe(to);
   }
 }
 
+/** Closes a connection once it has sent what was written. */
+function closeSoon(connection: Duplex): void {
+  if (connection.writable) connection.end();
+  if (connection.writableFinished) connection.destroy();
+  else connection.once('finish', () => connection.destroy());
+}
+
 export function forwardTcp(pool: Pool, port: number, client: Socket): void {
   if (!pool.admits(clientOf(client))) return void client.destroy();
-  const attempt = ({ node, host }: { node: string; host: string }): Promise<Outcome> =>
+  const attempt = ({ node, host, tunnel }: Target): Promise<Outcome> =>
     new Promise((resolve) => {
-      const backend = connect({ host, port }).on('error', resolve);
-      limitConnect(backend, LIMITS.connectMs);
+      const backend: Duplex & { readonly connecting: boolean } = tunnel?.(port) ?? connect({ host, port });
+      limitConnect(backend);
+      backend.on('error', resolve);
       backend.once('connect', () => {
         splice(pool, node, client, backend);
         resolve(null);

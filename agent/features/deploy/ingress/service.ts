@@ -1,5 +1,7 @@
 /** The ingress feature inside the running agent. */
 import { isDeepStrictEqual } from 'node:util';
+import { serveTunnel } from '#agent/platform/calls/tunnel.ts';
+import { connectForProxy } from './tunnels.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -177,6 +179,12 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
       'ingress.probe': (input) => gateway.takeOver().then(() => probeHere(platform, directory, gateway, input)),
       'ingress.key': ({ kind, fingerprint }, { from }) => gateway.keys.share(kind, fingerprint, from),
       'ingress.authority': ({ name }) => gateway.certificates.authorityOf(name),
+    },
+    streams: {
+      'ingress.connect': (request, context) => {
+        const ends = { self: members.self().aid, from: context.from };
+        return serveTunnel(connectForProxy(directory.publications(), gateway.networks, ends, request), context);
+      },
     },
     inventory: (outlook) => ingressInventory(directory, gateway, outlook),
     obligations: () => listObligations(platform, gateway),
