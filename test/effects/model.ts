@@ -34,7 +34,7 @@ const CHANGES: readonly (readonly [fact: RegExp, standings: readonly Standing[]]
 
 /** What a peer answers a remote device that has no app: calls about the device itself, releases and plugins. */
 export const mayAnswerRemote = (method: string): boolean =>
-  /^(?:alerts\.report|autoupdate\.progress|config\.(?:dial-back|former-identity)|members\.lend-keys|plugins\.package|services\.(?:app-keys|progress)|time\.read|update\.download|volumes\.renew(?:-all)?)$/.test(
+  /^(?:alerts\.report|autoupdate\.progress|backups\.runner-rights|config\.(?:dial-back|former-identity)|members\.lend-keys|plugins\.package|services\.(?:app-keys|progress)|time\.read|update\.download|volumes\.renew(?:-all)?)$/.test(
     method,
   );
 

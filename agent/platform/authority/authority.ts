@@ -15,6 +15,8 @@ import type { Members } from '../peers/members.ts';
 import { describePrincipal, OPERATION_PROOF, type Principal } from '../contract/principal.ts';
 import { type Session, verifySession } from './session.ts';
 
+const OPERATION_CALLS_MAX = 1_024;
+
 const CACHED_MAX = 1_024;
 const WATCH_EVERY_MS = 1_000;
 const PROOF_CHARACTERS_MAX = 2_000;
@@ -61,6 +63,8 @@ export class Authority {
   readonly #sessions = new Map<string, Session | null>();
   readonly #agentTokens = new Map<string, () => Principal>();
   readonly #signatures = new Map<string, boolean>();
+  /** The proof and the receiver of each recent call in an operation's name, oldest first. */
+  readonly #operationCalls = new Set<string>();
 
   constructor(
     node: Pick<MeshNode, 'credentials' | 'accessRefusal' | 'record'>,
@@ -70,6 +74,19 @@ export class Authority {
     this.#node = node;
     this.#members = members;
     this.#clock = clock;
+  }
+
+  /** Records a call to a member, if it is made for an operation. A remote device may then read that operation. */
+  recordCall({ proof }: Principal, receiver: string): void {
+    if (proof?.startsWith(OPERATION_PROOF) !== true) return;
+    const call = `${proof} ${receiver}`;
+    this.#operationCalls.delete(call);
+    const [oldest = ''] = this.#operationCalls.add(call);
+    if (this.#operationCalls.size > OPERATION_CALLS_MAX) this.#operationCalls.delete(oldest);
+  }
+
+  hasCalled(operation: string, receiver: string): boolean {
+    return this.#operationCalls.has(`${OPERATION_PROOF}${operation} ${receiver}`);
   }
 
   /** Returns the principal with which a feature does its own work. */

@@ -127,6 +127,7 @@ export class PeerRpc {
     }
     const { aid, name, self } = this.#members.find(node);
     if (signal?.aborted === true) throw interrupted();
+    if (principal.proof !== undefined) this.#authority.recordCall(principal, aid);
     const body = pack([id, method, input, timeoutMs, traceId, principal.proof ?? null] satisfies Envelope);
     // A handler on this node must not run inside its caller's stack.
     const sent = self

@@ -93,6 +93,7 @@ export class PeerStreams {
     checkCallInDryRun(name, spec, input);
     const member = this.#members.find(node);
     const { proof } = principal;
+    if (proof !== undefined) this.#authority.recordCall(principal, member.aid);
     const opener = member.self ? randomUUID() : undefined;
     const request = pack({
       ...input,

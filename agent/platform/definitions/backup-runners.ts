@@ -3,11 +3,26 @@
  * node's.
  */
 import type { Platform } from '../feature.ts';
-import { borrowBackupKey } from '../remote/borrowed-keys.ts';
+import { ignoreFault } from '#core/errors/fault.ts';
+import { isRemote } from '../peers/remote.ts';
+import { keySourceOf } from '../remote/borrowed-keys.ts';
+
+/**
+ * On a remote device, which cannot read the schedules, asks a voter what they let a node do. Undefined on other nodes,
+ * and if no voter answers.
+ */
+export async function askVoterAboutRunner(
+  platform: Platform,
+  node: string,
+): Promise<{ readonly runsSchedule: boolean; readonly mayReadHostPaths: boolean } | undefined> {
+  const voter = isRemote(platform.members.self()) ? keySourceOf(platform) : undefined;
+  return voter && platform.rpc.call(voter.aid, 'backups.runner-rights', { node }).catch(ignoreFault);
+}
 
 export async function runsBackups(platform: Platform, node: string | undefined): Promise<boolean> {
   if (node === undefined) return false;
-  await borrowBackupKey(platform);
+  const told = await askVoterAboutRunner(platform, node);
+  if (told !== undefined) return told.runsSchedule;
   for (const feature of platform.features)
     if ((await feature.runsBackups?.(platform.platformOf(feature), node)) === true) return true;
   return false;

@@ -133,7 +133,7 @@ export class Mandates {
     const id = operation?.id ?? '';
     // A member's call can arrive before the start or the resumption does.
     if (this.#records.get(id)?.progress.state !== 'running') await this.#records.sync();
-    await this.#borrowKey(id);
+    await this.#borrowKey(id, caller.node);
     const mandate = await this.signed(id);
     if (
       mandate !== undefined &&
@@ -148,12 +148,12 @@ export class Mandates {
   }
 
   /** On a remote device, fetches the key of an operation's records. Without it, the caller has only its own rights. */
-  async #borrowKey(id: string): Promise<void> {
+  async #borrowKey(id: string, caller: string): Promise<void> {
     const { members, node } = this.#platform;
     const intentKey = `operations/${INTENT_KEYS}${id}`;
     const isWithheld = (key: string): boolean => node.store.withheld(key).length > 0;
     if (isRemote(members.self()) && [intentKey, `operations/${PROGRESS_KEYS}${id}`].some(isWithheld))
-      await borrowKey(this.#platform, intentKey).catch(ignoreFault);
+      await borrowKey(this.#platform, intentKey, caller).catch(ignoreFault);
   }
 
   /**

@@ -1,15 +1,19 @@
 /** Lets a remote device read encrypted values of the store, with keys that it keeps in memory only. */
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
+import { isRecord } from '#core/bytes/json.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Platform } from '../feature.ts';
+import { isUnsupportedByPeer } from '../calls/older-agents.ts';
+import { INTENT_KEYS, PROGRESS_KEYS } from '../operations/records.ts';
 import { isRemote } from '../peers/remote.ts';
+import { unpack } from '../codec/payload.ts';
 import { lentScopeOf } from '../store/audiences.ts';
 
 const BACKUPS = 'backups/';
 /** The prefixes whose keys a remote device borrows in advance, so that it can still read them when its link fails. */
-const ALWAYS_LENT = [BACKUPS, 'kv/data/'];
+const NEEDED_OFFLINE = [BACKUPS, 'kv/data/'];
 
 type Host = Pick<Platform, 'node' | 'members' | 'rpc'>;
 
@@ -26,30 +30,30 @@ async function borrowWithheld(host: Host, prefix: string): Promise<void> {
   if (entry !== undefined) await borrowKey(host, entry.key);
 }
 
-/** On a remote device, borrows the key of the backups' records. Throws if it lacks the key and reaches no voter. */
-export function requireBackupKey(host: Host): Promise<void> {
-  return borrowWithheld(host, BACKUPS);
+/** On a remote device, borrows the key of the backups' records. Throws if it does not get that key. */
+export async function requireBackupKey(host: Host): Promise<void> {
+  await borrowWithheld(host, BACKUPS);
+  const self = host.members.self();
+  if (isRemote(self) && host.node.store.withheld(BACKUPS).length > 0)
+    throw new Fault(ERROR_CODE.nodeNotPermitted, 'this remote device may not read the records of backups', {
+      next: `Run this at the main site, or let an admin run \`robonet node label ${self.name} read-backups=yes\`.`,
+    });
 }
 
-/** On a remote device, borrows the key of the backup schedules. Without it, the device knows of no schedule. */
-export function borrowBackupKey(host: Host): Promise<void> {
-  return requireBackupKey(host).catch(ignoreFault);
-}
-
-/** On a remote device, borrows the keys that are always lent, now and whenever a value needs another. */
+/** On a remote device, borrows the keys that it has been granted, now and whenever a value needs another. */
 export function borrowInAdvance(platform: Platform): void {
   const { node, members } = platform;
   const wakeOn = [
-    ...ALWAYS_LENT.map((prefix) => (wake: () => void) => node.store.onChange(prefix, wake)),
+    ...NEEDED_OFFLINE.map((prefix) => (wake: () => void) => node.store.onChange(prefix, wake)),
     (wake: () => void) => members.onChange(wake),
   ];
   platform.loop('fetching the keys of shared values', { every: MINUTE, startNow: true, wakeOn }, async () => {
-    for (const prefix of ALWAYS_LENT) await borrowWithheld(platform, prefix).catch(ignoreFault);
+    for (const prefix of NEEDED_OFFLINE) await borrowWithheld(platform, prefix).catch(ignoreFault);
   });
 }
 
 /** On a remote device, borrows the key for one value. The value stays unreadable if the device may not read it. */
-export async function borrowKey(host: Host, key: string): Promise<void> {
+export async function borrowKey(host: Host, key: string, caller?: string): Promise<void> {
   const source = keySourceOf(host);
   if (source === undefined)
     throw new Fault(
@@ -57,7 +61,7 @@ export async function borrowKey(host: Host, key: string): Promise<void> {
       'this remote device needs a voter to decrypt the value, and reaches none',
     );
   const { revision } = host.node.store.local.list(key, { limit: 0 });
-  const { keys } = await host.rpc.call(source.aid, 'members.lend-keys', { key, revision });
+  const { keys } = await host.rpc.call(source.aid, 'members.lend-keys', { key, revision, caller });
   await host.node.keys.change({ added: keys, lifetime: 'lent' });
 }
 
@@ -69,7 +73,31 @@ export async function catchUp({ node }: Pick<Platform, 'node'>, revision: number
 }
 
 /** Returns the encoded keys that a remote device may borrow for one value. The list is empty if it may not read it. */
-export function lendKeys({ node }: Pick<Platform, 'node'>, key: string, device: string): Uint8Array<ArrayBuffer> {
-  const scope = lentScopeOf(key, node.store.local.get(key)?.value, device);
-  return node.keys.export(scope === undefined ? [] : [scope]);
+export async function lendKeys(
+  platform: Platform,
+  device: string,
+  { key, caller }: { readonly key: string; readonly caller?: string | undefined },
+): Promise<Uint8Array<ArrayBuffer>> {
+  const { node, use } = platform;
+  const scope = lentScopeOf(key, node.store.local.get(key)?.value, device, (await use('config')).labelsOf(device));
+  const intents = `operations/${INTENT_KEYS}`;
+  const isLent =
+    scope !== undefined &&
+    (!key.startsWith(intents) || (await wasCalled(platform, device, key.slice(intents.length), caller)));
+  return node.keys.export(isLent ? [scope] : []);
+}
+
+/** Whether a node of the main site confirms that it has called the device in the operation's name. */
+async function wasCalled(
+  { node, members, rpc }: Host,
+  device: string,
+  operation: string,
+  named: string | undefined,
+): Promise<boolean> {
+  const stored = node.store.local.get(`operations/${PROGRESS_KEYS}${operation}`)?.value;
+  const progress = stored && unpack(stored);
+  const caller = members.get(named ?? (isRecord(progress) ? String(progress['node']) : ''));
+  if (caller === undefined || isRemote(caller)) return false;
+  // An older agent keeps no record of its calls.
+  return rpc.call(caller.aid, 'members.has-called', { operation, device }).catch(isUnsupportedByPeer);
 }

@@ -10,6 +10,9 @@ import { trySystemCall } from '#core/node/try-system-call.ts';
 
 /** systemd's range for dynamic users, which no distribution gives to accounts. */
 export const DYNAMIC_UIDS = { first: 61_184, last: 65_519 } as const;
+/** Without systemd, tasks have the lowest of those uids, and services and plugins each have a range above them. */
+export const SERVICE_UIDS = { first: DYNAMIC_UIDS.first + 2_048, last: DYNAMIC_UIDS.first + 3_071 } as const;
+export const PLUGIN_UIDS = { first: SERVICE_UIDS.last + 1, last: DYNAMIC_UIDS.last } as const;
 export const SANDBOX_USER = 'robonet-task';
 
 export interface Account {

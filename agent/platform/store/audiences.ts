@@ -16,6 +16,8 @@ interface Rule {
   readonly excerpt?: (value: Fields) => Fields;
   /** Whether a remote device may borrow the key of the value's scope, to keep in memory. A deleted value is undefined. */
   readonly isLentTo?: (device: string, value: Fields | undefined) => boolean;
+  /** The label with which an admin lends the key to a device. Its value is `yes`. */
+  readonly grant?: string;
 }
 
 const MAIN_SITE = '';
@@ -102,10 +104,8 @@ const RULES: readonly Rule[] = [
     isLentTo: (_, intent) => intent !== undefined,
   },
   { keys: /^operations\/trusted\/progress\/([^/]{1,100})$/, scope: (id) => `operation/${id}` },
-  // A device checks that an approved schedule asks for its data.
-  { keys: /^backups\//, scope: () => 'backups', isLentTo: () => true },
-  // Scripts on a device read the key-value store.
-  { keys: /^kv\/data\//, scope: () => 'kv', isLentTo: () => true },
+  { keys: /^backups\//, scope: () => 'backups', grant: 'read-backups' },
+  { keys: /^kv\/data\//, scope: () => 'kv', grant: 'read-kv' },
 ];
 
 function ruleOf(key: string): { readonly rule: Rule; readonly scope: string } | undefined {
@@ -121,10 +121,14 @@ export function audienceOf(key: string): Audience | undefined {
   return excerpt === undefined ? { scope } : { scope, excerptOf: (value) => pack(excerpt(fieldsIn(value))) };
 }
 
-/** Returns the scope whose key a remote device may borrow to read this value, or undefined if it may not read it. */
-export function lentScopeOf(key: string, value: Uint8Array | undefined, device: string): string | undefined {
+/**
+ * Returns the scope whose key a remote device may borrow to read this value, or undefined if it may not read it.
+ * `labels` has only those that an admin has given the device.
+ */
+export function lentScopeOf(key: string, value: Uint8Array | undefined, device: string, labels: ReadonlyMap<string, unknown>): string | undefined {
   const { rule, scope } = ruleOf(key) ?? {};
-  return rule?.isLentTo?.(device, value && fieldsIn(value)) === true ? scope : undefined;
+  const isGranted = rule?.grant !== undefined && labels.get(rule.grant) === 'yes';
+  return isGranted || rule?.isLentTo?.(device, value && fieldsIn(value)) === true ? scope : undefined;
 }
 
 /** Any member can store bytes that are no MessagePack. They have no fields. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { systemClock } from '../time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { DYNAMIC_UIDS, findAccount, grantedGroups, loginVariables, SANDBOX_USER } from '../sandbox/accounts.ts';
+import { findAccount, grantedGroups, loginVariables, SANDBOX_USER, SERVICE_UIDS } from '../sandbox/accounts.ts';
 import { becomeAccount, becomeSandboxUser, withUserName, withVariables } from '../sandbox/become.ts';
 import { ControlGroup, memoryLimits, prepareGroups } from '../sandbox/control-groups.ts';
 import { outputOf, spawnConfined, type Spawned } from '../sandbox/execution.ts';
@@ -17,8 +17,6 @@ import { dataFolders, PortOwners, resultOf, type RunAsRoot } from './probes.ts';
 import { cpuSeconds, residentBytes, sessionMembers } from './processes.ts';
 import type { Exit } from './exit.ts';
 
-/** The first uid for services. Tasks use the lower part of the range. */
-const FIRST_UID = DYNAMIC_UIDS.first + 2_048;
 const GROUP_PREFIX = 'robonet-service';
 const LOG_LINES_MAX = 1_000;
 /** The most stopped services whose logs stay in memory. */
@@ -128,7 +126,7 @@ export class ProcessDriver implements Driver {
     mkdirSync(home, { recursive: true, mode: 0o700 });
     chmodSync(this.#homes, 0o711);
     const owner = statSync(home).uid;
-    const uid = account?.uid ?? (owner >= FIRST_UID && owner <= DYNAMIC_UIDS.last ? owner : this.#unusedUid());
+    const uid = account?.uid ?? (owner >= SERVICE_UIDS.first && owner <= SERVICE_UIDS.last ? owner : this.#unusedUid());
     for (const folder of [home, ...Object.values(spec.volumes?.paths ?? {})])
       if (statSync(folder).uid !== uid)
         await outputOf(['chown', '-hR', `${String(uid)}:${String(account?.gid ?? uid)}`, folder], 0);
@@ -153,8 +151,10 @@ export class ProcessDriver implements Driver {
 
   #unusedUid(): number {
     for (const name of readdirSync(this.#homes)) this.#uids.add(statSync(join(this.#homes, name)).uid);
-    let uid = FIRST_UID;
+    let uid = SERVICE_UIDS.first;
     while (this.#uids.has(uid)) uid += 1;
+    if (uid > SERVICE_UIDS.last)
+      throw new Error(`no user id is free; delete the folders of removed services in ${this.#homes}, and restart the agent`);
     this.#uids.add(uid);
     return uid;
   }

@@ -91,6 +91,7 @@ export const api: Examples = {
 
 export const peer: Examples = {
   'backups.start-here': onApps(planned),
+  'backups.runner-rights': (scene) => ({ node: scene.aid('a') }),
   'backups.run-here': { path: BACKUP },
   'backups.plan-here': onApps((_scene, app) => ({ request: request(app) })),
   'backups.follow-here': started,

@@ -36,8 +36,15 @@ export const contract = {
       access: 'member',
       forRemote: true,
       touches: 'unprotected',
-      input: z.object({ key: z.string().max(512), revision: z.int() }),
+      input: z.object({ key: z.string().max(512), revision: z.int(), caller: z.string().max(100).optional() }),
       output: z.object({ keys: z.instanceof(Uint8Array) }),
+    },
+    'members.has-called': {
+      summary: "Whether this node has called a remote device in an operation's name.",
+      access: 'read',
+      touches: 'unprotected',
+      input: z.object({ operation: z.string().max(100), device: z.string().max(100) }),
+      output: z.boolean(),
     },
     'members.own-holdings': {
       summary: 'The workloads and data on this node.',

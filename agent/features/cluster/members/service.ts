@@ -47,10 +47,11 @@ export async function start(platform: Platform): Promise<Service<'members'>> {
     },
     rpc: {
       'members.own-holdings': async () => ({ holdings: await workloads.holdings(members.self().aid) }),
-      'members.lend-keys': async ({ key, revision }, { from }) => {
+      'members.lend-keys': async ({ revision, ...request }, { from }) => {
         await catchUp(platform, revision);
-        return { keys: lendKeys(platform, key, from) };
+        return { keys: await lendKeys(platform, from, request) };
       },
+      'members.has-called': ({ operation, device }) => platform.authority.hasCalled(operation, device),
     },
     api: {
       'members.holdings': async ({ node: reference, distrust }, { signal }) => ({

@@ -73,6 +73,14 @@ export const contract = {
   },
   rpc: {
     ...restoreContract.rpc,
+    'backups.runner-rights': {
+      summary: 'What the approved schedules let a node read, for a remote device that it has asked for data.',
+      access: 'member',
+      forRemote: true,
+      touches: 'unprotected',
+      input: z.object({ node: z.string().max(100) }),
+      output: z.object({ runsSchedule: z.boolean(), mayReadHostPaths: z.boolean() }),
+    },
     'backups.run-here': {
       summary: 'Start a scheduled backup of this node now.',
       access: 'work',

@@ -10,7 +10,7 @@ import type { Registry } from './records/registry.ts';
 import type { Location } from './records/results.ts';
 import { type ExportPolicy, isHostBlob } from './state/exporter.ts';
 import { serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
-import { borrowBackupKey } from '#agent/platform/remote/borrowed-keys.ts';
+import { askVoterAboutRunner } from '#agent/platform/definitions/backup-runners.ts';
 
 interface Parts {
   readonly platform: Platform;
@@ -60,7 +60,8 @@ export function touchesOf({ platform, registry, policy, whereOf, serviceKeys }: 
    * another node's scheduled run from a user of that node's socket.
    */
   const unlessScheduled = async (touch: Touch, { from = '' }: PolicyContext): Promise<readonly Touch[]> => {
-    await borrowBackupKey(platform);
+    const told = await askVoterAboutRunner(platform, from);
+    if (told !== undefined) return (touch === HOST_PATHS ? told.mayReadHostPaths : told.runsSchedule) ? [] : [touch];
     const isApproved = touch === HOST_PATHS ? policy.mayReadHostPaths(from) : policy.runsSchedule(from);
     return isApproved ? [] : [touch];
   };

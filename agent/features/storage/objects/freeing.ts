@@ -19,6 +19,8 @@ export class Freeing {
   readonly #platform: Platform;
   readonly #lifecycle: Lifecycle;
   readonly #ownPurges = new Set<string>();
+  /** The names that a role below admin is purging, once for each call. */
+  readonly #spared: string[] = [];
   #timer: NodeJS.Timeout | undefined;
 
   constructor(platform: Platform, lifecycle: Lifecycle) {
@@ -63,9 +65,19 @@ export class Freeing {
     };
   }
 
+  /** Runs a purge whose versions stay restorable for the grace period, also on the only voter. */
+  async sparing<Result>(name: string, purge: () => Promise<Result>): Promise<Result> {
+    this.#spared.push(name);
+    try {
+      return await purge();
+    } finally {
+      this.#spared.splice(this.#spared.indexOf(name), 1);
+    }
+  }
+
   /** Schedules a version that this node has purged to be freed, if this node is the only voter. */
-  onOwnPurge(id: string): void {
-    if (!this.isAutomatic) return;
+  onOwnPurge({ id, name }: Pick<Entry, 'id' | 'name'>): void {
+    if (!this.isAutomatic || this.#spared.includes(name)) return;
     this.#ownPurges.add(id);
     if (this.#timer === undefined) this.#timer = systemClock.after(BATCH_MS, () => void this.#freeOwnPurges()).unref();
   }

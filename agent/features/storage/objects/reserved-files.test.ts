@@ -92,3 +92,13 @@ test('an expiry rule that an earlier release accepted deletes no release', async
   await expire(store, () => Infinity);
   expect([store.has('mine/robonet-releases/x'), store.has(RELEASE)]).toEqual([false, true]);
 });
+
+test("a user's purge through the only voter stays restorable", async () => {
+  for (const name of ['by-user', 'by-admin']) await a.client.call('objects.put', { name }, bodyOf(name));
+  expect(await apiOf(user).call('objects.remove', { name: 'by-user', purge: true })).toMatchObject({ freeing: 'unsigned' });
+  await a.client.call('objects.remove', { name: 'by-admin', purge: true });
+  await eventually(async () => {
+    const held = await Array.fromAsync(a.client.stream('objects.purged', { prefix: 'by-' }));
+    expect(held.map(({ object }) => object.name)).toEqual(['by-user']);
+  });
+});

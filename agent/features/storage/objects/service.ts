@@ -95,7 +95,9 @@ export function start(platform: Platform): Service<'objects'> {
     observed.add(node);
     node.log.onChange.add((change) => {
       reports.add(node, change);
-      if (change.kind === 'purged' && change.source.kind === 'own') freeing.onOwnPurge(change.target.id);
+      const isOwnPurge = change.kind === 'purged' && change.source.kind === 'own';
+      // The holder of an S3 key is no admin.
+      if (isOwnPurge && change.via !== 's3') freeing.onOwnPurge(change.target);
     });
   });
   const freeing = new Freeing(platform, lifecycle);
@@ -214,9 +216,12 @@ export function start(platform: Platform): Service<'objects'> {
       'objects.remove': async ({ name, purge, acceptRisk }, { principal }) => {
         const objects = await ifCreated(principal);
         if (!purge) return { removed: (await objects?.remove(name, { acceptRisk })) !== undefined };
-        const removed = (await objects?.purge(name, undefined, acceptRisk)) === true;
+        const purgeAll = async (): Promise<boolean> => (await objects?.purge(name, undefined, acceptRisk)) === true;
+        const isLesserRole = principal.role !== 'admin' && principal.role !== 'local';
+        if (isLesserRole) return { removed: await freeing.sparing(name, purgeAll), freeing: 'unsigned' };
+        const removed = await purgeAll();
         // Also those that other nodes purged earlier.
-        for (const { id } of lifecycle.engine?.node.unlocked?.trash.versions(name) ?? []) freeing.onOwnPurge(id);
+        for (const entry of lifecycle.engine?.node.unlocked?.trash.versions(name) ?? []) freeing.onOwnPurge(entry);
         return { removed, freeing: freeing.isAutomatic ? 'automatic' : isAdmin(principal) ? 'signed' : 'unsigned' };
       },
       async *'objects.purged'({ prefix }) {

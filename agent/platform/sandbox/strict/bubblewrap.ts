@@ -1,8 +1,8 @@
 /** The strict sandbox without systemd: bubblewrap in a control group. It starts as root, so it needs no user namespaces. */
-import { writeFileSync } from 'node:fs';
+import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../../time/clock.ts';
-import { DYNAMIC_UIDS } from '../accounts.ts';
+import { PLUGIN_UIDS } from '../accounts.ts';
 import { becomeSandboxUser, signalGroup, withVariables } from '../become.ts';
 import { ControlGroup, memoryLimits, prepareGroups } from '../control-groups.ts';
 import { type GroupPlace, refusalOf } from '../group-places.ts';
@@ -19,8 +19,6 @@ import {
   UNIT_PREFIX,
 } from './strict-sandbox.ts';
 
-/** The first uid for the strict sandbox, above the uids that tasks use. */
-const FIRST_UID = DYNAMIC_UIDS.first + 2_048;
 /** The number of processes that bubblewrap itself needs: its monitor and its init process. */
 const OWN_TASKS = 2;
 const CPU_PERIOD_US = 100_000;
@@ -79,6 +77,7 @@ export function openBubblewrap(
     return {
       argv: [
         ...enter,
+        ...withOwnFolders(order),
         ...limits,
         ...bwrap,
         ...becomeSandboxUser(uidOf(order), groupsOf(order)),
@@ -122,6 +121,15 @@ function bind(option: string, from: string, to: string): readonly string[] {
   return [...parents, option, from, to];
 }
 
-function uidOf(order: StrictCommand): number {
-  return FIRST_UID + (ownerDigest(order).readUInt32BE() % (DYNAMIC_UIDS.last - FIRST_UID));
+/** Returns a command prefix that gives the writable folders to the command's uid, if they have another owner. */
+function withOwnFolders(order: StrictCommand): readonly string[] {
+  const uid = uidOf(order);
+  const script = `chown -hR ${String(uid)}:${String(uid)} -- "$0"; exec "$@"`;
+  return order.mounts
+    .filter(({ from, isWritable }) => isWritable === true && statSync(from).uid !== uid)
+    .flatMap(({ from }) => ['/bin/sh', '-c', script, from]);
+}
+
+export function uidOf(order: StrictCommand): number {
+  return PLUGIN_UIDS.first + (ownerDigest(order).readUInt32BE() % (PLUGIN_UIDS.last - PLUGIN_UIDS.first + 1));
 }

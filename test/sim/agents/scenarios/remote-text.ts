@@ -86,6 +86,8 @@ export const scenarios: Record<string, Scenario> = {
     assert.match((await requestOn(shed, request)).what, /encrypted for other nodes/);
     assert.match(await world.must('audit --json'), /cancelled-command on a.*reason-of-denial/s);
 
+    assert.match((await world.robonet('kv get door', cabin)).err, /needs a grant.*read-kv=yes/s);
+    for (const name of ['c', 'd']) await world.must(`node label ${name} read-kv=yes --yes`);
     assert.equal((await world.must('kv get door', cabin)).trim(), 'value-of-door');
     await world.must('kv put door second-value');
     assert.match(await world.must('kv watch door --after 0 --count 2', shed), /second-value/);
@@ -157,6 +159,7 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(value.rollout.check, '/no/such-check');
 
     await deploy(world, 'meter', 'b');
+    await world.must('node label b read-kv=yes --yes');
     await world.must('kv put remote/pump on');
     await world.must('kv put door shut');
     await sleep(5_000);
@@ -201,6 +204,10 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(list.code, 75, list.out + list.err);
     await assert.rejects(device.api('backups.apps'), /needs a voter/);
     a.powerOn();
+    await sleep(120_000);
+    assert.match((await world.robonet('backup list', device)).err, /may not read the records of backups/);
+    assert.match((await world.robonet('status --verbose')).out, /meter: backed up/);
+    await world.must('node label b read-backups=yes --yes');
     await sleep(120_000);
     assert.match((await world.robonet('status --verbose', device)).out, /meter: backed up/);
   },
