@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { stringify } from 'yaml';
 import { Findings } from './field.ts';
 import { extractPasswords } from './inline-passwords.ts';
 import { documentOf, loadProject } from './project.ts';
@@ -41,5 +42,26 @@ test('a password is found through an alias, and gets a name that is free', () =>
 
 test('settings about passwords stay', () => {
   const settings = 'PASSWORD_FILE: /run/secrets/db, ALLOW_EMPTY_PASSWORD: "yes", MAX_TOKENS: 40, DB_PASSWORD: "${DB}"';
-  expect(extract(fileOf(`environment: {${settings}}\nvolumes: ["secret:/Data"]`)).files.size).toBe(0);
+  expect(
+    extract(fileOf(`environment: {${settings}}\ncommand: app --password=$$DB_PASSWORD\nvolumes: ["secret:/Data"]`))
+      .files.size,
+  ).toBe(0);
+});
+
+test('a password of any characters keeps its value', () => {
+  const pieces = ['$$', '"', "'", '\\', ' ', '#', ':', '=', '{', '}', '@', '/', '\n', 'é', '${HOST}', '-', 'x9'];
+  let state = 1;
+  const next = () => (state = (state * 48_271) % 2_147_483_647);
+  for (let round = 0; round < 200; round++) {
+    const password = `s3cret${Array.from({ length: next() % 6 }, () => pieces[next() % pieces.length]).join('')}`;
+    const values = {
+      environment: next() % 2 === 0 ? { PASSWORD: password } : [`PASSWORD=${password}`],
+      command: ['app', `--token=${password}`, `url://app:${password}@db`],
+    };
+    const file = fileOf(stringify(values));
+    const { files, variables } = extract(file);
+    const text = files.get('compose.yaml');
+    expect(text).not.toContain('s3cret');
+    expect(modelOf(text, Object.fromEntries(variables)), file).toEqual(modelOf(file, {}));
+  }
 });

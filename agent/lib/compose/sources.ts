@@ -30,6 +30,8 @@ export interface Host {
   readonly home: string;
   readonly read: (path: string) => TextFile;
   readonly kindOf: (path: string) => 'missing' | 'file' | 'empty folder' | 'folder';
+  /** Returns a file whose read-only mounts must be private values, and undefined for any other path. */
+  readonly privateFileAt?: (path: string) => { readonly text: string; readonly mode: number } | undefined;
 }
 
 export interface Context {

@@ -9,6 +9,8 @@ const SETTING_NAME =
 const NO_PASSWORD = /^(?:|true|false|yes|no|on|off|none|null|[01]|\.{0,2}\/[a-z\d._/-]*)$/;
 /** Matches a generated key or the hash of a password, whatever its variable is called. */
 const KEY = /^(?:(?=.*\d)(?=.*[a-z])[a-z\d][a-z\d+=]{31,}|\$\$?(?:2[aby]|argon2\w*|apr1)\$.+)$/i;
+/** Matches how a script or a configuration file refers to a value that is kept elsewhere. */
+const REFERENCE = /^(?:\$\$?[{(]|\$\$?[A-Z_]+$|\{\{|!secret$|!env_var$)/;
 /** The shortest password that is also looked for under other names. */
 const REPEATED_CHARACTERS_MIN = 6;
 
@@ -51,6 +53,12 @@ export function findPasswords(name: string, text: string, known: readonly string
   return spans;
 }
 
+/** Whether a configuration file has a password or a private key. Its comments do not count, as they hold examples. */
+export function hasPassword(file: string): boolean {
+  const settings = file.replace(/^[ \t]*[#;].*/gm, '');
+  return settings.includes('PRIVATE KEY-----') || findPasswords('', settings).length > 0;
+}
+
 export function replaceSpans(text: string, spans: readonly Span[], replace: (found: string) => string): string {
   const pieces = spans.map(
     ([start, end], index) => text.slice(spans[index - 1]?.[1] ?? 0, start) + replace(text.slice(start, end)),
@@ -59,7 +67,9 @@ export function replaceSpans(text: string, spans: readonly Span[], replace: (fou
 }
 
 function inUrls(text: string): readonly Span[] {
-  return [...text.matchAll(/:\/\/[^/:@\s]{0,200}:([^/\s]{1,500})@/dg)].flatMap(({ indices }) => indices?.slice(1) ?? []);
+  return [...text.matchAll(/:\/\/[^/:@\s]{0,200}:([^/\s]{1,500})@/dg)].flatMap(
+    ({ indices }) => indices?.slice(1).filter((span) => span !== undefined) ?? [],
+  );
 }
 
 /** Finds `password=VALUE`, `"token": "VALUE"` and `--requirepass VALUE`. */
@@ -74,7 +84,9 @@ function afterNames(text: string): readonly Span[] {
     if (!isAssigned || isInLast || !isPasswordName(name)) continue;
     value.lastIndex = start;
     const span = value.exec(text)?.indices?.slice(1).find(Boolean);
-    if (span !== undefined && mayBePassword(text.slice(...span))) spans.push(span);
+    if (span === undefined) continue;
+    const found = text.slice(...span);
+    if (mayBePassword(found) && !REFERENCE.test(found)) spans.push(span);
   }
   return spans;
 }

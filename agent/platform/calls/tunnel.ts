@@ -104,7 +104,7 @@ export async function* serveTunnel(
     const sent = pipeline(upload, socket);
     // It is awaited after the output.
     sent.catch(() => undefined);
-    yield* socket.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>;
+    yield* socket.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer<ArrayBuffer>>;
     yield 'end';
     await sent;
   } finally {

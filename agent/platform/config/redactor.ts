@@ -5,7 +5,8 @@ import type { Log } from '#core/log/log.ts';
 const LINE_CHARACTERS_MIN = 8;
 const FIELD_CHARACTERS_MIN = 6;
 
-const PRIVATE_NAME = /pass|pwd|pw(?![a-z])|psk|secret|token|key|salt|cred|auth(?![a-z])|(?<![a-z])pin(?![a-z])|webhook|dsn/i;
+const PRIVATE_NAME =
+  /pass|pwd|pw(?![a-z])|psk|secret|token|key|salt|cred|auth(?![a-z])|(?<![a-z])pin(?![a-z])|webhook|dsn/i;
 /**
  * Matches values that look like ordinary settings: a path, or words and numbers with separators, as in a time zone, a
  * size, a host name or a URL without credentials.

@@ -125,7 +125,12 @@ export function audienceOf(key: string): Audience | undefined {
  * Returns the scope whose key a remote device may borrow to read this value, or undefined if it may not read it.
  * `labels` has only those that an admin has given the device.
  */
-export function lentScopeOf(key: string, value: Uint8Array | undefined, device: string, labels: ReadonlyMap<string, unknown>): string | undefined {
+export function lentScopeOf(
+  key: string,
+  value: Uint8Array | undefined,
+  device: string,
+  labels: ReadonlyMap<string, unknown>,
+): string | undefined {
   const { rule, scope } = ruleOf(key) ?? {};
   const isGranted = rule?.grant !== undefined && labels.get(rule.grant) === 'yes';
   return isGranted || rule?.isLentTo?.(device, value && fieldsIn(value)) === true ? scope : undefined;

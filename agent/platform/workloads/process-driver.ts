@@ -154,7 +154,9 @@ export class ProcessDriver implements Driver {
     let uid = SERVICE_UIDS.first;
     while (this.#uids.has(uid)) uid += 1;
     if (uid > SERVICE_UIDS.last)
-      throw new Error(`no user id is free; delete the folders of removed services in ${this.#homes}, and restart the agent`);
+      throw new Error(
+        `no user id is free; delete the folders of removed services in ${this.#homes}, and restart the agent`,
+      );
     this.#uids.add(uid);
     return uid;
   }

@@ -41,7 +41,8 @@ export function start(platform: Platform): Service<'approvals'> {
       'set-admission': ({ admission }) => node.setAdmission(admission),
       'set-quorum': ({ command, quorum }) => node.setQuorum(command, quorum),
       answer: ({ request, approves, reason }) => node.answerRequest(request, approves, reason),
-      request: async ({ request }, { principal }) => requestFor(principal, await explainRequest(platform, node.highRiskRequest(request))),
+      request: async ({ request }, { principal }) =>
+        requestFor(principal, await explainRequest(platform, node.highRiskRequest(request))),
       policy: () => node.policy(),
       log: () => [...node.log(), ...node.keys.forAudit()].map((entry) => Buffer.from(entry).toString('base64url')),
     },

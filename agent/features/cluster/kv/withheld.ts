@@ -21,6 +21,8 @@ export async function requireKey(platform: Platform, key: string, isWithheld: ()
   throw new Fault(
     STORE_ERRORS.undecryptable,
     `${exists} is encrypted, so that a stolen card does not reveal it. This remote device needs a grant and a voter to decrypt it`,
-    { next: `Store the values that it needs under \`remote/\`. To let it read all values while it is connected, run \`robonet node label ${platform.members.self().name} read-kv=yes\`.` },
+    {
+      next: `Store the values that it needs under \`remote/\`. To let it read all values while it is connected, run \`robonet node label ${platform.members.self().name} read-kv=yes\`.`,
+    },
   );
 }

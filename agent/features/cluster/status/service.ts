@@ -43,7 +43,11 @@ function addressedTo({ authority }: Platform, principal: Principal, status: Stat
   const voters = status.nodes.filter(({ voter }) => voter);
   const onlyVoter = voters.length === 1 ? voters[0]?.name : undefined;
   const reader = { role: principal.role, actsAsAdmin: authority.actsAsAdmin(principal), onlyVoter };
-  return { ...status, approvals: status.approvals.map((view) => requestFor(principal, view)), problems: status.problems.map((problem) => forReader(problem, reader)) };
+  return {
+    ...status,
+    approvals: status.approvals.map((view) => requestFor(principal, view)),
+    problems: status.problems.map((problem) => forReader(problem, reader)),
+  };
 }
 
 async function withExplainedRequests(platform: Platform, status: StatusView): Promise<StatusView> {

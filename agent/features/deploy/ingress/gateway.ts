@@ -247,7 +247,12 @@ export class Gateway {
       mesh: node.ownStatus().mesh?.id ?? '',
       members: members.list().map((each) => ({ ...each, lanAddresses: directory.recordOf(each.aid)?.addresses ?? [] })),
       served: this.served,
-      proxies: Object.fromEntries(this.served.map(({ name, backends }) => [name, backends.map((each) => each.node).filter((each) => this.#hasProxy(each, name))])),
+      proxies: Object.fromEntries(
+        this.served.map(({ name, backends }) => [
+          name,
+          backends.map((each) => each.node).filter((each) => this.#hasProxy(each, name)),
+        ]),
+      ),
       listeners: this.#wanted,
       // The interim proxy would give this node's own hosts, and so the keys of paired browsers, to an app.
       certificates: this.certificates.list().filter(({ host }) => hosts.includes(host) && !isIP(host)),

@@ -4,7 +4,7 @@ import { Tunnel } from '#agent/platform/calls/tunnel.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault, isFaultAmong } from '#core/errors/fault.ts';
 import { connectBackend } from './backend-tls.ts';
 import { errors } from './errors.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
@@ -12,8 +12,14 @@ import type { Networks } from './networks.ts';
 import { type OpenTunnel, OWN_HOST, type TunnelRequest } from './pool.ts';
 import type { Publication } from './public/publication.ts';
 
-/** The errors with which a node's agent says that it cannot carry a connection: it is too old, busy or starting. */
-const DECLINED = [ERROR_CODE.streamNotOffered, ERROR_CODE.tooManyStreams, errors.nameNotFound];
+/** The errors with which a node's agent says that it cannot carry a connection: it is too old, busy or starting, or
+ * it restricts the caller. */
+const DECLINED = [
+  ERROR_CODE.streamNotOffered,
+  ERROR_CODE.tooManyStreams,
+  ERROR_CODE.nodeNotPermitted,
+  errors.nameNotFound.code,
+];
 
 export class Tunnels {
   readonly #platform: Pick<Platform, 'members' | 'streams'>;
@@ -43,8 +49,7 @@ export class Tunnels {
     return new Tunnel((options) => this.#platform.streams.open(node, 'ingress.connect', request, options))
       .once('close', () => count(-1))
       .on('error', (error) => {
-        if (DECLINED.some((code) => isFault(error, code)))
-          this.#declinedUntil.set(node, systemClock.mono() + LIMITS.declinedMs);
+        if (isFaultAmong(error, DECLINED)) this.#declinedUntil.set(node, systemClock.mono() + LIMITS.declinedMs);
       });
   }
 }

@@ -195,7 +195,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       move: (move, caller) => moveApp(parts, move, caller),
     },
     api: {
-      'services.definitions': (_, { principal }) => records.all().map(({ key, value }) => ({ name: key, spec: specFor(principal, value.spec) })),
+      'services.definitions': (_, { principal }) =>
+        records.all().map(({ key, value }) => ({ name: key, spec: specFor(principal, value.spec) })),
       'services.drill': (request, context) => drills.run(request, context),
       'services.fill-host-path': async ({ node, ...input }, { principal, body: upload, signal }) => {
         const results = platform.as(principal).streams.open(node, 'services.fill-here', input, { signal, upload });
@@ -243,8 +244,14 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         path: await dismiss(parts, name, node, principal, dryRun),
       }),
       'services.revert-node': (input, context) => new Revert(parts, registry, input, context).run(changes),
-      'services.list': ({ name, skipRemote }, { principal }) =>
-        listServices(parts, principal, name, skipRemote === true ? reportsViaLeader(parts) : undefined),
+      'services.list': async ({ name, skipRemote }, { principal }) => {
+        const views = await listServices(parts, name, skipRemote === true ? reportsViaLeader(parts) : undefined);
+        return views.map((view) => ({
+          ...view,
+          spec: specFor(principal, view.spec),
+          previous: view.previous && specFor(principal, view.previous),
+        }));
+      },
       'services.versions': ({ name }) => listVersions(parts, name),
       'services.catalog-updates': ({ name }) => listCatalogUpdates(parts, name),
       'services.delegated': () =>
@@ -253,7 +260,11 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
           .map(({ key }) => key)
           .filter((name) => parts.permissions.delegations.activeOf(name) !== undefined),
       'services.delegate-updates': (input) => delegateUpdates(parts, input),
-      'services.history': ({ name }, { principal }) => listHistory(parts, changes, principal, name),
+      'services.history': ({ name }, { principal }) =>
+        listHistory(parts, changes, name).map((entry) => ({
+          ...entry,
+          spec: entry.spec && specFor(principal, entry.spec),
+        })),
       async *'services.logs'(query, { principal, signal }) {
         const named = query.node === undefined ? undefined : [members.find(query.node)];
         if (named === undefined) records.find(query.name);

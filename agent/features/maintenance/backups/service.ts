@@ -334,7 +334,10 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
     },
     rpc: {
       ...restoring.rpc,
-      'backups.runner-rights': ({ node }) => ({ runsSchedule: policy.runsSchedule(node), mayReadHostPaths: policy.mayReadHostPaths(node) }),
+      'backups.runner-rights': ({ node }) => ({
+        runsSchedule: policy.runsSchedule(node),
+        mayReadHostPaths: policy.mayReadHostPaths(node),
+      }),
       'backups.run-here': async ({ path, drill, dryRun }) => {
         const run = await scheduler.runNow(path, drill, dryRun);
         const unrecorded = registry.unrecorded().find(({ backup }) => backup.path === path);

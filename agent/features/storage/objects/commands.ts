@@ -23,7 +23,10 @@ const verbs: readonly VerbSpec[] = [
     arguments: [name],
     options: [
       recursive('delete a folder'),
-      { flags: '--purge', text: "hide all versions; with an admin's key or at a sole voter's terminal, also free their space" },
+      {
+        flags: '--purge',
+        text: "hide all versions; with an admin's key or at a sole voter's terminal, also free their space",
+      },
       acceptRisk,
       dryRunOption,
     ],

@@ -95,7 +95,9 @@ test('an expiry rule that an earlier release accepted deletes no release', async
 
 test("a user's purge through the only voter stays restorable", async () => {
   for (const name of ['by-user', 'by-admin']) await a.client.call('objects.put', { name }, bodyOf(name));
-  expect(await apiOf(user).call('objects.remove', { name: 'by-user', purge: true })).toMatchObject({ freeing: 'unsigned' });
+  expect(await apiOf(user).call('objects.remove', { name: 'by-user', purge: true })).toMatchObject({
+    freeing: 'unsigned',
+  });
   await a.client.call('objects.remove', { name: 'by-admin', purge: true });
   await eventually(async () => {
     const held = await Array.fromAsync(a.client.stream('objects.purged', { prefix: 'by-' }));

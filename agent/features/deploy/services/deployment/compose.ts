@@ -1,7 +1,7 @@
 /** Builds a service definition from a Compose source. */
 import { errors } from '../public/compose/errors.ts';
 import { locate, privateText, type Reading, readSource, refusal } from '../public/compose/read-source.ts';
-import { haveSameValues, withPrivatePasswords } from '../public/compose/private-source.ts';
+import { filesWithPasswords, haveSameValues, withPrivatePasswords } from '../public/compose/private-source.ts';
 import { readRestricted } from '../public/compose/restricted-edit.ts';
 import { SourceTree } from '../public/compose/source-tree.ts';
 import type { PortsInUse } from '../public/compose/translation/publish.ts';
@@ -40,27 +40,43 @@ function readForCaller(
   return { ...readRestricted(restrictedEdit, source, read), tree: new SourceTree(source) };
 }
 
-function translate(draft: Draft, source: AppSource, volumes: ExistingVolumes): Translation {
-  const { name, current, parts } = draft;
+function portsInUse({ name, current, parts }: Draft): PortsInUse {
   const own = current === undefined ? [] : publicationFor(name, current).ports.filter(isWebPort);
   const others = parts.records.all().flatMap(({ key, value }) => (key === name ? [] : occupiedBy(key, value.spec)));
-  const ports = { own: own.map(({ target }) => target), others: others.map(({ port }) => port) };
-  const { tree, project, app, findings } = readForCaller(draft, source, volumes, ports);
-  if (project === undefined || app === undefined) throw refusal(findings.errors, tree.directory);
-  const moved = withPrivatePasswords(source, project);
-  if (moved === undefined) return { source, tree, project, app };
+  return { own: own.map(({ target }) => target), others: others.map(({ port }) => port) };
+}
 
-  const names = moved.names.join(', ');
-  const next = readSource(name, moved.source, volumes.names, ports);
-  if (next.project === undefined || next.app === undefined || !haveSameValues(project, next.project))
-    throw new Fault(errors.invalidComposeFile, `the passwords in the Compose file cannot be made private: ${names}`, {
+function translate(draft: Draft, source: AppSource, volumes: ExistingVolumes): Translation {
+  const { tree, project, app, findings } = readForCaller(draft, source, volumes, portsInUse(draft));
+  if (project === undefined || app === undefined) throw refusal(findings.errors, tree.directory);
+  return { source, tree, project, app };
+}
+
+/** Translates a source after making private each password in its Compose files and in its mounted files. */
+function translatePrivately(draft: Draft, source: AppSource, volumes: ExistingVolumes): Translation {
+  const { name, current } = draft;
+  const plain = translate(draft, source, volumes);
+  const reread = (changed: AppSource, names: readonly string[]): Translation => {
+    const { tree, project, app } = readSource(name, changed, volumes.names, portsInUse(draft));
+    if (project !== undefined && app !== undefined && haveSameValues(plain.project, project))
+      return { source: changed, tree, project, app };
+    throw new Fault(errors.invalidComposeFile, `these passwords cannot be made private: ${names.join(', ')}`, {
       next: 'Move them to .env, and write ${NAME} in their place. Keep large ones in a file under `secrets`.',
     });
-  if (next.app.privateValues.size > 0 && current?.secrets[PRIVATE_VALUES] === undefined) {
-    const text = `The passwords in the Compose file are stored encrypted, as if they were in .env: ${names}. This protects ${name}: changing it needs an admin.`;
+  };
+  const moved = withPrivatePasswords(source, plain.project);
+  const withVariables = moved === undefined ? plain : reread(moved.source, moved.names);
+  const files = filesWithPasswords(withVariables.tree, withVariables.app);
+  const privateFiles = [...(source.privateFiles ?? []), ...files];
+  const result = files.length === 0 ? withVariables : reread({ ...withVariables.source, privateFiles }, files);
+
+  const names = [...(moved?.names ?? []), ...files];
+  const becomesProtected = result.app.privateValues.size > 0 && current?.secrets[PRIVATE_VALUES] === undefined;
+  if (names.length > 0 && becomesProtected) {
+    const text = `These passwords and files are stored encrypted, as if they were in .env: ${names.join(', ')}. This protects ${name}: changing it needs an admin.`;
     draft.effects.push({ kind: 'source', level: 'notice', subject: name, text });
   }
-  return { source: moved.source, tree: next.tree, project: next.project, app: next.app };
+  return result;
 }
 
 export async function checkSource(draft: Draft, source: AppSource): Promise<OutputOf<Api['services.check']>> {
@@ -81,7 +97,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
       next: 'Choose another name with --name.',
     });
   const volumes = await volumesOf(draft);
-  const translation = translate(draft, source, volumes);
+  const translation = translatePrivately(draft, source, volumes);
   const asked = withUsableMode(draft, translation);
   const app = { ...translation.app, spec: withDockerVolumes(draft, asked, volumes.names) };
   draft.renamed = app.renamed;

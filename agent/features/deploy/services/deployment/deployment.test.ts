@@ -10,6 +10,7 @@ import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { runRobonet } from '#test/kit/command-line.ts';
 import { addOperator } from '#test/kit/operators.ts';
+import { methods } from '#test/effects/methods.ts';
 import { hideFromAgents } from '#test/kit/builtins.ts';
 import { Nodes } from '../cluster/nodes.ts';
 import { Permissions } from '../cluster/permissions.ts';
@@ -626,7 +627,7 @@ test('a password in the Compose file is private, and plans name the private valu
   const web = { environment: { DB_PASSWORD: 'first-7391', TZ: 'UTC' }, command: 'serve --token other-2210' };
   const textsOf = async (target) =>
     (await client.call('services.plan', { name: 'inline', target })).effects.map(({ text }) => text).join('\n');
-  expect(await textsOf(compose(web))).toContain('DB_PASSWORD, TOKEN. This protects inline');
+  expect(await textsOf(compose(web))).toContain('DB_PASSWORD, COMMAND_PASSWORD. This protects inline');
   await deploy('inline', compose(web));
   const shown = ['services.list', 'services.history', 'services.source'].map((method) =>
     client.call(method, { name: 'inline' }),
@@ -640,20 +641,73 @@ test('a password in the Compose file is private, and plans name the private valu
   expect(await textsOf({ kind: 'rollback' })).toContain('These private values change: DB_PASSWORD.');
 });
 
+test('a read-only file with a password is private, with its exact text and mode', async () => {
+  const content = Buffer.from('\uFEFFapi_key: file-5512\r\n').toString('base64');
+  const files = {
+    'keys.yaml': { mode: 0o600, content },
+    'site.conf': '# password: example\nlisten 80',
+    'large.conf': `password: large-1\n${'x\n'.repeat(9_000)}`,
+  };
+  const target = compose({ volumes: Object.keys(files).map((file) => `./${file}:/etc/${file}:ro`) }, files);
+  const { effects, spec } = await client.call('services.plan', { name: 'mounted', target });
+  expect(effects.map(({ text }) => text).join()).toContain(': keys.yaml. This protects mounted');
+  expect(spec.containers.web.mounts).toMatchObject([
+    { type: 'text', mode: 0o600 },
+    { type: 'files' },
+    { type: 'files' },
+  ]);
+  await deploy('mounted', target);
+  expect((await client.call('services.source', { name: 'mounted' })).withheld).toEqual(['keys.yaml']);
+  expect((await filesOf('mounted'))['keys.yaml']).toEqual(files['keys.yaml']);
+  for (const again of [target, { kind: 'edit' }])
+    expect((await client.call('services.plan', { name: 'mounted', target: again })).change).toBe('unchanged');
+});
+
+test('an app that was stored with its password is named, and its next deployment makes that private', async () => {
+  const target = compose({ environment: { DB_PASSWORD: 'stored-7391' } });
+  const { spec } = await client.call('services.plan', { name: 'stored', target: compose() });
+  spec.containers.web.environment = { DB_PASSWORD: 'stored-7391' };
+  // A restore of an older backup stores an app in this way.
+  await deploy('stored', { kind: 'spec', spec, source: target.source });
+  const notices = async () =>
+    (await client.call('status', {})).problems.filter(({ code }) => code === 'SERVICE_PASSWORD_READABLE');
+  await eventually(async () => expect(await notices()).toMatchObject([{ service: 'stored' }]));
+
+  const plan = await client.call('services.plan', { name: 'stored', target: { kind: 'edit' } });
+  expect(JSON.stringify(plan)).not.toContain('7391');
+  await deploy('stored', { kind: 'edit' });
+  await eventually(async () => expect(await notices()).toEqual([]));
+  const back = await client.call('services.plan', { name: 'stored', target: { kind: 'rollback' } });
+  expect(JSON.stringify([back.lines, back.fields, back.effects])).not.toContain('7391');
+});
+
+const SHOWING_VARIABLES = ['services', 'workflows', 'approvals', 'status', 'logs', 'operations', 'sentinel', 'tasks'];
+
 test("a viewer sees no variable's value in a definition, and a user no password", async () => {
   const environment = { DB_PASSWORD: 'plain-7391', TZ: 'Europe/Oslo' };
   const containers = { web: { image: 'localhost/web:1', environment, command: ['serve', '-pplain-7391'] } };
   await deploy('older', { kind: 'spec', spec: { containers, replicas: 0 } });
   const platform = a.platform('apps');
   const platformAs = (role) => platform.as({ kind: 'key', name: 'kim', node: platform.members.self().aid, role });
-  const seenBy = async (role) => {
-    const { api } = platformAs(role);
-    const calls = ['services.list', 'services.history', 'services.definitions'].map((method) => api.call(method, {}));
-    return JSON.stringify(await Promise.all(calls));
+  const changed = { web: { ...containers.web, environment: { ...environment, TZ: 'Arctic/Oslo' } } };
+  await deploy('older', { kind: 'spec', spec: { containers: changed, replicas: 0 } });
+  const steps = { dump: { run: ['true'], env: environment } };
+  await client.call('workflows.apply', { definition: { name: 'older', steps } });
+  await client.call('workflows.run', { workflow: 'older' });
+  const inputs = [{}, { name: 'older' }, { run: 'older' }];
+  const reads = methods.filter(({ section, isRead, isStream }) => section === 'api' && isRead && !isStream);
+  const methodsShowing = async (role, text) => {
+    const shown = [];
+    for (const { name, input } of reads.filter(({ feature }) => SHOWING_VARIABLES.includes(feature)))
+      for (const valid of inputs.filter((each) => input.safeParse(each).success)) {
+        const answer = await platformAs(role).api.call(name, valid).catch(String);
+        if (text.test(JSON.stringify([answer]))) shown.push(name);
+      }
+    return shown;
   };
-  expect(await seenBy('viewer')).not.toMatch(/7391|Oslo/);
-  expect(await seenBy('user')).not.toContain('7391');
-  expect(await seenBy('user')).toContain('Oslo');
+  expect(await methodsShowing('viewer', /7391|Oslo/)).toEqual([]);
+  expect((await methodsShowing('user', /7391/)).filter((name) => !name.startsWith('workflows.'))).toEqual([]);
+  expect(await methodsShowing('user', /Oslo/)).toContain('services.list');
 
   const planWith = (DB_PASSWORD) => {
     const spec = { containers: { web: { ...containers.web, environment: { DB_PASSWORD } } }, replicas: 0 };
@@ -672,6 +726,9 @@ test("a viewer sees no variable's value in a definition, and a user no password"
 });
 
 test('logs mask a password that a variable has put into a command', async () => {
-  await deploy('argument', compose({ command: ['sh', '-c', 'login $DB_PASSWORD'] }, { '.env': 'DB_PASSWORD=sunshine' }));
+  await deploy(
+    'argument',
+    compose({ command: ['sh', '-c', 'login $DB_PASSWORD'] }, { '.env': 'DB_PASSWORD=sunshine' }),
+  );
   await eventually(() => expect(a.platform('apps').redactor.mask('bad sunshine')).toBe('bad ***'));
 });

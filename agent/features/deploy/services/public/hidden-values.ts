@@ -34,7 +34,9 @@ export function withHiddenValues(spec: Partial<ServiceSpec>, which: 'all' | 'pas
       ...(environment && { environment: mapValues(environment, ofVariable) }),
       ...(healthCheck?.command && { healthCheck: { ...healthCheck, command: ofWords(healthCheck.command) } }),
       ...(mounts && {
-        mounts: mounts.map((each) => (each.type === 'text' ? { ...each, content: ofVariable(each.content, '') } : each)),
+        mounts: mounts.map((each) =>
+          each.type === 'text' ? { ...each, content: ofVariable(each.content, '') } : each,
+        ),
       }),
     };
   };

@@ -33,6 +33,9 @@ export const appSource = z.strictObject({
   host: z.string().max(255).optional().describe('the computer that the files come from'),
   directory: path.startsWith('/').optional().describe('their folder there'),
   home: path.optional().describe('what ~ stands for'),
+  privateFiles: paths
+    .optional()
+    .describe('the files of read-only mounts that are private values; the agent adds to it'),
   outside: paths.optional().describe('what was read from outside the project'),
 });
 export type AppSource = Readonly<z.infer<typeof appSource>>;

@@ -105,7 +105,9 @@ export class Problems {
               ...ulimits(entry),
               ...(hasRemoteDevice && isUnencrypted(this.#parts.platform, entry.key)
                 ? readablePasswords(entry.key, entry.value.spec)
-                : this.#parts.records.sourceOf(entry.key) === undefined ? [] : plainPasswords(entry.key, entry.value.spec)),
+                : this.#parts.records.sourceOf(entry.key) === undefined
+                  ? []
+                  : plainPasswords(entry.key, entry.value.spec)),
             ].map((problem) => ({ ...problem, service: entry.key })),
           ),
         ];

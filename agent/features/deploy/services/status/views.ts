@@ -1,9 +1,8 @@
 /** What `services.list` and `services.history` return. They read the local copy of the store, so they need no quorum. */
-import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
+import { describePrincipal } from '#agent/platform/contract/principal.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { Changes } from './changes.ts';
 import type { HistoryEntry, ReplicaStatus, ServiceView } from '../public/schemas.ts';
-import { specFor } from '../public/hidden-values.ts';
 import { leftBehind } from '../replicas/left-data.ts';
 import type { Reports } from '../cluster/nodes.ts';
 import type { Parts } from '../cluster/parts.ts';
@@ -16,15 +15,14 @@ import { isAway } from '#agent/platform/peers/absence.ts';
 
 export function listServices(
   parts: Parts,
-  by: Principal,
   name: string | undefined,
   reports: Reports = parts.nodes.reports(),
 ): Promise<ServiceView[]> {
   const entries = name === undefined ? parts.records.all() : [parts.records.find(name)];
-  return Promise.all(entries.map((entry) => viewOf(parts, by, entry, reports)));
+  return Promise.all(entries.map((entry) => viewOf(parts, entry, reports)));
 }
 
-export function listHistory({ records, nodes }: Parts, changes: Changes, by: Principal, only: string | undefined): HistoryEntry[] {
+export function listHistory({ records, nodes }: Parts, changes: Changes, only: string | undefined): HistoryEntry[] {
   if (only !== undefined && changes.historyOf(only).length === 0) records.find(only);
   const names = only === undefined ? records.histories.local.list('').entries.map(({ key }) => key) : [only];
   return names.flatMap((name) => {
@@ -36,7 +34,7 @@ export function listHistory({ records, nodes }: Parts, changes: Changes, by: Pri
         at: at || null,
         action,
         author: author === undefined ? null : describePrincipal(author),
-        spec: spec && specFor(by, nodes.withNames(spec)),
+        spec: spec && nodes.withNames(spec),
         version,
         outcome,
       };
@@ -44,7 +42,7 @@ export function listHistory({ records, nodes }: Parts, changes: Changes, by: Pri
   });
 }
 
-async function viewOf(parts: Parts, by: Principal, entry: Entry<Definition>, reports: Reports): Promise<ServiceView> {
+async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports): Promise<ServiceView> {
   const { platform, records, nodes } = parts;
   const { key: name, revision } = entry;
   const { spec, author } = entry.value;
@@ -98,8 +96,8 @@ async function viewOf(parts: Parts, by: Principal, entry: Entry<Definition>, rep
   const delegation = parts.permissions.delegations.activeOf(name);
   const view = {
     name,
-    spec: specFor(by, nodes.withNames(spec)),
-    previous: previous && specFor(by, nodes.withNames(previous)),
+    spec: nodes.withNames(spec),
+    previous: previous && nodes.withNames(previous),
     revision,
     version,
     links: parts.publisher.linksOf(name, spec, replicas[0]?.page),

@@ -1,10 +1,15 @@
-/** Moves the passwords out of a source's Compose files, so that they are as private as those in `.env`. Pure. */
+/** Makes the passwords in a source's Compose files and mounted files as private as those in `.env`. Pure. */
 import type { AppSource } from '#agent/features/deploy/services/public/source.ts';
 import { entriesOf, type Field, itemsOf, textOf } from '#agent/lib/compose/field.ts';
 import { extractPasswords } from '#agent/lib/compose/inline-passwords.ts';
 import type { Project } from '#agent/lib/compose/project.ts';
+import { SECRET_BYTES_MAX } from '#agent/lib/secrets/limits.ts';
+import { hasPassword } from '#agent/lib/secrets/passwords.ts';
 import { editSource } from './edit-source.ts';
+import { privateText } from './read-source.ts';
 import { SourceTree } from './source-tree.ts';
+import type { App } from './translation/app.ts';
+import { pendingDigest } from './translation/mounts.ts';
 
 /** Returns the source with a variable in place of each password, and their names. Undefined if it has none. */
 export function withPrivatePasswords(
@@ -29,6 +34,30 @@ export function withPrivatePasswords(
     },
     names: [...variables.keys()],
   };
+}
+
+/**
+ * Returns the paths of the single read-only files that have a password, as far as they fit beside the app's other
+ * private values. The smallest come first.
+ */
+export function filesWithPasswords(tree: SourceTree, app: App): readonly string[] {
+  const mounts = Object.values(app.spec.containers).flatMap((container) => container.mounts ?? []);
+  const found = app.uploads.flatMap(({ path }, index) => {
+    const text = tree.plainTextAt(path)?.text;
+    const isWritable = mounts.some(
+      (mount) => mount.type === 'files' && mount.source === pendingDigest(index) && mount.readOnly !== true,
+    );
+    if (text === undefined || text.length > SECRET_BYTES_MAX || isWritable || !hasPassword(text)) return [];
+    const shown = tree.relative(path);
+    return [{ path: shown, bytes: Buffer.byteLength(JSON.stringify({ [shown]: text })) }];
+  });
+  let bytesLeft = SECRET_BYTES_MAX - Buffer.byteLength(privateText(app));
+  const fitting: string[] = [];
+  for (const { path, bytes } of found.sort((a, b) => a.bytes - b.bytes)) {
+    bytesLeft -= bytes;
+    if (bytesLeft >= 0) fitting.push(path);
+  }
+  return fitting;
 }
 
 /** Whether two projects have the same values, whether or not they come from variables. */

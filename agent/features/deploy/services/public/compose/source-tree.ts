@@ -1,4 +1,5 @@
 /** A source as the only file system and environment that the parser sees. Pure. */
+import { isUtf8 } from 'node:buffer';
 import { dirname, relative, resolve } from 'node:path/posix';
 import type { AppSource, SourceFile } from '#agent/features/deploy/services/public/source.ts';
 import type { BundledFile } from '#agent/platform/workloads/containers.ts';
@@ -30,11 +31,13 @@ export class SourceTree implements Host {
   /** The files and folders by absolute path. Every folder above an entry has an entry too, and is in `#parents`. */
   readonly #files = new Map<string, SourceFile>();
   readonly #parents = new Set<string>();
+  readonly #privateFiles: ReadonlySet<string>;
 
-  constructor({ files, host = '', home = '/root', directory = '/app' }: AppSource) {
+  constructor({ files, privateFiles = [], host = '', home = '/root', directory = '/app' }: AppSource) {
     this.home = home;
     this.directory = resolve(directory);
     this.origin = `${host}:${this.directory}`;
+    this.#privateFiles = new Set(privateFiles.map((path) => this.absolute(path)));
     this.#files.set(this.directory, FOLDER);
     for (const [path, file] of Object.entries(files)) this.#files.set(this.absolute(path), file);
     for (const path of this.#files.keys()) {
@@ -69,6 +72,22 @@ export class SourceTree implements Host {
     if (file === undefined) return 'missing';
     if (typeof file === 'string' || file.content !== null) return 'file';
     return this.isPartial(path) || this.#parents.has(this.absolute(path)) ? 'folder' : 'empty folder';
+  }
+
+  privateFileAt(path: string): { readonly text: string; readonly mode: number } | undefined {
+    return this.#privateFiles.has(this.absolute(path)) ? this.plainTextAt(path) : undefined;
+  }
+
+  /** Returns the exact text of a file. Undefined for a program, and for what is not text in UTF-8. */
+  plainTextAt(path: string): { readonly text: string; readonly mode: number } | undefined {
+    const file = this.#files.get(this.absolute(path)) ?? FOLDER;
+    const bytes = bytesOf(file);
+    if (bytes === null || !isUtf8(bytes) || bytes.includes(0)) return undefined;
+    const { mode } = bundled(path, file);
+    const text = bytes.toString();
+    // Private values are mounted from a file system that runs no programs.
+    const isProgram = (mode & 0o111) !== 0 && text.startsWith('#!');
+    return isProgram ? undefined : { text, mode };
   }
 
   isPartial(path: string): boolean {

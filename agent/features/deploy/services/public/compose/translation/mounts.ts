@@ -186,7 +186,7 @@ export class Mounts {
       const isPrivate = project.environmentFiles.has(path);
       return isPrivate
         ? { type: 'text', target: access.target, content: draft.conceal(readText(host, path, item.at), shown) }
-        : { type: 'files', source: this.#upload(path, item), ...access };
+        : this.#copy(path, item, access);
     }
     const root = this.#rootOf(path);
     const enclosing = ancestorsOf(root).findLast((folder) => this.#mounted.has(folder));
@@ -285,7 +285,7 @@ export class Mounts {
     if (file !== undefined && kind === 'configs') {
       if (draft.host.kindOf(textOf(file)) === 'missing')
         throw new FieldError(file.at, `${textOf(file)} does not exist; create it`);
-      return { type: 'files', source: this.#upload(textOf(file), file), target, readOnly: true };
+      return this.#copy(textOf(file), file, { target, readOnly: true });
     }
     const contentOf = (): ContainerValue => {
       if (draft.take(declared, 'external') !== undefined) {
@@ -305,6 +305,18 @@ export class Mounts {
     };
     const mode = draft.take(item, 'mode');
     return { type: 'text', content: contentOf(), target, mode: mode && Number.parseInt(textOf(mode), 8) };
+  }
+
+  #copy(
+    path: string,
+    item: Field,
+    access: { readonly target: string; readonly readOnly: boolean | undefined },
+  ): ContainerMount {
+    const draft = this.#draft;
+    const file = access.readOnly === true ? draft.host.privateFileAt?.(path) : undefined;
+    if (file === undefined) return { type: 'files', source: this.#upload(path, item), ...access };
+    const content = draft.conceal(file.text, relative(draft.project.directory, path));
+    return { type: 'text', target: access.target, content, mode: file.mode };
   }
 
   #upload(path: string, item: Field): string {
