@@ -94,7 +94,9 @@ function rewrite(
   const replace = (use: Omit<Use, 'node'>): string =>
     replaceSpans(use.text, spansOf(use, known), (typed) => refer(use.name, typed));
   const replaced = new Map<Scalar, string>();
-  for (const use of uses) {
+  // A scalar is replaced once, so a use that names it as a password goes first.
+  const rankOf = ({ name }: Use): number => (isPasswordName(name) ? 0 : 1);
+  for (const use of uses.toSorted((a, b) => rankOf(a) - rankOf(b))) {
     const value = replaced.has(use.node) ? use.text : replace(use);
     if (value !== use.text) replaced.set(use.node, value);
   }

@@ -2,7 +2,7 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { GetObjectCommand, S3 } from '@aws-sdk/client-s3';
 import { getSignedUrl } from '@aws-sdk/s3-request-presigner';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startAgents } from '#test/kit/agents.ts';
+import { eventually, startAgents } from '#test/kit/agents.ts';
 import { CHECKSUMS, joinChecksums } from './checksums.ts';
 import { expire } from './expiry.ts';
 
@@ -264,4 +264,16 @@ test('restores keep tags, checksums and parts, and a backup brings back a delete
   expect((await backups('restore', '--files', Bucket, '--yes', '--from', folder, '--dry-run')).err).toContain(
     'Nothing to restore',
   );
+});
+
+test('a version that an S3 client deletes on the only voter stays restorable', async () => {
+  const Bucket = await bucket('kept', 'by-admin');
+  await s3.putBucketVersioning({ Bucket, VersioningConfiguration: { Status: 'Enabled' } });
+  const { VersionId } = await s3.putObject({ Bucket, Key: 'by-client', Body: 'text' });
+  await s3.deleteObject({ Bucket, Key: 'by-client', VersionId });
+  await agent.client.call('objects.remove', { name: 'kept/by-admin', purge: true });
+  await eventually(async () => {
+    const held = await Array.fromAsync(agent.client.stream('objects.purged', { prefix: 'kept/by-' }));
+    expect(held.map(({ object }) => object.name)).toEqual(['kept/by-client']);
+  });
 });

@@ -153,6 +153,7 @@ describe('the app', () => {
     expect(app.spec.containers.web.environment).toMatchObject({ PLAIN: 'p', URL: { key: 'URL' } });
     expect(Object.fromEntries(app.privateValues)).toEqual({
       URL: 'db://hunter1',
+      PASSWORD: 'hunter1',
       TOKEN: 'hunter2',
       argument: 'hunter1',
       key: 'hunter3',

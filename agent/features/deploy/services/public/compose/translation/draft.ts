@@ -60,7 +60,9 @@ export class Draft {
       const password = this.project.lookup(name) ?? '';
       const uses = [...this.privateValues].filter(([, value]) => password !== '' && value.includes(password));
       const isMasked = uses.some(([key, value]) => value === password && isPasswordName(key.replace(/#\d+$/, '')));
-      if (uses.length > 0 && !isMasked) this.conceal(password, name);
+      // Logs mask the password of a URL anyway.
+      const isInUrl = uses.some(([, value]) => value.includes('://') && value.includes(`:${password}@`));
+      if (uses.length > 0 && !isMasked && !isInUrl) this.conceal(password, name);
     }
   }
 
