@@ -40,6 +40,10 @@ test('a password is found through an alias, and gets a name that is free', () =>
   expect([...variables]).toEqual([['PASSWORD_2', 'hunter2']]);
 });
 
+test('a password ends before the punctuation of a script', () => {
+  expect([...extract(fileOf('command: app --token s3cret; exit')).variables.values()]).toEqual(['s3cret']);
+});
+
 test('settings about passwords stay', () => {
   const settings = 'PASSWORD_FILE: /run/secrets/db, ALLOW_EMPTY_PASSWORD: "yes", MAX_TOKENS: 40, DB_PASSWORD: "${DB}"';
   expect(

@@ -74,7 +74,7 @@ function inUrls(text: string): readonly Span[] {
 
 /** Finds `password=VALUE`, `"token": "VALUE"` and `--requirepass VALUE`. */
 function afterNames(text: string): readonly Span[] {
-  const value = /"([^"\n]+)"|'([^'\n]+)'|([^\s"']+)/dy;
+  const value = /"([^"\n]+)"|'([^'\n]+)'|([^\s"']*[^\s"';,])/dy;
   const spans: Span[] = [];
   for (const match of text.matchAll(/(?<![\w.-])([\w.-]{1,100})(["']?[ \t]?[=:][ \t]?| +(?!-))/g)) {
     const [whole, name = '', separator = ''] = match;

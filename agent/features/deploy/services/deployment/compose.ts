@@ -66,7 +66,11 @@ function translatePrivately(draft: Draft, source: AppSource, volumes: ExistingVo
   };
   const moved = withPrivatePasswords(source, plain.project);
   const withVariables = moved === undefined ? plain : reread(moved.source, moved.names);
-  const files = filesWithPasswords(withVariables.tree, withVariables.app);
+  const { fitting: files, exposed } = filesWithPasswords(withVariables.tree, withVariables.project, withVariables.app);
+  for (const file of exposed) {
+    const text = `${file} seems to hold a password that other nodes can read, because it is a script, too large or not UTF-8. Move the password to .env, or to a file under \`secrets\`.`;
+    draft.effects.push({ kind: 'source', level: 'notice', subject: name, text });
+  }
   const privateFiles = [...(source.privateFiles ?? []), ...files];
   const result = files.length === 0 ? withVariables : reread({ ...withVariables.source, privateFiles }, files);
 

@@ -624,7 +624,9 @@ describe('a deployment', () => {
 });
 
 test('a password in the Compose file is private, and plans name the private values that change', async () => {
-  const web = { environment: { DB_PASSWORD: 'first-7391', TZ: 'UTC' }, command: 'serve --token other-2210' };
+  // The test before has restarted b, and a source needs two copies.
+  await eventually(() => push('localhost/ready:1', 'ready'));
+  const web = { environment: { DB_PASSWORD: 'first-quince1', TZ: 'UTC' }, command: 'serve --token other-quince2' };
   const textsOf = async (target) =>
     (await client.call('services.plan', { name: 'inline', target })).effects.map(({ text }) => text).join('\n');
   expect(await textsOf(compose(web))).toContain('DB_PASSWORD, COMMAND_PASSWORD. This protects inline');
@@ -632,10 +634,10 @@ test('a password in the Compose file is private, and plans name the private valu
   const shown = ['services.list', 'services.history', 'services.source'].map((method) =>
     client.call(method, { name: 'inline' }),
   );
-  expect(JSON.stringify(await Promise.all(shown))).not.toMatch(/7391|2210/);
+  expect(JSON.stringify(await Promise.all(shown))).not.toMatch(/quince/);
   expect((await client.call('services.plan', { name: 'inline', target: compose(web) })).change).toBe('unchanged');
 
-  const edit = { kind: 'edit', variables: { DB_PASSWORD: 'second-7391' } };
+  const edit = { kind: 'edit', variables: { DB_PASSWORD: 'second-quince1' } };
   expect(await textsOf(edit)).toContain('These private values change: DB_PASSWORD.');
   await deploy('inline', edit);
   expect(await textsOf({ kind: 'rollback' })).toContain('These private values change: DB_PASSWORD.');
@@ -656,6 +658,7 @@ test('a read-only file with a password is private, with its exact text and mode'
     { type: 'files' },
     { type: 'files' },
   ]);
+  expect(effects.map(({ text }) => text).join()).toContain('large.conf seems to hold a password');
   await deploy('mounted', target);
   expect((await client.call('services.source', { name: 'mounted' })).withheld).toEqual(['keys.yaml']);
   expect((await filesOf('mounted'))['keys.yaml']).toEqual(files['keys.yaml']);
@@ -663,10 +666,22 @@ test('a read-only file with a password is private, with its exact text and mode'
     expect((await client.call('services.plan', { name: 'mounted', target: again })).change).toBe('unchanged');
 });
 
+test('.env stays private in a folder that is mounted read-only', async () => {
+  const target = compose({ volumes: ['.:/app:ro'] }, { '.env': 'WORD=folder-5512' });
+  await deploy('folder', target);
+  const { mounts } = (await viewOf('folder')).spec.containers.web;
+  expect(mounts).toMatchObject([{ type: 'files' }, { type: 'text', target: '/app/.env' }]);
+  const bundle = await (await a.platform('apps').use('images')).files(mounts[0].source);
+  expect(bundle.find(({ path }) => path === '.env').content).toBe('');
+  expect((await filesOf('folder'))['.env']).toBe('WORD=folder-5512');
+  for (const again of [target, { kind: 'edit' }])
+    expect((await client.call('services.plan', { name: 'folder', target: again })).change).toBe('unchanged');
+});
+
 test('an app that was stored with its password is named, and its next deployment makes that private', async () => {
-  const target = compose({ environment: { DB_PASSWORD: 'stored-7391' } });
+  const target = compose({ environment: { DB_PASSWORD: 'stored-quince1' } });
   const { spec } = await client.call('services.plan', { name: 'stored', target: compose() });
-  spec.containers.web.environment = { DB_PASSWORD: 'stored-7391' };
+  spec.containers.web.environment = { DB_PASSWORD: 'stored-quince1' };
   // A restore of an older backup stores an app in this way.
   await deploy('stored', { kind: 'spec', spec, source: target.source });
   const notices = async () =>
@@ -674,18 +689,18 @@ test('an app that was stored with its password is named, and its next deployment
   await eventually(async () => expect(await notices()).toMatchObject([{ service: 'stored' }]));
 
   const plan = await client.call('services.plan', { name: 'stored', target: { kind: 'edit' } });
-  expect(JSON.stringify(plan)).not.toContain('7391');
+  expect(JSON.stringify(plan)).not.toContain('quince1');
   await deploy('stored', { kind: 'edit' });
   await eventually(async () => expect(await notices()).toEqual([]));
   const back = await client.call('services.plan', { name: 'stored', target: { kind: 'rollback' } });
-  expect(JSON.stringify([back.lines, back.fields, back.effects])).not.toContain('7391');
+  expect(JSON.stringify([back.lines, back.fields, back.effects])).not.toContain('quince1');
 });
 
 const SHOWING_VARIABLES = ['services', 'workflows', 'approvals', 'status', 'logs', 'operations', 'sentinel', 'tasks'];
 
 test("a viewer sees no variable's value in a definition, and a user no password", async () => {
-  const environment = { DB_PASSWORD: 'plain-7391', TZ: 'Europe/Oslo' };
-  const containers = { web: { image: 'localhost/web:1', environment, command: ['serve', '-pplain-7391'] } };
+  const environment = { DB_PASSWORD: 'plain-quince1', TZ: 'Europe/Oslo' };
+  const containers = { web: { image: 'localhost/web:1', environment, command: ['serve', '-pplain-quince1'] } };
   await deploy('older', { kind: 'spec', spec: { containers, replicas: 0 } });
   const platform = a.platform('apps');
   const platformAs = (role) => platform.as({ kind: 'key', name: 'kim', node: platform.members.self().aid, role });
@@ -705,15 +720,15 @@ test("a viewer sees no variable's value in a definition, and a user no password"
       }
     return shown;
   };
-  expect(await methodsShowing('viewer', /7391|Oslo/)).toEqual([]);
-  expect((await methodsShowing('user', /7391/)).filter((name) => !name.startsWith('workflows.'))).toEqual([]);
+  expect(await methodsShowing('viewer', /quince1|Oslo/)).toEqual([]);
+  expect((await methodsShowing('user', /quince1/)).filter((name) => !name.startsWith('workflows.'))).toEqual([]);
   expect(await methodsShowing('user', /Oslo/)).toContain('services.list');
 
   const planWith = (DB_PASSWORD) => {
     const spec = { containers: { web: { ...containers.web, environment: { DB_PASSWORD } } }, replicas: 0 };
     return client.call('services.plan', { name: 'older', target: { kind: 'spec', spec } });
   };
-  expect((await planWith('new-7391')).lines).toContain('  ~ environment DB_PASSWORD: "(hidden)" -> "(hidden)"');
+  expect((await planWith('new-quince1')).lines).toContain('  ~ environment DB_PASSWORD: "(hidden)" -> "(hidden)"');
   const spec = { containers: { web: { ...containers.web, privileged: true } }, replicas: 0 };
   const started = await b.client.call('services.deploy', { name: 'asked', target: { kind: 'spec', spec } });
   const { request } = await reaches(started, 'approval');
@@ -728,7 +743,7 @@ test("a viewer sees no variable's value in a definition, and a user no password"
 test('logs mask a password that a variable has put into a command', async () => {
   await deploy(
     'argument',
-    compose({ command: ['sh', '-c', 'login $DB_PASSWORD'] }, { '.env': 'DB_PASSWORD=sunshine' }),
+    compose({ command: ['sh', '-c', 'login $DB_PASSWORD $CODE'] }, { '.env': 'DB_PASSWORD=sunshine\nCODE=x7Kq9zPw' }),
   );
-  await eventually(() => expect(a.platform('apps').redactor.mask('bad sunshine')).toBe('bad ***'));
+  await eventually(() => expect(a.platform('apps').redactor.mask('bad sunshine x7Kq9zPw')).toBe('bad *** ***'));
 });

@@ -42,6 +42,7 @@ export async function planSource(
   const bundles = await planBundles(draft, translation);
   const { open = [], closed = [] } = Object.groupBy(Object.entries(source.files), ([path, file]) => {
     const absolute = tree.absolute(path);
+    if (tree.privateFileAt(absolute) !== undefined) return 'closed';
     if (app.uploads.some((upload) => isWithin(upload.path, absolute))) return 'bundled';
     return isFolder(file) || project.composeFiles.includes(absolute) ? 'open' : 'closed';
   });
@@ -85,7 +86,7 @@ async function planBundles(
 ): Promise<[path: string, digest: string][]> {
   const bundles: [string, string][] = [];
   for (const { path } of app.uploads) {
-    const files = tree.bundle(path);
+    const files = tree.publicBundle(path);
     const { digest } = await acting.api.call('images.put-files', { files, dryRun: true });
     bundles.push([tree.relative(path), digest]);
     steps.push(async ({ signal }) => {

@@ -7,7 +7,7 @@ import { SECRET_BYTES_MAX } from '#agent/lib/secrets/limits.ts';
 import { hasPassword } from '#agent/lib/secrets/passwords.ts';
 import { editSource } from './edit-source.ts';
 import { privateText } from './read-source.ts';
-import { SourceTree } from './source-tree.ts';
+import { isWithin, SourceTree } from './source-tree.ts';
 import type { App } from './translation/app.ts';
 import { pendingDigest } from './translation/mounts.ts';
 
@@ -37,27 +37,39 @@ export function withPrivatePasswords(
 }
 
 /**
- * Returns the paths of the single read-only files that have a password, as far as they fit beside the app's other
- * private values. The smallest come first.
+ * Finds the read-only files that should be private: single files with a password, and environment files in a mounted
+ * folder. `exposed` has those that are not plain text, or do not fit beside the app's other private values.
  */
-export function filesWithPasswords(tree: SourceTree, app: App): readonly string[] {
+export function filesWithPasswords(
+  tree: SourceTree,
+  project: Project,
+  app: App,
+): { readonly fitting: readonly string[]; readonly exposed: readonly string[] } {
   const mounts = Object.values(app.spec.containers).flatMap((container) => container.mounts ?? []);
-  const found = app.uploads.flatMap(({ path }, index) => {
-    const text = tree.plainTextAt(path)?.text;
+  const paths = app.uploads.flatMap(({ path }, index) => {
     const isWritable = mounts.some(
       (mount) => mount.type === 'files' && mount.source === pendingDigest(index) && mount.readOnly !== true,
     );
-    if (text === undefined || text.length > SECRET_BYTES_MAX || isWritable || !hasPassword(text)) return [];
-    const shown = tree.relative(path);
-    return [{ path: shown, bytes: Buffer.byteLength(JSON.stringify({ [shown]: text })) }];
+    if (isWritable) return [];
+    const file = tree.read(path);
+    if (file.kind === 'text') return hasPassword(file.text) ? [path] : [];
+    return [...project.environmentFiles].filter((each) => isWithin(path, each));
   });
+  const files = [...new Set(paths)]
+    .filter((path) => tree.privateFileAt(path) === undefined)
+    .map((path) => {
+      const shown = tree.relative(path);
+      const text = tree.plainTextAt(path)?.text;
+      return { shown, bytes: text === undefined ? Infinity : Buffer.byteLength(JSON.stringify({ [shown]: text })) };
+    });
   let bytesLeft = SECRET_BYTES_MAX - Buffer.byteLength(privateText(app));
   const fitting: string[] = [];
-  for (const { path, bytes } of found.sort((a, b) => a.bytes - b.bytes)) {
+  const exposed: string[] = [];
+  for (const { shown, bytes } of files.sort((a, b) => a.bytes - b.bytes)) {
     bytesLeft -= bytes;
-    if (bytesLeft >= 0) fitting.push(path);
+    (bytesLeft >= 0 ? fitting : exposed).push(shown);
   }
-  return fitting;
+  return { fitting, exposed };
 }
 
 /** Whether two projects have the same values, whether or not they come from variables. */

@@ -90,6 +90,13 @@ export class SourceTree implements Host {
     return isProgram ? undefined : { text, mode };
   }
 
+  /** Returns the files of a read-only mount. A private file is empty there, because its text is mounted over it. */
+  publicBundle(path: string): readonly BundledFile[] {
+    return this.bundle(path).map((file) =>
+      this.privateFileAt(resolve(this.absolute(path), file.path)) === undefined ? file : { ...file, content: '' },
+    );
+  }
+
   isPartial(path: string): boolean {
     const file = this.#files.get(this.absolute(path));
     return typeof file === 'object' && file.isPartial === true;

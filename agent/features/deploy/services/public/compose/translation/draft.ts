@@ -6,6 +6,9 @@ import type { Project } from '#agent/lib/compose/project.ts';
 import { isPasswordName } from '#agent/lib/secrets/passwords.ts';
 import type { Host } from '#agent/lib/compose/sources.ts';
 
+/** Matches a value that may be a password whatever its variable is called. */
+const LETTERS_AND_DIGITS = /^(?=.*\d)(?=.*[a-z])\S{8,}$/i;
+
 export class Draft {
   readonly project: Project;
   readonly host: Host;
@@ -56,13 +59,18 @@ export class Draft {
    * name. Logs then mask the password by itself.
    */
   concealVariables(): void {
-    for (const name of [...this.project.variables].filter(isPasswordName).sort()) {
+    for (const name of [...this.project.variables].sort()) {
       const password = this.project.lookup(name) ?? '';
-      const uses = [...this.privateValues].filter(([, value]) => password !== '' && value.includes(password));
-      const isMasked = uses.some(([key, value]) => value === password && isPasswordName(key.replace(/#\d+$/, '')));
+      const uses = [...this.privateValues]
+        .filter(([, value]) => password !== '' && value.includes(password))
+        .map(([key, value]) => ({ label: key.replace(/#\d+$/, ''), value }));
+      const isInCommand = uses.some(({ label }) => label === 'argument');
+      const isPassword = isPasswordName(name) || (isInCommand && LETTERS_AND_DIGITS.test(password));
       // Logs mask the password of a URL anyway.
-      const isInUrl = uses.some(([, value]) => value.includes('://') && value.includes(`:${password}@`));
-      if (uses.length > 0 && !isMasked && !isInUrl) this.conceal(password, name);
+      const isMasked = uses.some(({ label, value }) =>
+        value === password ? isPasswordName(label) : value.includes('://') && value.includes(`:${password}@`),
+      );
+      if (uses.length > 0 && isPassword && !isMasked) this.conceal(password, name);
     }
   }
 

@@ -1,6 +1,6 @@
 /** Decides what each mount becomes: a volume, files that travel with the app, a host path, a tmpfs or a text. */
 import { hash } from 'node:crypto';
-import { basename, dirname, relative } from 'node:path/posix';
+import { basename, dirname, join, relative } from 'node:path/posix';
 import type { ContainerMount, ContainerValue } from '#agent/platform/workloads/container-spec.ts';
 import type { Position } from '#core/node/user-files/problem.ts';
 import { child, entriesOf, type Field, FieldError, itemsOf, textOf } from '#agent/lib/compose/field.ts';
@@ -81,7 +81,24 @@ export class Mounts {
       ...each(itemsOf(child(service, 'configs')), (item) => this.#fileObject('configs', item)),
       ...each(itemsOf(child(service, 'secrets')), (item) => this.#fileObject('secrets', item)),
     ];
-    return lastByTarget(mounts);
+    const chosen = lastByTarget(mounts);
+    const inner = chosen.flatMap(([item, mount]) =>
+      this.#privateFilesIn(mount, item).map((file) => [item, file] as const),
+    );
+    const isFree = ([, file]: readonly [Field, ContainerMount]): boolean =>
+      !chosen.some(([, mount]) => mount.target === file.target);
+    return [...chosen, ...inner.filter(isFree)];
+  }
+
+  /** Returns a mount for each private environment file in a read-only folder. */
+  #privateFilesIn(mount: ContainerMount, item: Field): readonly ContainerMount[] {
+    if (mount.type !== 'files') return [];
+    const { project, host } = this.#draft;
+    const folder = this.uploads.find((_, index) => pendingDigest(index) === mount.source)?.path;
+    if (folder === undefined) return [];
+    return [...project.environmentFiles]
+      .filter((file) => file.startsWith(`${folder}/`) && host.privateFileAt?.(file) !== undefined)
+      .map((file) => this.#copy(file, item, { target: join(mount.target, relative(folder, file)), readOnly: true }));
   }
 
   #volumesOf(name: string, service: Field | undefined): (readonly [Field, ContainerMount])[] {
@@ -214,7 +231,7 @@ export class Mounts {
         `${shown} does not exist, so the container gets an empty folder, as in Docker; create it first`,
       );
     if (host.kindOf(root) === 'folder' && this.#settings.volumes.get(volume)?.isEmpty !== true)
-      this.seeds.set(volume, this.#local(root, item));
+      this.seeds.set(volume, this.#seed(root, item));
     // An empty volume gets the image's files and their owner, so that the image's user can write to it.
     return { type: 'volume', source: volume, subpath: relative(root, path) || undefined, ...access };
   }
@@ -321,15 +338,15 @@ export class Mounts {
 
   #upload(path: string, item: Field): string {
     const known = this.uploads.findIndex((upload) => upload.path === path);
-    return pendingDigest(known >= 0 ? known : this.uploads.push(this.#local(path, item)) - 1);
+    return pendingDigest(known >= 0 ? known : this.uploads.push({ path, at: item.at }) - 1);
   }
 
-  #local(path: string, { at }: Field): LocalPath {
+  #seed(path: string, { at }: Field): LocalPath {
     const exposed = [...this.#draft.project.environmentFiles].find((file) => file.startsWith(`${path}/`));
     if (exposed !== undefined)
       this.#draft.findings.warn(
         at,
-        `this folder contains ${basename(exposed)}, whose copy other members can read; mount only what the app needs`,
+        `this folder contains ${basename(exposed)}, which is copied into a volume without encryption; mount only what the app needs`,
       );
     return { path, at };
   }
