@@ -33,18 +33,20 @@ export function isRedirectLoop(request: Request, { head }: ResponsePart): boolea
 }
 
 /**
- * Connects to a backend, with TLS if the target has a `serverName`. The app's certificate, usually self-signed, is not
- * verified, just as the plain connection that it replaces is not.
+ * Connects to a backend, with TLS if the target has a `serverName`. Another node's proxy is verified. An app's own
+ * certificate, usually self-signed, is not.
  */
 export function connectBackend(
-  { host, http: port = 80, serverName }: Pick<Target, 'host' | 'http' | 'serverName'>,
+  { host, http: port = 80, serverName, ca }: Pick<Target, 'host' | 'http' | 'serverName' | 'ca'>,
   options: Pick<TcpNetConnectOpts, 'onread' | 'timeout'> = {},
 ): Socket {
   const plain = { ...options, host, port };
+  // The chain of a public authority ends before its root.
+  const trust = ca === undefined ? { rejectUnauthorized: false } : { ca, allowPartialTrustChain: true };
   const socket: Socket =
     serverName === undefined
       ? connect(plain)
-      : connectTls({ ...plain, servername: isIP(serverName) === 0 ? serverName : '', rejectUnauthorized: false });
+      : connectTls({ ...plain, servername: isIP(serverName) === 0 ? serverName : '', ...trust });
   limitConnect(socket);
   return socket;
 }

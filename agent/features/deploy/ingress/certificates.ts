@@ -18,19 +18,23 @@ const BACKDATE_MS = 365 * DAY;
 const issueTime = (authority: X509Certificate, now: number): number =>
   Math.max(authority.validFromDate.getTime() + DAY, now - BACKDATE_MS);
 
+const certificatesIn = (pem: string): string => pem.match(CERTIFICATE)?.join('\n') ?? '';
+
 interface Loaded {
   readonly kind: KeyKind | 'own';
   /** The inputs of the certificate, as text. The certificate is loaded again when they change. */
   readonly source: string;
   readonly pair: { readonly cert: string; readonly key: string };
   readonly context: SecureContext;
+  /** The certificates, as PEM, that vouch for what any node presents for these hosts. */
+  readonly ca: string;
   /** The name's hosts for which the certificate is valid. */
   readonly hosts: readonly string[];
   readonly expiresAt: number;
   readonly uncovered: readonly string[];
 }
 
-interface Choice extends Pick<Loaded, 'kind' | 'pair' | 'context'> {
+interface Choice extends Pick<Loaded, 'kind' | 'pair' | 'context' | 'ca'> {
   /** False for a name's own certificate that does not cover the host. */
   readonly isValid: boolean;
 }
@@ -77,7 +81,7 @@ export class Certificates {
   }
 
   list(): readonly (Omit<Choice, 'context'> & { readonly host: string })[] {
-    return [...this.#byHost].map(([host, { kind, pair, isValid }]) => ({ host, kind, pair, isValid }));
+    return [...this.#byHost].map(([host, { kind, pair, ca, isValid }]) => ({ host, kind, pair, ca, isValid }));
   }
 
   /** Whether the name has a certificate of its own. */
@@ -151,10 +155,11 @@ export class Certificates {
     if (this.#own?.source === source) return this.#own.byHost;
     const { issueCertificate, withScope } = await import('#agent/platform/http/certificate.ts');
     const byHost = new Map<string, Choice>();
+    const ca = certificatesIn(held.pem);
     // A client refuses a whole certificate for one address that its authority excludes.
     for (const hosts of [addresses, machine]) {
       const pair = issueCertificate(held.pem, [direct, ...hosts], issueTime(held.certificate, now));
-      const choice: Choice = { kind: 'local', pair, context: createSecureContext(pair), isValid: true };
+      const choice: Choice = { kind: 'local', pair, context: createSecureContext(pair), ca, isValid: true };
       for (const host of [direct, ...hosts]) byHost.set(host, choice);
     }
     this.authorityForAddresses = withScope(held.pem, LOCAL_SCOPE);
@@ -189,6 +194,7 @@ export class Certificates {
       source,
       pair,
       context: createSecureContext(pair),
+      ca: certificatesIn(pem),
       hosts: hosts.filter((host) => isAuthority || first.checkHost(host) !== undefined),
       expiresAt: first.validToDate.getTime(),
       uncovered: isAuthority ? [] : uncoveredHosts(first, { name, domains }),

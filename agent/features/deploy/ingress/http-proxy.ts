@@ -52,6 +52,8 @@ export interface Site {
 
 export interface Router {
   find(host: string): Site | undefined;
+  /** Returns the certificates, as PEM, that vouch for another node's proxy as this host. */
+  caOf?(host: string): string | undefined;
   /** Returns true if the router has responded to the request itself, in place of a backend. */
   intercept?(host: string, request: Request, response: Response): boolean;
 }
@@ -154,10 +156,12 @@ export class HttpProxy {
       const isExposed = pool.isExposed(target);
       // Without a tunnel, what arrived encrypted goes to the proxy of the backend's node, encrypted too.
       const isPlainBackend = tlsPort === undefined && (port !== undefined || target.isTls !== true);
-      if (isExposed && isSecure(request) && (isPlainBackend || target.isLoopbackOnly === true))
-        return pool.hasProxy(target)
-          ? attempt(pool, { ...target, http: HTTPS_PORT, serverName: host })
+      if (isExposed && isSecure(request) && (isPlainBackend || target.isLoopbackOnly === true)) {
+        const ca = this.#router.caOf?.(host);
+        return ca !== undefined && pool.hasProxy(target)
+          ? attempt(pool, { ...target, http: HTTPS_PORT, serverName: host, ca })
           : Promise.resolve(new Error('it takes no encrypted connection now'));
+      }
       if (tlsPort === undefined && port !== undefined) return attempt(pool, { ...target, http: port });
       if (target.http === undefined && tlsPort === undefined)
         return Promise.resolve(new Error('it serves no page yet'));

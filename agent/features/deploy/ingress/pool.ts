@@ -41,6 +41,8 @@ export interface Target extends Backend {
   readonly host: string;
   /** The TLS server name. Set only if the port `http` expects TLS. */
   readonly serverName?: string | undefined;
+  /** The certificates, as PEM, against which that port's certificate is verified. Set only for another node's proxy. */
+  readonly ca?: string | undefined;
   /** Opens a connection to a port of the backend. Undefined if the proxy connects to `host` itself. */
   readonly tunnel?: ((port: number, serverName?: string) => Tunnel) | undefined;
 }

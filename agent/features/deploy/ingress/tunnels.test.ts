@@ -4,14 +4,18 @@ import { once } from 'node:events';
 import { createServer, request } from 'node:http';
 import { connect, createServer as createTcpServer } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
+import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { serveTunnel, Tunnel } from '#agent/platform/calls/tunnel.ts';
+import { constrainedAuthority, issueCertificate } from '#agent/platform/http/certificate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { startAgents } from '#test/kit/agents.ts';
+import { connectBackend } from './backend-tls.ts';
 import { Directory } from './directory.ts';
 import { HttpProxy } from './http-proxy.ts';
 import { Pool } from './pool.ts';
 import { forwardTcp } from './port-proxy.ts';
+import { LOCAL_SCOPE } from './public/https.ts';
 import { publicationOf } from './public/publication.ts';
 import { Tunnels } from './tunnels.ts';
 
@@ -86,6 +90,22 @@ test('a node without tunnels gets plain requests directly, and never one that ar
   expect(await text(await (await proxyFor(pool))('POST', 'hello'))).toBe('hello');
   expect(await text(await (await proxyFor(pool, { encrypted: true }))('POST', 'hello'))).toContain('no encrypted');
   expect(open).toHaveBeenCalledOnce();
+});
+
+test("without a tunnel, a request goes only to a proxy with the mesh's certificate for its host", async () => {
+  const [own, foreign] = [constrainedAuthority(LOCAL_SCOPE), constrainedAuthority(LOCAL_SCOPE)];
+  const issue = ({ cert, key }, host) => issueCertificate(`${cert}\n${key}`, [host], Date.now());
+  const send = async (pair, ca) => {
+    const server = createTlsServer(pair, (socket) => socket.on('error', () => undefined).pipe(socket));
+    const target = { host: '127.0.0.1', http: await listen(server), serverName: 'web.local', ca };
+    return text(connectBackend(target).end('password'));
+  };
+  const pair = issue(own, 'web.local');
+  expect(await send(pair, own.cert)).toBe('password');
+  // A domain's chain has no root.
+  expect(await send(pair, pair.cert)).toBe('password');
+  await expect(send(issue(foreign, 'web.local'), own.cert)).rejects.toThrow('verify');
+  await expect(send(issue(own, 'other.local'), own.cert)).rejects.toThrow('altnames');
 });
 
 test('a refused connection is an error before anything is sent', async () => {

@@ -58,6 +58,7 @@ export class WebServer {
           ? siteOn(site.pool, HTTP_PORT)
           : (site ?? this.#defaultFor(host, HTTP_PORT));
       },
+      caOf: (host) => parts.certificates.find(host)?.ca,
       intercept: (host, request, response) => this.#intercept(host, request, response),
     });
     this.#tls = createServer(
