@@ -68,7 +68,7 @@ function translatePrivately(draft: Draft, source: AppSource, volumes: ExistingVo
   const withVariables = moved === undefined ? plain : reread(moved.source, moved.names);
   const { fitting: files, exposed } = filesWithPasswords(withVariables.tree, withVariables.project, withVariables.app);
   for (const file of exposed) {
-    const text = `${file} seems to hold a password that other nodes can read, because it is a script, too large or not UTF-8. Move the password to .env, or to a file under \`secrets\`.`;
+    const text = `${file} seems to hold a password that other nodes can read, because it is writable, a script, too large or not UTF-8. Mount it with :ro, or move the password to .env or to a file under \`secrets\`.`;
     draft.effects.push({ kind: 'source', level: 'notice', subject: name, text });
   }
   const privateFiles = [...(source.privateFiles ?? []), ...files];

@@ -666,6 +666,12 @@ test('a read-only file with a password is private, with its exact text and mode'
     expect((await client.call('services.plan', { name: 'mounted', target: again })).change).toBe('unchanged');
 });
 
+test('a plan names a writable file with a password', async () => {
+  const target = compose({ volumes: ['./keys.yaml:/etc/keys.yaml'] }, { 'keys.yaml': 'api_key: file-5512' });
+  const { effects } = await client.call('services.plan', { name: 'writable', target });
+  expect(effects.map(({ text }) => text).join()).toContain('keys.yaml seems to hold a password');
+});
+
 test('.env stays private in a folder that is mounted read-only', async () => {
   const target = compose({ volumes: ['.:/app:ro'] }, { '.env': 'WORD=folder-5512' });
   await deploy('folder', target);

@@ -18,6 +18,7 @@ import { followedDevicesOf, lackedDevices } from '../placement/devices.ts';
 import { deviceProblems, missingDevice, outOfReach } from './device-problems.ts';
 import { diskStopProblem } from '../disk-guard/disk-problems.ts';
 import { describeFailures, isMissingOn, whyUpdateWaits, isExpectedlyAbsent } from '../cluster/global-services.ts';
+import type { ServiceSpec } from '../public/spec.ts';
 import { keptUpdateProblem } from './kept-update.ts';
 import { plainPasswords, readablePasswords } from './readable-passwords.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -91,6 +92,10 @@ export class Problems {
   list({ replicas }: NodeReport): readonly Problem[] {
     const entries = this.#parts.records.all();
     const hasRemoteDevice = this.#parts.platform.members.list().some(isRemote);
+    const passwordsOf = (name: string, spec: ServiceSpec): readonly Problem[] => {
+      if (hasRemoteDevice && isUnencrypted(this.#parts.platform, name)) return readablePasswords(name, spec);
+      return this.#parts.records.sourceOf(name) === undefined ? [] : plainPasswords(name, spec);
+    };
     // A remote device knows too little of the other nodes to judge the mesh.
     const ofMesh = isRemote(this.#parts.platform.members.self())
       ? []
@@ -103,11 +108,7 @@ export class Problems {
               ...this.#ofRevokedDevice(entry),
               ...this.#leftData(entry),
               ...ulimits(entry),
-              ...(hasRemoteDevice && isUnencrypted(this.#parts.platform, entry.key)
-                ? readablePasswords(entry.key, entry.value.spec)
-                : this.#parts.records.sourceOf(entry.key) === undefined
-                  ? []
-                  : plainPasswords(entry.key, entry.value.spec)),
+              ...passwordsOf(entry.key, entry.value.spec),
             ].map((problem) => ({ ...problem, service: entry.key })),
           ),
         ];

@@ -37,8 +37,8 @@ export function withPrivatePasswords(
 }
 
 /**
- * Finds the read-only files that should be private: single files with a password, and environment files in a mounted
- * folder. `exposed` has those that are not plain text, or do not fit beside the app's other private values.
+ * Finds the copied files that should be private: single files with a password, and environment files in a mounted
+ * folder. `exposed` has those that are writable, are not plain text, or do not fit beside the other private values.
  */
 export function filesWithPasswords(
   tree: SourceTree,
@@ -46,11 +46,14 @@ export function filesWithPasswords(
   app: App,
 ): { readonly fitting: readonly string[]; readonly exposed: readonly string[] } {
   const mounts = Object.values(app.spec.containers).flatMap((container) => container.mounts ?? []);
-  const paths = app.uploads.flatMap(({ path }, index) => {
-    const isWritable = mounts.some(
-      (mount) => mount.type === 'files' && mount.source === pendingDigest(index) && mount.readOnly !== true,
-    );
-    if (isWritable) return [];
+  const writable = app.uploads
+    .filter((_, index) =>
+      mounts.some(
+        (mount) => mount.type === 'files' && mount.source === pendingDigest(index) && mount.readOnly !== true,
+      ),
+    )
+    .map(({ path }) => path);
+  const paths = app.uploads.flatMap(({ path }) => {
     const file = tree.read(path);
     if (file.kind === 'text') return hasPassword(file.text) ? [path] : [];
     return [...project.environmentFiles].filter((each) => isWithin(path, each));
@@ -59,7 +62,7 @@ export function filesWithPasswords(
     .filter((path) => tree.privateFileAt(path) === undefined)
     .map((path) => {
       const shown = tree.relative(path);
-      const text = tree.plainTextAt(path)?.text;
+      const text = writable.includes(path) ? undefined : tree.plainTextAt(path)?.text;
       return { shown, bytes: text === undefined ? Infinity : Buffer.byteLength(JSON.stringify({ [shown]: text })) };
     });
   let bytesLeft = SECRET_BYTES_MAX - Buffer.byteLength(privateText(app));
