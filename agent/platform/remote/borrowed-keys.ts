@@ -1,15 +1,10 @@
 /** Lets a remote device read encrypted values of the store, with keys that it keeps in memory only. */
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
-import { isRecord } from '#core/bytes/json.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Platform } from '../feature.ts';
-import { isUnsupportedByPeer } from '../calls/older-agents.ts';
-import { INTENT_KEYS, PROGRESS_KEYS } from '../operations/records.ts';
 import { isRemote } from '../peers/remote.ts';
-import { unpack } from '../codec/payload.ts';
-import { lentScopeOf } from '../store/audiences.ts';
 
 const BACKUPS = 'backups/';
 /** The prefixes whose keys a remote device borrows in advance, so that it can still read them when its link fails. */
@@ -70,34 +65,4 @@ export async function catchUp({ node }: Pick<Platform, 'node'>, revision: number
   const current = (): number => node.store.local.list('', { limit: 0 }).revision;
   if (current() < revision) await node.store.list('', { limit: 0 });
   return current();
-}
-
-/** Returns the encoded keys that a remote device may borrow for one value. The list is empty if it may not read it. */
-export async function lendKeys(
-  platform: Platform,
-  device: string,
-  { key, caller }: { readonly key: string; readonly caller?: string | undefined },
-): Promise<Uint8Array<ArrayBuffer>> {
-  const { node, use } = platform;
-  const scope = lentScopeOf(key, node.store.local.get(key)?.value, device, (await use('config')).labelsOf(device));
-  const intents = `operations/${INTENT_KEYS}`;
-  const isLent =
-    scope !== undefined &&
-    (!key.startsWith(intents) || (await wasCalled(platform, device, key.slice(intents.length), caller)));
-  return node.keys.export(isLent ? [scope] : []);
-}
-
-/** Whether a node of the main site confirms that it has called the device in the operation's name. */
-async function wasCalled(
-  { node, members, rpc }: Host,
-  device: string,
-  operation: string,
-  named: string | undefined,
-): Promise<boolean> {
-  const stored = node.store.local.get(`operations/${PROGRESS_KEYS}${operation}`)?.value;
-  const progress = stored && unpack(stored);
-  const caller = members.get(named ?? (isRecord(progress) ? String(progress['node']) : ''));
-  if (caller === undefined || isRemote(caller)) return false;
-  // An older agent keeps no record of its calls.
-  return rpc.call(caller.aid, 'members.has-called', { operation, device }).catch(isUnsupportedByPeer);
 }

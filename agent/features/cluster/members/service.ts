@@ -10,7 +10,8 @@ import { inviteRemote, remoteProblems, setRemote } from './remote-devices.ts';
 import { revertAdmissions } from './undo.ts';
 import { holdingsOfNode } from './public/node-losses.ts';
 import { lossesOf, touchesOf } from './rights.ts';
-import { borrowInAdvance, catchUp, lendKeys } from '#agent/platform/remote/borrowed-keys.ts';
+import { borrowInAdvance, catchUp } from '#agent/platform/remote/borrowed-keys.ts';
+import { lendKeys } from './lend-keys.ts';
 import { dependantItems } from '#agent/platform/inventory/item.ts';
 
 export async function start(platform: Platform): Promise<Service<'members'>> {

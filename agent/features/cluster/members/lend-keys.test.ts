@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { pack } from '../codec/payload.ts';
-import { INTENT_KEYS } from '../operations/records.ts';
-import { lendKeys } from './borrowed-keys.ts';
+import { pack } from '#agent/platform/codec/payload.ts';
+import { INTENT_KEYS } from '#agent/platform/operations/records.ts';
+import { lendKeys } from './lend-keys.ts';
 
 /** Returns the scopes whose keys a voter lends to `cabin`. The node `home` has called `cabin` for operation 1. */
 function lent(key, { labels = {}, caller = 'home' } = {}) {
