@@ -187,8 +187,8 @@ export const scenarios: Record<string, Scenario> = {
     const plan = await world.must('node remote b --dry-run');
     for (const advice of [/secret set token/, /private values of vault/, /https local --renew/, /store key/])
       assert.match(plan, advice);
-    assert.doesNotMatch(plan, /You must still change this.*cabin/);
-    assert.match(plan, /b keeps the global apps that match it, and the apps that name only it/);
+    assert.match(plan, /all but its own apps and data/);
+    assert.doesNotMatch(plan, /cabin/);
     const view = await viewOf(world, device);
     await press(world, (api) => remoteActions(api, view)[0], {});
     await sleep(70_000);
