@@ -30,7 +30,9 @@ export interface Host {
   readonly home: string;
   readonly read: (path: string) => TextFile;
   readonly kindOf: (path: string) => 'missing' | 'file' | 'empty folder' | 'folder';
-  /** Returns a file whose read-only mounts must be private values, and undefined for any other path. */
+  /** The absolute paths of the files whose read-only mounts must be private values. */
+  readonly privateFiles?: ReadonlySet<string>;
+  /** Returns one of those files, and undefined for any other path. */
   readonly privateFileAt?: (path: string) => { readonly text: string; readonly mode: number } | undefined;
 }
 

@@ -672,6 +672,19 @@ test('a plan names a writable file with a password', async () => {
   expect(effects.map(({ text }) => text).join()).toContain('keys.yaml seems to hold a password');
 });
 
+test('a private file has its text in a mounted folder too, and after an edit makes it writable', async () => {
+  const files = { 'keys.yaml': 'api_key: file-5512' };
+  await deploy('twice', compose({ volumes: ['./keys.yaml:/etc/keys.yaml:ro', '.:/app:ro'] }, files));
+  const [alone, , inFolder] = (await viewOf('twice')).spec.containers.web.mounts;
+  expect(alone.type).toBe('text');
+  expect(inFolder).toEqual({ ...alone, target: '/app/keys.yaml' });
+
+  await deploy('twice', { kind: 'edit', files: compose({ volumes: ['./keys.yaml:/etc/keys.yaml'] }).source.files });
+  const [{ source }] = (await viewOf('twice')).spec.containers.web.mounts;
+  const [{ content }] = await (await a.platform('apps').use('images')).files(source);
+  expect(atob(content)).toBe(files['keys.yaml']);
+});
+
 test('.env stays private in a folder that is mounted read-only', async () => {
   const target = compose({ volumes: ['.:/app:ro'] }, { '.env': 'WORD=folder-5512' });
   await deploy('folder', target);

@@ -59,7 +59,7 @@ export function filesWithPasswords(
     return [...project.environmentFiles].filter((each) => isWithin(path, each));
   });
   const files = [...new Set(paths)]
-    .filter((path) => tree.privateFileAt(path) === undefined)
+    .filter((path) => writable.includes(path) || tree.privateFileAt(path) === undefined)
     .map((path) => {
       const shown = tree.relative(path);
       const text = writable.includes(path) ? undefined : tree.plainTextAt(path)?.text;

@@ -28,16 +28,16 @@ export class SourceTree implements Host {
   readonly directory: string;
   /** The computer and folder that the files come from. */
   readonly origin: string;
+  readonly privateFiles: ReadonlySet<string>;
   /** The files and folders by absolute path. Every folder above an entry has an entry too, and is in `#parents`. */
   readonly #files = new Map<string, SourceFile>();
   readonly #parents = new Set<string>();
-  readonly #privateFiles: ReadonlySet<string>;
 
   constructor({ files, privateFiles = [], host = '', home = '/root', directory = '/app' }: AppSource) {
     this.home = home;
     this.directory = resolve(directory);
     this.origin = `${host}:${this.directory}`;
-    this.#privateFiles = new Set(privateFiles.map((path) => this.absolute(path)));
+    this.privateFiles = new Set(privateFiles.map((path) => this.absolute(path)));
     this.#files.set(this.directory, FOLDER);
     for (const [path, file] of Object.entries(files)) this.#files.set(this.absolute(path), file);
     for (const path of this.#files.keys()) {
@@ -75,7 +75,7 @@ export class SourceTree implements Host {
   }
 
   privateFileAt(path: string): { readonly text: string; readonly mode: number } | undefined {
-    return this.#privateFiles.has(this.absolute(path)) ? this.plainTextAt(path) : undefined;
+    return this.privateFiles.has(this.absolute(path)) ? this.plainTextAt(path) : undefined;
   }
 
   /** Returns the exact text of a file. Undefined for a program, and for what is not text in UTF-8. */
@@ -90,8 +90,9 @@ export class SourceTree implements Host {
     return isProgram ? undefined : { text, mode };
   }
 
-  /** Returns the files of a read-only mount. A private file is empty there, because its text is mounted over it. */
+  /** Returns the files of a mount. A private file in a folder is empty, because its text is mounted over it. */
   publicBundle(path: string): readonly BundledFile[] {
+    if (this.kindOf(path) === 'file') return this.bundle(path);
     return this.bundle(path).map((file) =>
       this.privateFileAt(resolve(this.absolute(path), file.path)) === undefined ? file : { ...file, content: '' },
     );

@@ -90,13 +90,13 @@ export class Mounts {
     return [...chosen, ...inner.filter(isFree)];
   }
 
-  /** Returns a mount for each private environment file in a read-only folder. */
+  /** Returns a mount for each private file in a read-only folder. */
   #privateFilesIn(mount: ContainerMount, item: Field): readonly ContainerMount[] {
     if (mount.type !== 'files') return [];
-    const { project, host } = this.#draft;
+    const { host } = this.#draft;
     const folder = this.uploads.find((_, index) => pendingDigest(index) === mount.source)?.path;
     if (folder === undefined) return [];
-    return [...project.environmentFiles]
+    return [...(host.privateFiles ?? [])]
       .filter((file) => file.startsWith(`${folder}/`) && host.privateFileAt?.(file) !== undefined)
       .map((file) => this.#copy(file, item, { target: join(mount.target, relative(folder, file)), readOnly: true }));
   }
