@@ -104,7 +104,7 @@ test("without a tunnel, a request goes only to a proxy with the mesh's certifica
   expect(await send(pair, own.cert)).toBe('password');
   // A domain's chain has no root.
   expect(await send(pair, pair.cert)).toBe('password');
-  await expect(send(issue(foreign, 'web.local'), own.cert)).rejects.toThrow('verify');
+  await expect(send(issue(foreign, 'web.local'), own.cert)).rejects.toThrow('issuer certificate');
   await expect(send(issue(own, 'other.local'), own.cert)).rejects.toThrow('altnames');
 });
 
