@@ -167,9 +167,9 @@ describe('a node', () => {
     [[{ name: 'wiki', spec: {} }], 'wiki has no volumes'],
   ])('returns only an app with volumes to a backup', async (definitions, message) => {
     const platform = { as: () => ({ api: { call: async () => definitions } }) };
-    await expect(restoreApp({ platform, registry: { schedules: () => [] } }, 'wiki', true, {})).rejects.toThrow(
-      message,
-    );
+    await expect(
+      restoreApp({ platform, registry: { schedules: () => [] } }, { name: 'wiki', dryRun: true }, {}),
+    ).rejects.toThrow(message);
   });
 
   test.each([
