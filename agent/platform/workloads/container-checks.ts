@@ -10,6 +10,7 @@ import { hasLoadedSince } from './podman.ts';
 import { CHECKS_SCRIPT } from './shell/scripts.ts';
 import { podmanName, seconds } from './container-arguments.ts';
 import { runInTurn } from './container-shell.ts';
+import { wasPausedWithin } from './pause.ts';
 
 type Timing = Omit<HealthCheck, 'command'>;
 type State = 'starting' | 'healthy' | 'unhealthy';
@@ -147,11 +148,11 @@ export class ContainerChecks {
     const progress: Progress =
       known?.instance === instance ? known : { instance, since: now, dueAt: now, failures: 0, state: 'starting' };
     this.#progress.set(key, progress);
-    if (progress.dueAt > now || this.#host.wasFrozenWithin(this.#service, 0)) return progress.state;
+    if (progress.dueAt > now || this.#wasStoppedWithin(0)) return progress.state;
     progress.dueAt = Infinity;
     const record = (hasPassed: boolean): void => {
       const hasTimedOut = !hasPassed && systemClock.mono() - now >= timing.timeoutMs;
-      const wasPaused = !hasPassed && this.#host.wasFrozenWithin(this.#service, systemClock.mono() - now);
+      const wasPaused = !hasPassed && this.#wasStoppedWithin(systemClock.mono() - now);
       if (wasPaused || (hasTimedOut && hasLoadedSince(now))) {
         progress.dueAt = systemClock.mono() + timing.intervalMs;
         return;
@@ -170,5 +171,9 @@ export class ContainerChecks {
     check(progress).then(resolve, () => resolve(false));
     void result.then(record).finally(() => clearTimeout(deadline));
     return progress.state;
+  }
+
+  #wasStoppedWithin(ms: number): boolean {
+    return this.#host.wasFrozenWithin(this.#service, ms) || wasPausedWithin(this.#service, ms);
   }
 }

@@ -6,6 +6,9 @@
 #   fence/SERVICE.guarded  exists from the start of the service's fence unit; any content orders its end
 #   fence/SERVICE.frozen   until when it was last frozen; container.sh waits while that is `never`
 #   UNIT.lease.devices     `any` or `all` and the length of a lease, then the device files that renew it
+#
+# `fence.sh suspend RUN_DIRECTORY` freezes $SERVICES for a backup, until its input ends or for $SECONDS_MAX. `resume`
+# only thaws them.
 mode=$1 run=$2 proc=${3:-/proc} cgroups=${4:-/sys/fs/cgroup}
 LC_ALL=C
 shopt -s nullglob globstar
@@ -200,7 +203,39 @@ pause() {
   [ -z "${frozen[$service]}" ] || end_service
 }
 
+# It runs in a trap, where a `return` without a status gives that of the command before the trap.
+is_fenced() {
+  local until
+  [ -e "$run/fence/$service.frozen" ] || return 1
+  read -r until <"$run/fence/$service.frozen"
+  [ "${until:-$never}" = "$never" ]
+}
+
+# Leaves a service frozen whose lease has ended meanwhile.
+resume_services() {
+  for service in $SERVICES; do
+    is_fenced && continue
+    find_groups
+    set_freezer 0 CONT
+    if is_fenced; then set_freezer 1 STOP; fi
+  done
+}
+
 case $mode in
+suspend | resume)
+  for folder in "$cgroups/systemd" "$cgroups/unified" "$cgroups"; do
+    if [ -d "$folder/system.slice" ]; then hierarchy=$folder; fi
+  done
+  trap resume_services EXIT
+  [ "$mode" = suspend ] || exit 0
+  for service in $SERVICES; do
+    find_groups
+    set_freezer 1 STOP
+  done
+  echo suspended
+  read -r -t "$SECONDS_MAX" _
+  exit 0
+  ;;
 watch)
   rm -f "$run/fence/pipe"
   mkfifo "$run/fence/pipe" && exec 3<>"$run/fence/pipe" || exit

@@ -17,6 +17,7 @@ import type { Update } from './update.ts';
 import { assert } from '#core/errors/assert.ts';
 import { beginsToInterrupt, type Facts, isUndisturbed, nextStep, type StartPhase, type Step } from './next-step.ts';
 import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
+import { wasPausedWithin } from '#agent/platform/workloads/pause.ts';
 
 /**
  * The least pause after an inspection, as a multiple of the inspection's duration. The agent has priority for the
@@ -487,6 +488,7 @@ export class Replica {
     if (isFirstFailure && processOf(await supervisor.inspect(name), assignment) !== 'assigned') return 0;
     if (health !== this.#health) return 0;
     if (failure !== null && this.#host.wasFrozenInLast?.(systemClock.mono() - askedAt) === true) return FROZEN;
+    if (failure !== null && wasPausedWithin(name, systemClock.mono() - askedAt)) return LIMITS.startingCheckMs;
     health.endWait();
     if (step === 'check') return this.#check(round, running, failure);
     const verdict = await update.judge(running, failure);
