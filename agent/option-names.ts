@@ -155,7 +155,6 @@ declare module '#core/node/command-line/invocation.ts' {
     identity: true;
     image: true;
     import: true;
-    include: true;
     interface: true;
     invitation: true;
     key: true;
@@ -291,6 +290,7 @@ declare module '#core/node/command-line/invocation.ts' {
     exclude: true;
     file: true;
     fromStore: true;
+    include: true;
     input: true;
     metric: true;
     nameServer: true;

@@ -14,7 +14,7 @@ const DISK = `/home/${USER}/usb`;
 export async function backUp(lab: Lab, laptop: Host): Promise<Host> {
   const starting = lab.addHost({ name: 'pi-new', kind: 'full', programs: { robonet: robonetProgram() } });
   await laptop.check(['mkdir', DISK], { user: USER });
-  await show(laptop, 'robonet', 'backup', 'run', 'usb', '--include', 'images');
+  await show(laptop, 'robonet', 'backup', 'run', 'usb');
   const key = await laptop.check(['sh', '-c', 'cat ~/.config/robonet/recovery-*.key'], { user: USER });
   const blank = await starting;
   await enableControllers(blank);

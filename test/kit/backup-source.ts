@@ -44,6 +44,11 @@ export class BackupSource {
       'objects.retention': () => ({ keepMs: 1, folders: [] }),
       'volumes.inventory': () => ({ volumes, removed: [] }),
       'volumes.checkpoint': () => randomUUID(),
+      'backups.contents': () => ({
+        hostPaths: [{ id: 'host a /srv/media', app: 'films', path: '/srv/media', state: 'included', bytes: null }],
+        images: { state: 'included', count: 0, bytes: 0 },
+      }),
+      'backups.watch': () => ({ fingerprint: '', at: 0, changed: [] }),
       'backups.buckets': () => [],
       'backups.unknown-versions': () => [],
       'backups.recovery-key': () => ({ key: null, lineage: ['mesh'] }),

@@ -27,9 +27,9 @@ test('a backup changes from archives to restic, frees what it excludes, and rest
     'laptop',
     `robonet service run busy --volume cache,copies=1 --write /srv/films --on a --yes -- sh -c '${churn}'`,
   );
-  expect(await on('laptop', 'robonet backup run earlier --system-disk')).toContain('one point in time for busy/cache');
+  expect(await on('laptop', 'robonet backup run earlier --system-disk')).not.toContain('one point in time');
 
-  await on('laptop', `${backup} --every 1d --include host-paths; ${backup}`);
+  await on('laptop', `${backup} --every 1d; ${backup}`);
   await on('laptop', `${backup} --every 1d --keep 1 --exclude photos/data/thumbs/; ${backup}`);
   expect(Number.parseInt(await on('a', 'du -sm /srv/films/backup'), 10)).toBeLessThan(3);
   const [password] = /(?:\w{8}-){7}\w{8}/.exec(await on('laptop', 'cat .config/robonet/recovery-*.key'));

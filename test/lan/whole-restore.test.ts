@@ -122,7 +122,7 @@ sed -i 's/^Subsystem.*/Subsystem sftp internal-sftp -P remove,rmdir,rename,posix
     await laptop(`ssh-keyscan ${address} >>.ssh/known_hosts 2>/dev/null`);
     expect(await laptop(`! robonet backup run ${sftp('/srv/small/home')}`)).toContain('is full');
     await laptop(`robonet backup run ${sftp('/srv/small/home')} --off`);
-    const first = await laptop(`robonet backup run ${sftp('home')} --keep 1`);
+    const first = await laptop(`robonet backup run ${sftp('home')} --keep 1 --include none`);
     expect(first).toContain('not in the backup: /srv/media of notes');
     expect(first).toContain('not in the backup: pulled images');
     await nas('systemctl stop ssh');
@@ -136,9 +136,7 @@ sed -i 's/^Subsystem.*/Subsystem sftp internal-sftp -P remove,rmdir,rename,posix
 test(
   'a scheduled drill starts each app without a network, notices data that does not start, and leaves nothing',
   async () => {
-    await laptop(
-      'robonet backup run s3://bucket/home --credentials s3.env --every 1d --drill-every 30d --include images,host-paths',
-    );
+    await laptop('robonet backup run s3://bucket/home --credentials s3.env --every 1d --drill-every 30d');
     const status = await eventually(
       lan.host('laptop'),
       `robonet status --verbose >status || true; grep -E 'notes: .* a drill .* ago' status; cat status`,

@@ -5,7 +5,7 @@
 import type * as z from 'zod';
 import type { ApiCaller } from './contract.ts';
 
-/** What a backup holds only if the owner asks. */
+/** What the owner can leave out of a backup. */
 export const OPTIONAL_PARTS = ['images', 'host-paths'] as const;
 export type OptionalPart = (typeof OPTIONAL_PARTS)[number];
 

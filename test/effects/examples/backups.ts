@@ -11,6 +11,9 @@ const REACHES_DATA = { reveals: (_scene, app) => `the data of ${app}` };
 /** restic's first request is never answered. */
 const TUNNEL = { ...REACHES_DATA, body: [], isEndless: true };
 const source = async (scene, app) => ({ service: app, volume: 'data', snapshot: await scene.newSnapshot(app) });
+const watched = async (scene, app) => ({ source: await source(scene, app), excludes: [] });
+const watch = async (scene, app) => ({ sources: [await watched(scene, app)], step: 'look' });
+const toHolder = { to: (scene, app) => scene.holder(app) };
 const file = { path: BACKUP, folder: '' };
 
 async function planned(scene, app = 'notes') {
@@ -55,6 +58,8 @@ export const api: Examples = {
   'backups.apps': {},
   'backups.state': {},
   'backups.restic': onApps(async (scene, app) => ({ job: { source: await source(scene, app), excludes: [] } }), TUNNEL),
+  'backups.contents': {},
+  'backups.watch': onApps(watch),
   'backups.may-browse': onApps(pathOf),
   'backups.files': onApps(pathOf),
   'backups.fetch': onApps((_scene, app) => ({ path: `${app}/data/${PLANTED_FILE}` })),
@@ -106,5 +111,7 @@ export const peer: Examples = {
     target: BACKUP,
     isListing: false,
   })),
+  'backups.watch-here': onApps(watch, toHolder),
+  'backups.measure-here': onApps(async (scene, app) => ({ ...(await watched(scene, app)), isPlan: true }), toHolder),
   'backups.blob-here': privateBlob,
 };

@@ -44,6 +44,8 @@ import { AppProgram } from './program.ts';
 import { quickCrypto } from './quick-crypto.ts';
 import { DISK_USE } from '#agent/features/deploy/services/disk-guard/disk-use.ts';
 import { fakeDiskUse } from './fakes/disk-use.ts';
+import { LIVE_FILES } from '#agent/features/maintenance/backups/live/port.ts';
+import { FakeLiveFiles } from './fakes/live-files.ts';
 
 const FOLDERS = { stateDirectory: '/var/lib/robonet', runDirectory: '/run/robonet' };
 /** systemd's `TimeoutStopSec`. */
@@ -61,6 +63,7 @@ export class SimMachine implements NetworkHost, FakeHost {
   readonly drives = new FakeDisks(this, this.disk);
   readonly network = new FakeNetwork(this);
   readonly time = new FakeTime(this);
+  readonly liveFiles = new FakeLiveFiles();
   readonly locks = new FakeLocks();
   readonly workloads: FakeWorkloads<AppProgram>;
   readonly system: FakeSystem;
@@ -313,6 +316,7 @@ export class SimMachine implements NetworkHost, FakeHost {
     if (port === POOL_COPY) return this.drives.poolCopy();
     if (port === volumeDisk) return this.disk.connect();
     if (port === BACKUP_DISK) return fakeBackupDisk(this);
+    if (port === LIVE_FILES) return this.liveFiles.connect(this, this.workloads.hostFolders);
     if (port === RESTIC) return this.#restic();
     if (port === DISK_USE) return fakeDiskUse(this, this.disk, (name) => this.workloads.manager.end(name, 'killed'));
     // A simulated agent is no systemd unit.

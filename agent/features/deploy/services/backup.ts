@@ -1,4 +1,4 @@
-/** Apps and other services in a backup: the definition, its files and source, and on request its host paths. */
+/** Apps and other services in a backup: the definition, its files and source, and its host paths. */
 import { bundlesOf, imagesOf } from './public/containers.ts';
 import { dataPathsOf } from './public/host-data.ts';
 import type { ServiceSpec } from './public/spec.ts';

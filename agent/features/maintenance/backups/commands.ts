@@ -51,12 +51,13 @@ const run: VerbSpec = {
     },
     { flags: '--keep-by-time', text: 'with --every: also keep those 30 daily, 8 weekly and 12 monthly generations' },
     {
-      flags: '--include <parts>',
-      text: 'what else to back up: images (container images from registries), host-paths, both with a comma, or none (default: as before)',
+      flags: '--include <what>',
+      text: 'also back up this host path, all host-paths, or all pulled images; none leaves both out; repeatable (default: as before, at first the writable host paths of up to 50 GB and the images that apps run)',
+      repeatable: true,
     },
     {
       flags: '--exclude <path>',
-      text: 'leave out APP/VOLUME/FOLDER or a folder in a host path, or none; repeatable (default: as before)',
+      text: 'leave out APP/VOLUME/FOLDER, a host path or a folder in one, or none; repeatable (default: as before)',
       repeatable: true,
     },
     credentials,
@@ -91,6 +92,7 @@ const run: VerbSpec = {
       text: 'end the schedule and stop reporting on this backup; its files stay',
       conflicts: ['every', 'keep'],
     },
+    { flags: '--yes', text: 'with --every: do not ask for confirmation' },
     dryRunOption,
   ],
   examples: [

@@ -9,7 +9,7 @@ import { bucket } from './model/generations.ts';
 import { periods } from './model/history.ts';
 import { key as publicKey } from '#agent/lib/secrets/schemas.ts';
 import { exported, lineage, optionalParts, savedBlob } from './state/manifest.ts';
-import { backupJob, job } from './restic/job.ts';
+import { backupJob, excludes, job } from './restic/job.ts';
 import { setUpOrder, setUpRequest } from './public/set-up-kind.ts';
 import { restoreContract } from './restore-contract.ts';
 import {
@@ -29,6 +29,8 @@ import {
   time,
   unrecordedRun,
 } from './model/schemas.ts';
+import { observation, watched, watchRequest } from './live/schemas.ts';
+import { contents, include } from './model/contents.ts';
 
 const dryRun = z.boolean().default(false);
 const withDrill = z.boolean().default(false).describe('then start each app from the backup');
@@ -58,7 +60,7 @@ export const contract = {
     BACKUP_SHORT_HISTORY: 'A schedule from an earlier version keeps no weekly or monthly generations.',
     BACKUP_MISSING: 'Data is in no scheduled backup, and in none that was made by hand in the last 35 days.',
     BACKUP_INCOMPLETE:
-      'No current key opens the secrets of a backup: the mesh has no recovery key, or has replaced it since the last run.',
+      "A backup lacks a host path or images that wait for the owner's decision, has copied files while they changed, or has no secrets that the current recovery key opens.",
     BACKUP_WITHOUT_RESTIC: 'A node cannot run restic, so a backup reads all of its files after any change.',
     BACKUP_DRILL_FAILED: 'An app did not become healthy when a drill started it from its backup.',
     BACKUP_UNREACHABLE: 'The node that has a backup is offline, so the backup can neither run nor be restored.',
@@ -80,6 +82,21 @@ export const contract = {
       touches: 'unprotected',
       input: z.object({ node: z.string().max(100) }),
       output: z.object({ runsSchedule: z.boolean(), mayReadHostPaths: z.boolean() }),
+    },
+    'backups.measure-here': {
+      summary: 'The size of a host path of this node.',
+      access: 'work',
+      touches: 'computed',
+      risk: 'read',
+      input: watched.extend({ isPlan: z.boolean() }),
+      output: z.object({ bytes: z.number(), isLowerBound: z.boolean() }),
+    },
+    'backups.watch-here': {
+      summary: 'Look for changes in host paths or local volumes of this node, take a snapshot, or pause their app.',
+      access: 'work',
+      touches: 'computed',
+      input: watchRequest,
+      output: observation,
     },
     'backups.run-here': {
       summary: 'Start a scheduled backup of this node now.',
@@ -161,6 +178,27 @@ export const contract = {
       input: z.strictObject({ parts: optionalParts.default([]) }),
       output: exported,
       streams: 'items',
+    },
+    'backups.contents': {
+      summary: "The apps' host paths and pulled images, with their sizes, and which of them a backup would hold.",
+      role: 'admin',
+      risk: 'read',
+      touches: 'unprotected',
+      input: z.strictObject({
+        include: include.default([]),
+        excludes: excludes.default([]),
+        held: z.array(z.string()).readonly().default([]).describe('the ids of the host paths that the backup has'),
+        isPlan: z.boolean().default(false).describe('measure all of them, each for at most ten seconds'),
+      }),
+      output: contents,
+    },
+    'backups.watch': {
+      summary: 'Look for changes in host paths or local volumes, take a snapshot of them, or briefly pause their app.',
+      role: 'admin',
+      risk: 'read',
+      touches: 'computed',
+      input: z.strictObject(watchRequest.shape),
+      output: observation,
     },
     'backups.restic': {
       summary: "Run restic on the caller's repository. It sends its requests, and takes the responses as the upload.",

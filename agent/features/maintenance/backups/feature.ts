@@ -12,6 +12,8 @@ export const backups: Feature = {
     'changes',
     'config',
     'disks',
+    'holds',
+    'images',
     'ingress',
     'members',
     'objects',

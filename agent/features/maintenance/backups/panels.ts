@@ -13,6 +13,8 @@ import { backUpNow, endBackups } from './public/changes.ts';
 import { restoreAppAction } from './page/restore-app-action.ts';
 import { restoreMeshAction, resumeAction } from './page/restore-actions.ts';
 import { keyAction, scheduleAction } from './page/set-up-actions.ts';
+import { contentsAction } from './page/contents-form.ts';
+import { gapProblems } from './reports/gaps.ts';
 
 const NEVER: Cell = { text: 'never', tone: 'warning' };
 const MISSING: Cell = { text: 'not yet', tone: 'warning' };
@@ -98,6 +100,7 @@ function outcomeOf(backup: Destination): Cell {
   if (backup.lastFailure !== null) return { text: 'failed', tone: 'critical', link };
   if (backup.lastGood === null) return { text: 'not finished', tone: 'warning' };
   if (backup.failedDrills !== undefined) return { text: 'failed a drill', tone: 'critical', link };
+  if (gapProblems(backup).length > 0) return { text: 'incomplete', tone: 'warning', link };
   const hasProblem = problemOf(backup, systemClock.wall()) !== undefined;
   return hasProblem ? { text: 'needs attention', tone: 'warning', link } : { text: 'succeeded', tone: 'good' };
 }
@@ -125,6 +128,7 @@ function targetRow(api: ApiCaller, backup: Destination): Row {
         : [
             start('Back up now', false),
             start('Run a drill', true),
+            contentsAction(api, backup, schedule),
             ...(schedule.periods === undefined ? [keepByTimeAction(scheduleByTime(backup, schedule))] : []),
             changeAction(api, endBackups, { node: host, path }, { label: 'End', danger: true }),
           ],

@@ -4,14 +4,15 @@ import { accountedTo } from '#agent/platform/contract/activity.ts';
 import type { ApiContext, StreamContext } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { BackupJob, Job } from './restic/job.ts';
 import { RESTIC, type Restic } from './restic/port.ts';
-import { type ExportPolicy, hostPathHere } from './state/exporter.ts';
+import type { ExportPolicy } from './state/exporter.ts';
 import { errors } from './storage/errors.ts';
+import { SNAPSHOT_PREFIX } from './live/port.ts';
+import { folderOf, nodeOfSource } from './live/watch-service.ts';
 
 const INSTALL_AGAIN_MS = 10 * MINUTE;
 /**
@@ -35,10 +36,7 @@ export async function* runJob(platform: Platform, job: Job, context: ApiContext)
     yield* explained(platform, restic.prune(job.repackBytesMax, connection));
     return;
   }
-  const { source } = job;
-  const node = 'node' in source ? source.node : (await platform.use('volumes')).holderOf(source.service)?.node;
-  if (node === undefined || !platform.members.online().some(({ aid }) => aid === node))
-    throw new Fault(ERROR_CODE.noLinkToPeer, `${platform.members.get(node ?? '')?.name ?? 'its node'} is offline`);
+  const node = await nodeOfSource(platform, job.source);
   const { streams } = platform.as(principal);
   yield* streams.open(node, 'backups.restic-here', { ...job, isScheduled }, { signal, upload: body });
 }
@@ -51,6 +49,7 @@ export async function* runJobHere(
     parent,
     excludes,
     marker,
+    token,
     isFullReadDue = false,
     isScheduled,
   }: BackupJob & { readonly isScheduled: boolean },
@@ -58,14 +57,18 @@ export async function* runJobHere(
 ): AsyncGenerator<Uint8Array> {
   const isApproved = isScheduled && policy.runsSchedule(from);
   if (!isApproved) platform.activity.record(from, 'files', accountedTo(principal));
-  const { path, release } =
-    'node' in source
-      ? { path: await hostPathHere(platform, source), release: undefined }
-      : (await platform.use('volumes')).holdFolder(source.service, source.volume, source.snapshot);
+  const { path, release } = await folderOf(platform, source, token);
   try {
     const restic = await installed(platform, isApproved);
     const node = platform.members.self().aid;
-    const files = { path, node, parent: parent?.id, isFullReadDue, excludes, marker };
+    const files = {
+      path,
+      node,
+      parent: parent?.id,
+      isFullReadDue,
+      excludes: [...excludes, `${SNAPSHOT_PREFIX}*`],
+      marker,
+    };
     yield* explained(platform, restic.backUp(files, { cacheFolder: cacheOf(platform), responses: upload, signal }));
   } finally {
     const isFollowed = 'service' in source && source.isFollowed === true;

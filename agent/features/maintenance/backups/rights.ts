@@ -96,6 +96,10 @@ export function touchesOf({ platform, registry, policy, whereOf, serviceKeys }: 
     },
     'backups.restic': ({ job }) => ('source' in job ? [ofSource(job.source)] : []),
     'backups.restic-here': ({ source }, context) => unlessScheduled(ofSource(source), context),
+    'backups.watch': ({ sources }) => sources.map(({ source }) => ofSource(source)),
+    'backups.watch-here': async ({ sources }, context) =>
+      (await Array.fromAsync(sources, ({ source }) => unlessScheduled(ofSource(source), context))).flat(),
+    'backups.measure-here': ({ source }, context) => unlessScheduled(ofSource(source), context),
     'backups.blob': async (blob) => ((await isHostBlob(platform, blob)) ? [HOST_PATHS] : []),
     'backups.blob-here': async (blob, context) =>
       (await isHostBlob(platform, blob)) ? unlessScheduled(HOST_PATHS, context) : [],

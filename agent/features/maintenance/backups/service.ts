@@ -66,6 +66,7 @@ import { dataPathsOf } from '#agent/features/deploy/services/public/host-data.ts
 import { backupConsequences, unreachableProblems } from './reports/consequences.ts';
 import type { Item } from '#agent/platform/inventory/item.ts';
 import type { Outlook } from '#agent/platform/inventory/outlook.ts';
+import { gapProblems } from './reports/gaps.ts';
 
 const NOTIFICATION_CHARACTERS_MAX = 1_000;
 const CHECK_MS = 10 * SECOND;
@@ -214,6 +215,10 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       'backups.list': () => requireBackupKey(platform).then(() => registry.list()),
       'backups.apps': () => requireBackupKey(platform).then(apps),
       'backups.state': ({ parts }) => listState(platform, parts),
+      'backups.contents': async (request, context) =>
+        (await import('./contents/contents-service.ts')).contentsOf(platform, request, context),
+      'backups.watch': async (request, context) =>
+        (await import('./live/watch-service.ts')).watch(platform, request, context),
       async *'backups.restic'({ job }, context) {
         yield* (await import('./restic-jobs.ts')).runJob(platform, job, context);
       },
@@ -338,6 +343,9 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         runsSchedule: policy.runsSchedule(node),
         mayReadHostPaths: policy.mayReadHostPaths(node),
       }),
+      'backups.measure-here': async (files) =>
+        (await import('./contents/contents-service.ts')).measureHere(platform, files),
+      'backups.watch-here': async (request) => (await import('./live/watch-service.ts')).watchHere(platform, request),
       'backups.run-here': async ({ path, drill, dryRun }) => {
         const run = await scheduler.runNow(path, drill, dryRun);
         const unrecorded = registry.unrecorded().find(({ backup }) => backup.path === path);
@@ -373,6 +381,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       }),
       ...(lostFiles === undefined ? [] : [lostFilesProblem(lostFiles)]),
       ...registry.unrecorded().map(unrecordedProblem),
+      ...registry.list().flatMap(gapProblems),
       ...registry.list().flatMap(archiveProblem),
       ...historyProblems(registry.list(), clock.wall(), (code) => acceptedRisks(platform, code)),
       ...missingProblem(holdings(), clock.wall()),

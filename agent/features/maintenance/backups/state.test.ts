@@ -224,10 +224,16 @@ test('a backup and its restore both name an app whose volumes are from different
   const counts = { bytes: 0, copiedBytes: 0, verifiedBytes: 0, lostChunks: 0, lostGenerations: 0 };
   const run = vi.spyOn(VolumeBackup.prototype, 'run');
   onTestFinished(() => run.mockRestore());
-  run.mockResolvedValueOnce({ ...counts, names: [], failed: [], inconsistent: ['idle'] });
+  run.mockResolvedValueOnce({
+    ...counts,
+    names: [],
+    failed: [],
+    torn: [{ set: 'idle', text: 'idle/data/db changed' }],
+  });
   for (const line of [`backup run ${path('busy')}`, `backup restore --from ${path('busy')} --dry-run`]) {
-    const { out, err } = await must(a, line);
-    expect(out + err).toContain('not in the backup: one point in time for the volumes of idle');
+    const { out, err, code } = await a.robonet(line.split(' '));
+    expect(out + err).toContain('not in the backup: one point in time for idle: idle/data/db changed');
+    expect(code).toBe(line.startsWith('backup run') ? 2 : 0);
   }
   await must(a, `backup run ${path('busy')} --off`);
 });
@@ -237,7 +243,7 @@ test("a dry run and the next backup both notice that the volumes' folder is gone
   const copied = { generation: 3, names: [], failed: [], bytes: 0, copiedBytes: 0, verifiedBytes: 0 };
   const run = vi.spyOn(VolumeBackup.prototype, 'run');
   onTestFinished(() => run.mockRestore());
-  run.mockResolvedValueOnce({ ...copied, inconsistent: [], lostChunks: 0, lostGenerations: 0 });
+  run.mockResolvedValueOnce({ ...copied, torn: [], lostChunks: 0, lostGenerations: 0 });
   await must(a, `backup run ${path('bare')}`);
   expect(await a.robonet(['backup', 'restore', '--yes', '--from', path('bare'), '--dry-run'])).toMatchObject({
     code: 2,
@@ -342,7 +348,7 @@ test('on another architecture, an app returns with its source once its image is 
   await prepare(a, process.arch);
   file('compose.yaml', 'services: {web: {image: localhost/tiny:1}}\nx-robonet: {replicas: 0, on: [a]}');
   await must(a, `app up ${mesh.folder} --name notes --yes`);
-  await must(a, `backup run ${path('backup')}`);
+  await must(a, `backup run ${path('backup')} --exclude /srv/robonet-test`);
   const key = file('key', (await must(a, 'store key')).out);
   const saved = await savedState();
   const checkImage = () => checkNeeds(findApp('notes', saved.manifest.items), { saved, ...readRecoveryFile(key) });

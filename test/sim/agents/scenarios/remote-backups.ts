@@ -39,7 +39,7 @@ export const scenarios: Record<string, Scenario> = {
         .replace(/^x-robonet:[^]*/m, '')}x-robonet: {on: [b]}`;
     b.workloads.hostFolders.set('/srv/media', await archiveOf(new Map([['film', 'earlier']])));
     assert(await owner.deploy(app));
-    await world.must(`${BACK_UP} --include host-paths`);
+    await world.must(`${BACK_UP}`);
     await world.must('node allow b secrets');
     const readers = await a.api('secrets.readers', { name: 'token', nodes: ['b'] });
     await a.api('secrets.set', { name: 'token', envelope: seal('token', 'value', readers) });

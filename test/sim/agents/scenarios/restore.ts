@@ -135,7 +135,7 @@ export const scenarios: Record<string, Scenario> = {
     app.nextCompose = (behaviour) => compose(behaviour).replace("'files:/data'", '$&, /srv/media:/media');
     hostFolders.set('/srv/media', await archiveOf(new Map([['film', 'earlier']])));
     assert(await owner.deploy(app));
-    await world.must(`backup run ${BACKUP} --system-disk --include host-paths`);
+    await world.must(`backup run ${BACKUP} --system-disk`);
     for (const present of ['later', '']) {
       hostFolders.set('/srv/media', Buffer.from(present));
       const { code, out, err } = await world.robonet('backup restore app1 --yes');

@@ -2,7 +2,7 @@
 import { PODMAN_STORAGE } from '#agent/platform/workloads/service-manager.ts';
 import { join } from 'node:path';
 import { CONTAINER_DATA } from '#agent/platform/workloads/containers.ts';
-import { writtenPathsOf } from '../replicas/obligations.ts';
+import { writtenPathsOf } from '../public/host-data.ts';
 import type { Parts } from '../cluster/parts.ts';
 import type { Assignment } from '../records/records.ts';
 

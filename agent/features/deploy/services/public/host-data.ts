@@ -14,6 +14,13 @@ export function dataPathsOf({ containers = {}, grant }: ServiceSpec): string[] {
   return [...new Set(paths)].filter((path) => !OF_THE_SYSTEM.test(path)).sort();
 }
 
+/** The host paths with data that the service may change. */
+export function writtenPathsOf(spec: ServiceSpec): readonly string[] {
+  const mounts = Object.values(spec.containers ?? {}).flatMap((container) => container.mounts ?? []);
+  const written = mounts.flatMap((mount) => (mount.type === 'host' && mount.readOnly !== true ? [mount.source] : []));
+  return dataPathsOf(spec).filter((path) => written.includes(path) || spec.grant?.write?.includes(path) === true);
+}
+
 /** Returns a warning for each host path, for the plan of a restore that covers only volumes. */
 export function hostPathWarnings(spec: ServiceSpec): string[] {
   return dataPathsOf(spec).map((path) => `${path} is a folder of the node, and stays as it is.`);

@@ -16,7 +16,7 @@ import { PRIVATE_TO_AGENT } from '../data/host-paths.ts';
 import { missingPaths } from './local-containers.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { startPeriodOf } from '../public/containers.ts';
-import { dataPathsOf } from '../public/host-data.ts';
+import { writtenPathsOf } from '../public/host-data.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import { describeWithheld } from '../public/state-words.ts';
 import type { ServiceSpec } from '../public/spec.ts';
@@ -115,12 +115,6 @@ export class Obligations {
 function requiredPathsOf(spec: ServiceSpec): readonly string[] {
   const others = [...STAND_INS, ...devicesOf(spec)];
   return nodePathsOf(spec.containers).filter((path) => !others.includes(path) && !PRIVATE_TO_AGENT.test(path));
-}
-
-export function writtenPathsOf(spec: ServiceSpec): readonly string[] {
-  const mounts = Object.values(spec.containers ?? {}).flatMap((container) => container.mounts ?? []);
-  const written = mounts.flatMap((mount) => (mount.type === 'host' && mount.readOnly !== true ? [mount.source] : []));
-  return dataPathsOf(spec).filter((path) => written.includes(path) || spec.grant?.write?.includes(path) === true);
 }
 
 function diskFailureAt(path: string, filesystems: readonly Filesystem[]): string | undefined {

@@ -14,7 +14,7 @@ import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { isGlobal, versionOf } from '../public/versions.ts';
 import type { Assignment, PlacedReplica } from '../records/records.ts';
-import { writtenPathsOf } from './obligations.ts';
+import { writtenPathsOf } from '../public/host-data.ts';
 
 type Versions = Partial<NonNullable<ReturnType<Volumes['versionsOf']>>>;
 

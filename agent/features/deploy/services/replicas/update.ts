@@ -17,7 +17,7 @@ import type { ProcessState } from './supervisor.ts';
 import { Baseline } from './baseline.ts';
 import { usesHostNetwork } from '../cluster/endpoints.ts';
 import { PageFinder } from './web-page.ts';
-import { writtenPathsOf } from './obligations.ts';
+import { writtenPathsOf } from '../public/host-data.ts';
 import { Trial, type Verdict } from './trial.ts';
 import { AWAITING_CHOICE, UpdateData } from './update-data.ts';
 import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';

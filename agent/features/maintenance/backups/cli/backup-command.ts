@@ -8,7 +8,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { type BackupContext, type BackupInput, backUp, previewBackup } from '../worker/backup-job.ts';
-import { excludesOf, partsOf } from './content-options.ts';
+import { excludesOf, includeOf } from './content-options.ts';
 import { handOverKey, recoveryFileOfMesh } from './key-command.ts';
 import { keysOfMesh } from '../format/recovery-key.ts';
 import type { RunReport } from '../run/run-report.ts';
@@ -52,7 +52,7 @@ function inputOf(invocation: Invocation): BackupInput {
     keep: invocation.number('keep'),
     verifiesAll: invocation.flag('verify'),
     allowsShrink: invocation.flag('allowShrink'),
-    parts: partsOf(invocation),
+    include: includeOf(invocation),
     excludes: excludesOf(invocation),
     systemDisk: invocation.flag('systemDisk'),
     isScheduled: false,

@@ -17,6 +17,7 @@ import { Inventory } from '../format/inventory.ts';
 import { reachOf } from '../format/reach.ts';
 import { withBackup } from './target-options.ts';
 import { disproofOf, isDisproven, lastGoodText, problemOf } from '../reports/report.ts';
+import { gapProblems } from '../reports/gaps.ts';
 
 export async function list(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output } = context;
@@ -102,7 +103,7 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
       );
   for (const backup of backups.filter(({ failedDrills }) => failedDrills !== undefined))
     output.line('', printable(`${backup.path} FAILED its test: ${disproofOf(backup) ?? ''}; see \`robonet status\``));
-  for (const { text, next } of backups.flatMap((backup) => problemOf(backup, now) ?? []))
+  for (const { text, next } of backups.flatMap((backup) => [problemOf(backup, now) ?? [], gapProblems(backup)].flat()))
     output.line('', printable(text), printable(`  ${next}`));
 }
 

@@ -16,7 +16,7 @@ import { backup } from './backup-command.ts';
 import type { Destination, UnrecordedRun } from '../model/schemas.ts';
 import { ANY_NODE, secretOf } from '../model/keys.ts';
 import { ALWAYS_OMITTED } from '../reports/coverage.ts';
-import { excludesOf, partsOf } from './content-options.ts';
+import { excludesOf, includeOf } from './content-options.ts';
 import { describeLoss, newLosses } from '../reports/history-report.ts';
 import { handOverKey } from './key-command.ts';
 import { DEFAULT_PERIODS } from '../model/history.ts';
@@ -26,6 +26,7 @@ import { countLost, disproofOf, findingOf, problemOf } from '../reports/report.t
 import { placeOf } from '../target/target.ts';
 import { referenceOf, volumesOfMesh } from '../run/volume-backup.ts';
 import { backUpNow, endBackups, scheduleBackup } from '../public/changes.ts';
+import { gapProblems } from '../reports/gaps.ts';
 
 /** How long a new schedule's first run is followed: long enough to see a wrong folder or a missing disk. */
 const FOLLOW_MS = 30 * SECOND;
@@ -93,7 +94,7 @@ async function backupOrSchedule(invocation: Invocation, context: VerbContext): P
 
 function hasSettings(invocation: Invocation): boolean {
   const values = [
-    partsOf(invocation),
+    includeOf(invocation),
     excludesOf(invocation),
     invocation.number('keep'),
     invocation.number('bandwidth'),
@@ -210,7 +211,7 @@ async function setSchedule(scheduled: Scheduled, everyMs: number, address: Addre
     keep: invocation.number('keep'),
     periods: invocation.flag('keepByTime') ? DEFAULT_PERIODS : undefined,
     systemDisk: invocation.flag('systemDisk'),
-    parts: partsOf(invocation),
+    include: includeOf(invocation),
     excludes: excludesOf(invocation),
     bytesPerSecond: invocation.number('bandwidth'),
     drillEveryMs: invocation.number('drillEvery'),
@@ -223,6 +224,8 @@ async function setSchedule(scheduled: Scheduled, everyMs: number, address: Addre
   const credentials = address && (await checkedCredentials(address, invocation, context));
   let exit: ExitCode | undefined;
   const run: typeof scheduleBackup.run = async (resolved, runner) => {
+    // A plan with warnings has been printed.
+    if (!resolved.hasWarnings) output.note(...resolved.inclusions.map((step) => printable(`About to ${step}.`)));
     await handOverKey(client, context, credentials === undefined ? {} : { [path]: JSON.stringify(credentials) });
     const { message, result: { readers = [] } = {} } = await scheduleBackup.run(resolved, runner);
     if (readers.length > 0)
@@ -231,7 +234,7 @@ async function setSchedule(scheduled: Scheduled, everyMs: number, address: Addre
     exit = await followRun(scheduled, before);
     return { message: '' };
   };
-  const options = { document: null, exitCode: () => exit };
+  const options = { document: null, exitCode: () => exit, asks: 'if-warned' } as const;
   return runChange({ ...scheduleBackup, run }, { ...settings, credentials }, invocation, context, options);
 }
 
@@ -288,12 +291,15 @@ async function followRun(scheduled: Scheduled, before: readonly Destination[]): 
   const contents = kinds.map(([noun, count]) => counted(count, noun)).join(' and ');
   // The number is that of the file store. Volumes and settings count their own generations.
   const subject = objects > 0 && apps.length === 0 ? `generation ${generation}` : 'the backup';
-  output.line(`${subject} is complete${contents === '' ? '' : `: ${contents}`} (${formatBytes(bytes)} in all)`);
+  const gaps = gapProblems(result);
+  const verdict = gaps.length === 0 && result.lastGood.lacksSecrets !== true ? 'is complete' : 'is NOT complete';
+  output.line(`${subject} ${verdict}${contents === '' ? '' : `: ${contents}`} (${formatBytes(bytes)} in all)`);
   if (result.failedDrills !== undefined)
     output.line(printable(`${disproofOf(result) ?? ''}; repeat it with \`robonet backup drill\``));
   if (apps.length > 0) output.line(printable(`apps and services: ${apps.join(', ')}`));
   for (const text of [...omitted, ALWAYS_OMITTED]) output.line(printable(`not in the backup: ${text}`));
-  return undefined;
+  if (!output.json) output.complain(...gaps.flatMap(({ text, next }) => [text, `  ${next}`]).map(printable));
+  return gaps.length === 0 ? undefined : EXIT.partlyFailed;
 }
 
 type Place = Pick<Destination, 'host' | 'path'>;

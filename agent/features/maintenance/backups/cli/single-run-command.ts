@@ -76,8 +76,8 @@ async function start(
   await here.beforeCopy?.(toKeep);
   const { aid: node } = (await client.call('status', {})).self;
   const readers = await client.call('secrets.readers', { name: 'backup', nodes: [node] });
-  const { keep, parts, excludes, verifiesAll, allowsShrink } = input;
-  const settings = { keep, parts, excludes, verifiesAll, allowsShrink, bytesPerSecond };
+  const { keep, include, excludes, verifiesAll, allowsShrink } = input;
+  const settings = { keep, include, excludes, verifiesAll, allowsShrink, bytesPerSecond };
   const order = { ...settings, node, target, credentials: seal(target, plain, readers) };
   return startOperation(client, singleRun, order, {}, await signerOf(client, context));
 }

@@ -45,6 +45,8 @@ export async function checkNeeds(app: SavedItem, sources: Sources): Promise<Need
 
   const lacksImage = items.some(({ kind, blobs }) => kind === 'image' && blobs.length === 0);
   const caveats = app.omitted.map((text) => `not in the backup: ${text}`);
+  const hasHostPaths = app.blobs.some(({ access }) => access === 'host');
+  if (hasHostPaths) caveats.push('the backup of its host paths is intact');
   if (lacksImage) caveats.push('a restore also needs the registry of its images');
   const secrets = items.filter(({ kind }) => kind === 'secret');
   if (secrets.length === 0) return { secrets: undefined, caveats };

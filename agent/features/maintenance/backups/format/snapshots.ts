@@ -38,6 +38,8 @@ export interface Files {
   readonly source: JobSource;
   /** The `--exclude` paths of the whole backup. */
   readonly excludes: readonly string[];
+  /** The token of a snapshot that the node has taken of a host path or a local volume. */
+  readonly token?: string | undefined;
 }
 
 export class Snapshots {
@@ -138,7 +140,9 @@ export class Snapshots {
     const tree = earlier && snapshotOf(earlier)?.tree;
     if (earlier === undefined || tree === undefined) return this.#runRestic(files, earlier, undefined);
     const isWhole = async (): Promise<boolean> => (await repository.measure(tree)) !== undefined;
-    if (this.#options.verifiesAll || mayLackChanges(earlier)) {
+    // This run has just read the files of a repeated copy, which must be quick.
+    const isRepeated = this.#made.includes(earlier);
+    if ((this.#options.verifiesAll && !isRepeated) || mayLackChanges(earlier)) {
       if (await isWhole()) return this.#runRestic(files, earlier, undefined);
     } else {
       const isSameSnapshot = 'snapshot' in source && etag === earlier.etag;
@@ -170,6 +174,7 @@ export class Snapshots {
       parent === undefined || ('node' in source && Math.abs(this.#options.time - readAt) >= FULL_READ_MS);
     const tunnel = this.#tunnelFor({
       source,
+      token: files.token,
       isFullReadDue,
       excludes,
       parent: parentFile && { id: idOf(parentFile), node: parent?.metadata['node'] ?? '' },

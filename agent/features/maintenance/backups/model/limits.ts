@@ -34,6 +34,10 @@ export const BACKUP_LIMITS = {
   pruneEveryGenerations: 7,
   /** The most data of partly used pack files that one prune rewrites. */
   repackBytesMax: 2 * 1024 ** 3,
+  /** The size up to which a backup includes a writable host path without the owner's decision. */
+  unaskedBytesMax: 50 * 1000 ** 3,
+  /** The longest time for which a backup pauses an app whose files keep changing. */
+  pauseMsMax: 20 * SECOND,
   /** The size from which a host path that is found empty keeps its last copy. */
   emptiedBytesMin: 100 * 1024 ** 2,
   /**

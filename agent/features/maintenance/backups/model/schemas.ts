@@ -8,6 +8,7 @@ import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { optionalParts } from '../state/manifest.ts';
 import { excludes } from '../restic/job.ts';
 import { isRemoteAddress, parseAddress } from '../storage/address.ts';
+import { include, undecided } from './contents.ts';
 
 export const VERSIONS_PER_CALL = 1_000;
 
@@ -65,6 +66,10 @@ export const good = z.object({
   losses,
   space: space.optional().describe("of the target's disk; absent for a remote target"),
   omitted: z.array(z.string()).readonly().optional().describe('the data that it does not hold'),
+  undecided: z.array(undecided).readonly().optional().describe('the part of that data which the owner must decide on'),
+  torn: z.array(z.string()).readonly().optional().describe('the files that kept changing while they were copied'),
+  hostPaths: z.array(z.string()).readonly().optional().describe('the ids of those that it holds'),
+  excludes: z.array(z.string()).readonly().optional(),
   sample: z.string().max(32).optional().describe('the version of one of its objects'),
   lacksSecrets: z.boolean().optional().describe('the mesh had secrets, and no recovery key'),
   keyId: z.string().max(64).optional().describe('of the key that encrypts it'),
@@ -109,7 +114,8 @@ export const damage = z.object({ at: time, text: z.string() });
 export const scheduleOptions = z.object({
   periods: periods.optional(),
   parts: optionalParts.readonly().optional(),
-  excludes: excludes.optional().describe('paths inside volumes and host paths that are left out'),
+  include: include.optional(),
+  excludes: excludes.optional().describe('host paths, and paths inside volumes and host paths, that are left out'),
   bytesPerSecond: count.optional().describe('for a remote target; 0 is no limit'),
   drillEveryMs: count.optional().describe('a drill follows the first good run after this time; 0 is never'),
 });

@@ -87,8 +87,15 @@ async function runSchedule(context: StepContext<ScheduledRunInput, ScheduledChec
   const { platform, registry, scheduler, restores } = await context.platform.use('backups');
   const schedule = scheduler.ownSchedule(path);
   if (restores.isReading(path)) throw new Fault(errors.backupFolderBusy, `a restore is reading ${path}`);
-  const { systemDisk, parts = [], excludes = [], bytesPerSecond, author } = schedule;
-  const settings = { systemDisk, parts, excludes, keep: undefined, verifiesAll: false, allowsShrink: false };
+  const { systemDisk, excludes = [], bytesPerSecond, author } = schedule;
+  const settings = {
+    systemDisk,
+    include: undefined,
+    excludes,
+    keep: undefined,
+    verifiesAll: false,
+    allowsShrink: false,
+  };
   const input = { ...settings, target: path, isScheduled: true, isDue, drill };
   const owner = { kind: author.kind, name: author.name, via: 'scheduled backup' };
   const principal = platform.authority.ofAgent('backups');
@@ -132,7 +139,8 @@ function resultOf(lastGood: NonNullable<Destination['lastGood']>, drills: Backup
   const shorten = (text: string): string => text.slice(0, RESULT_TEXT_MAX);
   return {
     omitted: (lastGood.omitted ?? []).slice(0, RESULT_ROWS_MAX).map(shorten),
-    lacksData: lastGood.lacksSecrets === true || (lastGood.partialApps ?? []).length > 0,
+    lacksData:
+      lastGood.lacksSecrets === true || [...(lastGood.partialApps ?? []), ...(lastGood.undecided ?? [])].length > 0,
     drills: drills
       ?.toSorted((a, b) => Number(a.ok) - Number(b.ok))
       .slice(0, RESULT_ROWS_MAX)
@@ -155,7 +163,7 @@ async function runSingle(context: StepContext<SingleRunInput, true>): Promise<vo
     credentials: sealed,
     bytesPerSecond,
     keep,
-    parts,
+    include,
     excludes,
     verifiesAll,
     allowsShrink,
@@ -168,7 +176,7 @@ async function runSingle(context: StepContext<SingleRunInput, true>): Promise<vo
     });
   const credentials = (await platform.use('secrets')).open(target, sealed);
   if (credentials === undefined) throw failed('its credentials are sealed to another node');
-  const settings = { keep, parts, excludes, verifiesAll, allowsShrink };
+  const settings = { keep, include, excludes, verifiesAll, allowsShrink };
   const input = { ...settings, target, systemDisk: false, isScheduled: false, isDue: false, drill: false };
   const report = await copy({ kind: 'backup', input, bytesPerSecond, credentials }, undefined, context);
   const json = JSON.stringify(report);

@@ -1,9 +1,10 @@
 /** The buttons that make the recovery key and schedule a backup. */
 import { randomBytes } from 'node:crypto';
+import type * as z from 'zod';
 import { publicKeyOf } from '#agent/lib/secrets/envelope.ts';
 import { parseRecoveryFile, recoveryText } from '#agent/features/storage/objects/public/recovery-file.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { Action } from '#agent/platform/contract/panel.ts';
+import type { Action, Values } from '#agent/platform/contract/panel.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
@@ -12,6 +13,8 @@ import { PLAIN_RESTIC } from '../restic/instructions.ts';
 import { targetFields, targetOf } from './target-form.ts';
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { scheduleBackup } from '../public/changes.ts';
+import { choiceOf, undecidedFields } from './contents-form.ts';
+import type { setUpRequest } from '../public/set-up-kind.ts';
 
 const KEY_CHANGES = {
   first: { label: 'Make the recovery key', effect: '' },
@@ -54,10 +57,19 @@ export function keyAction(api: ApiCaller, change: keyof typeof KEY_CHANGES): Act
 }
 
 export function scheduleAction(api: ApiCaller): Action {
-  return changeAction(api, scheduleBackup, (values) => ({ ...targetOf(values), everyMs: DAY }), {
+  const inputOf = (values: Values): z.input<typeof setUpRequest> => {
+    const { include, excludes } = choiceOf(values);
+    return {
+      ...targetOf(values),
+      everyMs: DAY,
+      ...(include.length > 0 && { include }),
+      ...(excludes.length > 0 && { excludes }),
+    };
+  };
+  return changeAction(api, scheduleBackup, inputOf, {
     label: 'Set up a backup',
     submit: 'Start',
-    form: () => targetFields(api, false),
+    form: async () => [...(await targetFields(api, false)), ...(await undecidedFields(api))],
     warnings: (values) =>
       Promise.resolve(
         targetOf(values).credentials

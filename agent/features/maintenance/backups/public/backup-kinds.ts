@@ -1,10 +1,10 @@
 /** The operations in which a node writes a backup. */
 import * as z from 'zod';
 import { envelope } from '#agent/lib/secrets/schemas.ts';
-import { OPTIONAL_PARTS } from '#agent/platform/contract/backup.ts';
 import type { OperationKind } from '#agent/platform/contract/operation.ts';
 import { DAY } from '#core/time/time.ts';
 import { parseAddress } from '../storage/address.ts';
+import { include } from '../model/contents.ts';
 
 /**
  * How long a backup may go without progress before it counts as stuck. Scanning a large volume for changes sends no
@@ -26,7 +26,7 @@ export type ScheduledRunInput = z.infer<typeof scheduledRunInput>;
 
 export const scheduledRunResult = z.object({
   omitted: z.array(z.string()),
-  lacksData: z.boolean().describe('secrets, or a part of an app'),
+  lacksData: z.boolean().describe('secrets, a part of an app, or its images'),
   drills: z.array(drillResult).optional(),
   unrecorded: z.string().optional().describe('why the mesh has not recorded the run yet'),
 });
@@ -57,7 +57,7 @@ const singleRunInput = z.object({
   keep: z.int().min(1).optional(),
   verifiesAll: z.boolean(),
   allowsShrink: z.boolean(),
-  parts: z.array(z.enum(OPTIONAL_PARTS)).readonly().optional(),
+  include: include.optional(),
   excludes: z.array(z.string()).readonly().optional(),
   bytesPerSecond: z.number().min(0).optional(),
 });
@@ -68,7 +68,7 @@ export const reportPart = z.object({ index: z.int(), count: z.int(), text: z.str
 
 const READS = new Set(
   `backups.blob backups.blob-here backups.buckets backups.key backups.restic backups.restic-here backups.state
-  objects.attributes objects.get objects.key
+  backups.contents backups.measure-here backups.watch backups.watch-here objects.attributes objects.get objects.key
   volumes.checkpoint volumes.export volumes.fingerprint volumes.fingerprint-here volumes.pack volumes.snapshot`.split(
     /\s+/,
   ),

@@ -14,6 +14,8 @@ import { runNow } from './run-now.ts';
 import { backupSetUp, setUpRequest } from './set-up-kind.ts';
 import { describeRestore, subjectOf } from './restore.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { inclusionSteps, undecidedOf } from '../model/contents.ts';
+import { includeOfSchedule } from './migrations.ts';
 
 export const endBackups = methodChange({
   method: 'backups.forget',
@@ -39,20 +41,34 @@ export const scheduleBackup = defineChange({
   withoutSecrets: ({ credentials: _credentials, ...settings }) => settings,
   async plan({ credentials: _credentials, ...settings }, { api }) {
     const { path, node = ANY_NODE, everyMs } = settings;
-    const { keep, periods } = await api.call('backups.set-up', { ...settings, dryRun: true });
+    const { keep, periods, order } = await api.call('backups.set-up', { ...settings, dryRun: true });
     const policy = { keep, everyMs, periods };
-    const former = (await api.call('backups.list', {})).find(
+    const known = (await api.call('backups.list', {})).find(
       (each) => each.path === path && (isRemoteAddress(path, true) || each.host === node),
-    )?.schedule;
+    );
+    const former = known?.schedule;
+    const contents = await api.call('backups.contents', {
+      include: includeOfSchedule(order?.settings ?? {}),
+      excludes: order?.settings.excludes,
+      held: known?.lastGood?.hostPaths,
+      isPlan: true,
+    });
+    const inclusions = inclusionSteps(contents);
     const keepsLess = former != null && isShorter(policy, former);
     const what = `to ${path} on ${node} every ${formatLimit(everyMs)}, keeping ${describePolicy(policy)}`;
+    const warnings = (await offlineWarnings(api)).concat(
+      keepsLess ? [`It keeps ${describePolicy(former)} now; the next run deletes those beyond the new limit.`] : [],
+    );
+    const undecided = undecidedOf(contents).map(
+      ({ text }) => `The backup will lack ${text}. It is not complete until you include or exclude that.`,
+    );
     return {
-      steps: [`back up ${what}`],
+      steps: [`back up ${what}`, ...inclusions],
       details: former == null ? [] : ['This replaces the schedule that this target has.'],
-      warnings: (await offlineWarnings(api)).concat(
-        keepsLess ? [`It keeps ${describePolicy(former)} now; the next run deletes those beyond the new limit.`] : [],
-      ),
-      resolved: { what },
+      warnings: [...warnings, ...undecided],
+      // A size may be known at one time and not at the next.
+      comparedBy: [what, former == null, warnings, contents.hostPaths.map(({ path: each, state }) => [each, state])],
+      resolved: { what, inclusions, hasWarnings: warnings.length + undecided.length > 0 },
     };
   },
   async run({ what }, { api, input, operate }) {

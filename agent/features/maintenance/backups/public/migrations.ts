@@ -10,6 +10,7 @@ import { isFaultAmong } from '#core/errors/fault.ts';
 import { daysOfRuns, type Entry, type Generation } from '../model/generations.ts';
 import { blobName, type Manifest, restorableApps } from '../state/manifest.ts';
 import { type PinnedPlan, type RestoreOperation, restoreOperation, type RestoreRequest } from './restore.ts';
+import { type Include, NONE, type Undecided, UNDECIDED } from '../model/contents.ts';
 
 type Head = Pick<Generation, 'number' | 'time' | 'run' | 'volumes' | 'apps'>;
 type ReadManifest = () => Promise<Manifest | undefined>;
@@ -125,4 +126,30 @@ export async function adoptRestores(
 
 export function planOfJob({ id, request, key, nodes, applied, attempts, plan, lastImport }: RestoreJob): JobPlan {
   return { id, request, key, nodes, applied, attempts, plan: { ...plan, writes: [] }, before: { lastImport } };
+}
+
+/** Returns the words of a schedule. Release 0.6 stored only the parts that `--include` had named, and had no defaults. */
+export function includeOfSchedule(schedule: {
+  readonly include?: Include | undefined;
+  readonly parts?: Include | undefined;
+}): Include {
+  const { include, parts } = schedule;
+  return include ?? (parts?.length === 0 ? [NONE] : [UNDECIDED, ...(parts ?? [])]);
+}
+
+/** Returns the words that a backup without a schedule remembers. One of release 0.6 gets the defaults too. */
+export function includeOfManifest(manifest: Manifest | undefined): Include {
+  return manifest?.include ?? manifest?.parts ?? [];
+}
+
+/** Returns what a run has left to the owner's decision. Release 0.6 recorded a missing host path only as text. */
+export function undecidedOfRun(run: {
+  readonly undecided?: readonly Undecided[] | undefined;
+  readonly omitted?: readonly string[] | undefined;
+}): readonly Undecided[] {
+  const parse = (omission: string): Undecided[] => {
+    const [, text, word] = /^((\/.*) of \S+) \(add --include host-paths\)$/.exec(omission) ?? [];
+    return text === undefined || word === undefined ? [] : [{ word, text, canInclude: true }];
+  };
+  return run.undecided ?? run.omitted?.flatMap(parse) ?? [];
 }

@@ -12,8 +12,21 @@ import { ANY_NODE, secretOf } from '../model/keys.ts';
 import { isRemoteAddress } from '../storage/address.ts';
 import { setUpCalls, type SetUpOrder } from '../public/set-up-kind.ts';
 import type { Registry } from './registry.ts';
+import { partsOf, UNDECIDED, withoutIncluded, withWords } from '../model/contents.ts';
+import { includeOfSchedule } from '../public/migrations.ts';
 
 type Method = Api['backups.set-up'];
+
+type Options = Pick<ParsedInputOf<Method>, 'include' | 'parts' | 'excludes'>;
+
+/** Returns what the schedule holds. A new one gets the defaults, unless the caller gives only `parts`. */
+function choiceOf(given: Options, earlier: Options | null | undefined): Options {
+  if (given.include === undefined && given.parts !== undefined) return {};
+  const include = withWords(earlier == null ? [] : includeOfSchedule(earlier), given.include);
+  if (include.includes(UNDECIDED)) return {};
+  const excludes = given.excludes ?? earlier?.excludes;
+  return { include, parts: partsOf(include), ...(excludes && { excludes: withoutIncluded(excludes, given.include) }) };
+}
 
 export async function setUp(
   { api, members }: Platform,
@@ -25,11 +38,11 @@ export async function setUp(
     (each) => each.path === path && (isRemoteAddress(path, true) || each.host === node),
   );
   const keep = given.keep ?? keepOfSchedule(everyMs, known?.schedule ?? undefined, known?.lastGood?.keep);
-  const { periods: earlierPeriods, ...options } = scheduleOptions.parse(known?.schedule ?? {});
+  const { periods: earlierPeriods, include: _include, ...options } = scheduleOptions.parse(known?.schedule ?? {});
   const defaultPeriods =
     known?.schedule == null || known.schedule.hasFormerDefault === true ? DEFAULT_PERIODS : earlierPeriods;
   const periods = given.periods ?? (given.keep === undefined ? defaultPeriods : undefined);
-  const settings = { ...options, ...given, keep, periods, systemDisk };
+  const settings = { ...options, ...given, ...choiceOf(given, known?.schedule), keep, periods, systemDisk };
   await api.call('backups.schedule', { ...settings, dryRun: true });
   if (recoveryKey !== undefined && ![null, recoveryKey].includes((await api.call('backups.recovery-key', {})).key))
     throw new Fault(ERROR_CODE.invalidCommandLine, 'the mesh has a recovery key already', {

@@ -3,7 +3,7 @@ import * as z from 'zod';
 const name = z.string().max(100);
 
 /** The volume or host path that restic backs up. */
-const source = z.union([
+export const source = z.union([
   z.strictObject({
     service: name,
     volume: name,
@@ -24,6 +24,7 @@ export const backupJob = z.object({
   parent: z.object({ id: z.string().regex(/^[0-9a-f]{64}$/), node: name }).optional(),
   excludes: excludes.describe('patterns, relative to the source'),
   isFullReadDue: z.boolean().optional().describe('for a file system without change times'),
+  token: z.string().max(40).optional().describe('of a snapshot that `backups.watch` has taken'),
   marker: name.optional().describe("the text of the backup's own `backup.json`"),
 });
 export type BackupJob = z.infer<typeof backupJob>;

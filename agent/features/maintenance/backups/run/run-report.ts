@@ -14,10 +14,11 @@ import { openLosses } from '../model/holds.ts';
 import { describeLoss, newLosses } from '../reports/history-report.ts';
 import { countLost, findingOf } from '../reports/report.ts';
 import type { RunResult } from './run-backup.ts';
-import { type SavedItem, SERVICE } from '../state/manifest.ts';
+import { hostPathIdsOf, type SavedItem, SERVICE } from '../state/manifest.ts';
 import type { StateResult } from './state-backup.ts';
 import type { VolumeResult } from './volume-backup.ts';
 import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import { TORN_ADVICE } from '../reports/gaps.ts';
 
 export interface WholeRun {
   readonly place: Place;
@@ -86,6 +87,10 @@ export async function reportRun(
       ?.filter((app) => app.omitted.length > 0 || offline.some((set) => namesSet(app.name, set)))
       .map(({ name }) => name),
     omitted,
+    undecided: state?.undecided,
+    torn: state?.torn,
+    hostPaths: state && hostPathIdsOf(state.items),
+    excludes: state?.excludes,
     lacksSecrets: state?.lacksSecrets,
     keyId: folder.keyId,
     sealedTo: state?.sealedTo,
@@ -159,6 +164,13 @@ export async function reportRun(
     notes.push(`${path} refuses deletes, so it keeps all generations`);
   // This run clears the finding of the earlier run, which the user may not have seen.
   const earlier = known?.schedule == null ? undefined : findingOf(known);
+  const gaps = [
+    ...(state?.undecided ?? []).map(({ word, text, canInclude }) => {
+      const options = [...(canInclude ? ['--include'] : []), ...(word.startsWith('/') ? ['--exclude'] : [])];
+      return `the backup is NOT complete: it lacks ${text}. Run it with ${options.map((option) => `${option} ${quoteWord(word)}`).join(' or ')}.`;
+    }),
+    ...(state?.torn ?? []).map((text) => `the backup may be inconsistent: ${text}. ${TORN_ADVICE}`),
+  ];
   const findings = [
     ...(earlier === undefined ? [] : [`an earlier run ${earlier}`]),
     ...(lost.wasEmptied
@@ -177,6 +189,7 @@ export async function reportRun(
       ? ['damaged beyond repair: an earlier generation of volumes']
       : []),
     ...(unrecorded === undefined ? [] : [unrecorded]),
+    ...gaps,
     ...(failure === undefined ? [] : [`${failure.cause}. ${failure.next}`]),
   ];
   if (known === null)
@@ -184,7 +197,9 @@ export async function reportRun(
   const hasNewLoss = lost.vanished > 0 || countLost(lost) > countLost(known?.lastGood);
   // Lost generations and versions do not fail a scheduled run, because the schedule would repeat a run that is complete.
   const hasLost = (hasNewLoss && !isScheduled) || (verifiesAll && countLost(lost) > 0);
-  return { document, path, lines, notes, findings, isGood: failure === undefined && !hasLost, unrecorded };
+  // Nor does a gap, which `status` reports. Each repetition would pause the app again.
+  const isGood = failure === undefined && !hasLost && (isScheduled || gaps.length === 0);
+  return { document, path, lines, notes, findings, isGood, unrecorded };
 }
 
 function failureOf({ report, carried, damagedGenerations }: RunResult, path: string): Failure | undefined {

@@ -34,6 +34,10 @@ import {
 import { readManifest } from '../format/saved-state.ts';
 import type { VolumeResult } from './volume-backup.ts';
 import { isLinkFailure } from '#agent/platform/calls/resume.ts';
+import { contentsOfMesh, type RunChoice } from '../contents/run-choice.ts';
+import { select } from '../contents/selection.ts';
+import { copyConsistently } from '../live/consistent-copy.ts';
+import { type Contents, isWithin, partsOf, type Undecided, UNDECIDED, undecidedOf } from '../model/contents.ts';
 
 export interface Listing {
   readonly items: SavedItem[];
@@ -51,6 +55,10 @@ export interface StateResult extends SeriesResult {
   readonly lacksSecrets: boolean;
   /** The public recovery key to which the secrets are sealed. Null if nothing is sealed. */
   readonly sealedTo: string | null;
+  readonly undecided: readonly Undecided[];
+  /** For each app whose host paths or local volumes kept changing, which files did. */
+  readonly torn: readonly string[];
+  readonly excludes: readonly string[];
   readonly losses: readonly SourceLoss[];
   /** The date of each app's oldest generation. */
   readonly reach: Readonly<Record<string, number>>;
@@ -87,10 +95,23 @@ export async function stateOfMesh(
   return listing;
 }
 
-function withInconsistency(item: SavedItem, volumes: VolumeResult | undefined): SavedItem {
-  if (item.kind !== SERVICE || volumes?.inconsistent.includes(item.name) !== true) return item;
-  const text = `one point in time for the volumes of ${item.name} (all were copied, but a local one changed meanwhile; give it copies, or stop the service for the backup)`;
-  return { ...item, omitted: [...item.omitted, text] };
+/** Lists the state of the mesh's features, with only the host paths and images that the backup holds. */
+export async function chosenState(
+  client: AgentClient,
+  context: WorkContext,
+  { include }: RunChoice,
+  contents: Contents,
+): Promise<Listing> {
+  const listing = await stateOfMesh(client, [...new Set([...partsOf(include), 'host-paths' as const])], context);
+  const { items, excluded } = select(listing.items, contents, include);
+  return { ...listing, items, omitted: [...listing.omitted, ...excluded] };
+}
+
+const tornText = (app: string, torn: string): string => `one point in time for ${app}: ${torn}`;
+
+function withTornVolumes(item: SavedItem, volumes: VolumeResult | undefined): SavedItem {
+  const own = (volumes?.torn ?? []).filter(({ set }) => item.kind === SERVICE && serviceOfSet(set) === item.name);
+  return { ...item, omitted: [...item.omitted, ...own.map(({ set, text }) => tornText(set, text))] };
 }
 
 /**
@@ -130,14 +151,14 @@ function hostPathAdvice({ kind, blobs }: SavedItem): string | undefined {
 }
 
 export class StateBackup {
-  /** The paths to leave out: those given with `--exclude`, or else those of the last run. */
-  readonly excludes: readonly string[];
+  /** The manifest of the last run. */
+  readonly earlier: Manifest | undefined;
   readonly #client: AgentClient;
   readonly #context: WorkContext;
   readonly #backup: BackupFolder;
   readonly #options: SeriesOptions;
   readonly #series: ChunkSeries;
-  readonly #earlier: Manifest | undefined;
+  readonly #torn: string[] = [];
   /** The entries of the next generation's blobs, by blob name. */
   readonly #blobs = new Map<string, Entry[]>();
 
@@ -146,15 +167,13 @@ export class StateBackup {
     context: WorkContext,
     { backup, options, series }: { backup: BackupFolder; options: SeriesOptions; series: ChunkSeries },
     earlier: Manifest | undefined,
-    excludes: readonly string[] | undefined,
   ) {
-    this.excludes = excludes ?? earlier?.excludes ?? [];
     this.#client = client;
     this.#context = context;
     this.#backup = backup;
     this.#options = options;
     this.#series = series;
-    this.#earlier = earlier;
+    this.earlier = earlier;
   }
 
   /**
@@ -166,7 +185,6 @@ export class StateBackup {
     context: WorkContext,
     backup: BackupFolder,
     options: SeriesOptions,
-    excludes?: readonly string[],
   ): Promise<StateBackup> {
     const series = await ChunkSeries.open(client, context, backup.mesh(), options);
     const entries = series.unchanged(MANIFEST, '');
@@ -178,7 +196,7 @@ export class StateBackup {
         return undefined;
       }));
     if (earlier?.volumes !== undefined) await backup.volumes().expectGeneration(earlier.volumes);
-    return new StateBackup(client, context, { backup, options, series }, earlier, excludes);
+    return new StateBackup(client, context, { backup, options, series }, earlier);
   }
 
   /** Returns the summaries of the state's generations that the backup has now. */
@@ -186,18 +204,17 @@ export class StateBackup {
     return this.#series.heads();
   }
 
-  /**
-   * Copies the features' state as a new generation. Without `given`, includes the same optional parts as the last run.
-   */
-  async run(given: readonly OptionalPart[] | undefined, volumes: VolumeResult | undefined): Promise<StateResult> {
-    const parts = [...(given ?? this.#earlier?.parts ?? [])];
-    const listing = await stateOfMesh(this.#client, parts, this.#context);
+  /** Copies the features' state as a new generation. */
+  async run(choice: RunChoice, volumes: VolumeResult | undefined): Promise<StateResult> {
+    const { include, excludes } = choice;
+    const contents = await contentsOfMesh(this.#client, this.#context, choice, false);
+    const listing = await chosenState(this.#client, this.#context, choice, contents);
     const { key, lineage } = await this.#client.call('backups.recovery-key', {});
     const failed: FailedItem[] = listing.unlisted.map(({ kind, error }) => ({ name: `each ${kind}`, error }));
     const items = this.#carryOver((item) => listing.unlisted.some(({ kind }) => kind === item.kind));
-    for (const item of listing.items.map((each) => withInconsistency(each, volumes)))
+    for (const item of listing.items.map((each) => withTornVolumes(each, volumes)))
       try {
-        items.push(await this.#copyBlobs(item, key, listing.optionalBlobs));
+        items.push(await this.#copyBlobs(item, key, listing.optionalBlobs, excludes));
       } catch (error) {
         this.#context.signal.throwIfAborted();
         if (!isFault(error) || isTargetFault(error)) throw error;
@@ -225,14 +242,15 @@ export class StateBackup {
     const nodes = (await this.#client.call('status', {})).nodes.map(({ name }) => name).sort();
     const outdated = [...(volumes?.failed ?? []), ...failed].map(({ name }) => name);
     const manifest: Manifest = {
-      parts,
-      ...(this.excludes.length > 0 && { excludes: [...this.excludes] }),
+      parts: partsOf(include),
+      include: include.filter((word) => word !== UNDECIDED),
+      ...(excludes.length > 0 && { excludes: [...excludes] }),
       nodes,
       lineage,
       recoveryKey: key,
       volumes: volumes?.generation,
       items: items.map((item) => withLeftOut(item, losses, leftOut)),
-      omitted: [...listing.omitted, ...this.#omittedFiles(volumes)],
+      omitted: [...listing.omitted, ...this.#omittedFiles(volumes, excludes, contents)],
       outdated,
     };
     const written = await this.#series.copy(MANIFEST, '', [Buffer.from(JSON.stringify(manifest))]);
@@ -260,6 +278,9 @@ export class StateBackup {
       omitted: [...secrets, ...omissionsOf(manifest)],
       lacksSecrets,
       sealedTo: hasSecrets ? key : null,
+      undecided: undecidedOf(contents),
+      torn: [...(volumes?.torn.map(({ text }) => text) ?? []), ...this.#torn],
+      excludes,
       failed,
     };
   }
@@ -274,18 +295,17 @@ export class StateBackup {
     return holdsAfter(this.#backup, { previous, copies, unrestored, time, elapsedMs, allowsShrink });
   }
 
-  #omittedFiles(volumes: VolumeResult | undefined): string[] {
+  #omittedFiles(volumes: VolumeResult | undefined, all: readonly string[], { hostPaths }: Contents): string[] {
+    const excludes = all.filter((excluded) => !hostPaths.some(({ path }) => isWithin(path, excluded)));
     const roots = [...(volumes?.names ?? []), ...[...this.#blobs.keys()].flatMap((name) => hostPathOf(name) ?? [])];
-    const applied = this.excludes.filter((path) => roots.some((root) => patternsWithin(root, [path]).length > 0));
-    for (const path of this.excludes.filter((each) => !applied.includes(each)))
+    const applied = excludes.filter((path) => roots.some((root) => patternsWithin(root, [path]).length > 0));
+    for (const path of excludes.filter((each) => !applied.includes(each)))
       this.#context.output.note(printable(`--exclude ${path} is in none of ${roots.join(', ') || 'the volumes'}`));
-    const advice = 'it changed while it was copied; if it holds a database, give it copies';
     return [
       ...applied.map((path) => `${path} (excluded)`),
       ...this.#series.emptied.map(
         (path) => `the deletion of all of ${path} (the backup keeps its files until a run with --allow-shrink)`,
       ),
-      ...(volumes?.changed ?? []).map((name) => `one point in time for ${name} (${advice})`),
     ];
   }
 
@@ -293,12 +313,21 @@ export class StateBackup {
    * Copies an item's blobs, and returns the item as the backup holds it. An optional blob whose node is unreachable
    * keeps its earlier copy, if any.
    */
-  async #copyBlobs(item: SavedItem, recoveryKey: string | null, optional: ReadonlySet<string>): Promise<SavedItem> {
+  async #copyBlobs(
+    item: SavedItem,
+    recoveryKey: string | null,
+    optional: ReadonlySet<string>,
+    excludes: readonly string[],
+  ): Promise<SavedItem> {
     const blobs: SavedItem['blobs'] = [];
     const omitted = [...item.omitted];
+    let hostPaths: Promise<string[]> | undefined;
     for (const blob of item.blobs)
       try {
-        await this.#copyBlob(item.kind, blob, recoveryKey);
+        if (blob.access === 'host') {
+          hostPaths ??= this.#copyHostPaths(item, excludes);
+          await hostPaths;
+        } else await this.#copyBlob(item.kind, blob, recoveryKey);
         blobs.push(blob);
       } catch (error) {
         const name = blobName(item.kind, blob.id);
@@ -311,27 +340,44 @@ export class StateBackup {
         this.#blobs.set(name, earlier);
         blobs.push(blob);
       }
-    return { ...item, blobs, omitted };
+    // The loop has dealt with a failure.
+    const torn = (await hostPaths?.catch(() => undefined)) ?? [];
+    this.#torn.push(...torn);
+    return { ...item, blobs, omitted: [...omitted, ...torn.map((text) => tornText(item.name, text))] };
   }
 
-  async #copyBlob(
-    kind: string,
-    { id, on, access }: SavedItem['blobs'][number],
-    recoveryKey: string | null,
-  ): Promise<void> {
-    const name = blobName(kind, id);
-    const etag = access === 'private' ? recoveryKey : '';
+  /** Copies all host paths of an app from one point in time. Returns which files kept changing, if any did. */
+  async #copyHostPaths({ kind, blobs }: SavedItem, excludes: readonly string[]): Promise<string[]> {
+    const sources = blobs
+      .filter(({ access }) => access === 'host')
+      .map((blob) => {
+        const name = blobName(kind, blob.id);
+        return { blob, name, path: hostPathOf(name) ?? name, source: { kind, id: blob.id, node: blob.on?.[0] ?? '' } };
+      });
+    const { result, torn } = await copyConsistently(this.#client, this.#context, {
+      sources,
+      ignored: [...excludes, this.#backup.storage.name],
+      maySnapshot: true,
+      copy: (token) =>
+        Array.fromAsync(sources, async ({ blob, ...files }) => {
+          const read = (): AsyncIterable<Uint8Array> => this.#read(kind, blob);
+          return [files.name, await this.#series.copyFiles({ ...files, etag: '', excludes, token }, read)] as const;
+        }),
+    });
+    for (const [name, entries] of result) this.#blobs.set(name, entries);
+    return torn === undefined ? [] : [torn];
+  }
+
+  #read(kind: string, { id, on }: SavedItem['blobs'][number]): AsyncIterable<Uint8Array> {
+    const content = this.#client.stream('backups.blob', { kind, id, on }, { signal: this.#context.signal });
+    return withProgress(content, this.#context, { bytes: 0 });
+  }
+
+  async #copyBlob(kind: string, blob: SavedItem['blobs'][number], recoveryKey: string | null): Promise<void> {
+    const name = blobName(kind, blob.id);
+    const etag = blob.access === 'private' ? recoveryKey : '';
     if (etag === null || this.#blobs.has(name)) return;
-    const read = (): AsyncIterable<Uint8Array> => {
-      const content = this.#client.stream('backups.blob', { kind, id, on }, { signal: this.#context.signal });
-      return withProgress(content, this.#context, { bytes: 0 });
-    };
-    const source = { kind, id, node: on?.[0] ?? '' };
-    const files = { name, etag, path: hostPathOf(name) ?? name, source, excludes: this.excludes };
-    const entries =
-      access === 'host'
-        ? await this.#series.copyFiles(files, read)
-        : (this.#series.unchanged(name, etag) ?? (await this.#series.copy(name, etag, read())));
+    const entries = this.#series.unchanged(name, etag) ?? (await this.#series.copy(name, etag, this.#read(kind, blob)));
     this.#blobs.set(name, entries);
   }
 
@@ -348,7 +394,7 @@ export class StateBackup {
   }
 
   #carryOver(isWanted: (item: SavedItem) => boolean): SavedItem[] {
-    const items = this.#earlier?.items.filter(isWanted) ?? [];
+    const items = this.earlier?.items.filter(isWanted) ?? [];
     for (const name of items.flatMap(({ kind, blobs }) => blobs.map(({ id }) => blobName(kind, id)))) {
       const entries = this.#blobs.get(name) ?? this.#series.earlier.get(name);
       if (entries !== undefined) this.#blobs.set(name, entries);

@@ -114,9 +114,8 @@ test('a restore fails for a volume whose holder has left, and leaves the other o
 
 test.each([
   [1, 'one+ two+', []],
-  [Infinity, 'one++ two+++', ['db']],
-  [Infinity, 'one two+', ['db'], 'two+++'],
-])('with %d writes between its volumes, a backup holds "%s"', async (writes, held, expected, unreadable?) => {
+  [Infinity, 'one++++ two+++++', ['db']],
+])('with %d writes between its volumes, a backup holds "%s"', async (writes, held, expected) => {
   await run();
   const volumes = Object.entries({ data: 'replicated', files: 'local' }).map(([name, kind]) => ({
     service: 'db',
@@ -124,19 +123,21 @@ test.each([
     kind,
   }));
   const busy = {
-    call: async (method) => (method === 'volumes.inventory' ? { volumes, removed } : contents.files),
+    call: async (method) =>
+      ({ 'volumes.inventory': { volumes, removed }, 'backups.watch': { fingerprint: contents.files, changed: [] } })[
+        method
+      ] ?? contents.files,
     async *stream(method, input) {
-      if (contents.files === unreadable) throw new Error('file changed as we read it');
       yield* client.stream(method, input);
       if (writes > 0) contents = { data: `${contents.data}+`, files: `${contents.files}+` };
       writes -= 1;
     },
   };
-  const { failed, inconsistent } = await new VolumeBackup(busy, quiet, folder).run({
+  const { failed, torn } = await new VolumeBackup(busy, quiet, folder).run({
     policy: { keep: 2 },
     time: 0,
   });
-  expect([await newest(), failed, inconsistent]).toEqual([held, [], expected]);
+  expect([await newest(), failed, torn.map(({ set }) => set)]).toEqual([held, [], expected]);
 });
 
 /** A restore through an agent that has these volumes. */

@@ -18,6 +18,7 @@ import { diskFault } from '../target/disk.ts';
 import { isTargetFault } from '../storage/errors.ts';
 import { type Entry, totalBytes } from '../model/generations.ts';
 import { isNodeSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import { type Copied, copyConsistently } from '../live/consistent-copy.ts';
 
 /** The ETag of a volume that has no snapshots. */
 export const LOCAL = 'local';
@@ -38,15 +39,8 @@ export interface VolumeResult extends SeriesResult {
   readonly bytes: number;
   /** The volumes that could not be copied. The backup keeps its earlier copy of each. */
   readonly failed: readonly (Failure & { readonly name: string })[];
-  /** The services whose volumes are from different times, because a local volume changed during the copy. */
-  readonly inconsistent: readonly string[];
-  /** The volumes that changed during the copy, and are their service's only volume. */
-  readonly changed?: readonly string[];
-}
-
-interface ServiceCopy {
-  readonly archives: ReadonlyMap<string, Entry[]>;
-  readonly isConsistent: boolean;
+  /** The volume sets with a local volume that kept changing during the copy, each with the files that did. */
+  readonly torn: readonly { readonly set: string; readonly text: string }[];
 }
 
 export const referenceOf = ({ service, name }: { readonly service: string; readonly name: string }): string =>
@@ -103,8 +97,7 @@ export class VolumeBackup {
     const { earlier } = series;
     const next = new Map(earlier);
     const failed: VolumeResult['failed'][number][] = [];
-    const inconsistent: string[] = [];
-    const changed: string[] = [];
+    const torn: VolumeResult['torn'][number][] = [];
     const offline: string[] = [];
     for (const [service, own] of Map.groupBy(volumes, (volume) => volume.service)) {
       // One sensor that is off must not fail the backup of all apps. Its earlier archives stay.
@@ -115,10 +108,9 @@ export class VolumeBackup {
       }
       try {
         // All of a service's volumes are from one run, or its database would not match its files.
-        const { archives, isConsistent } = await this.#copyService(service, own, series);
+        const { result: archives, torn: text } = await this.#copyService(service, own, series);
         for (const [name, entries] of archives) next.set(name, entries);
-        if (!isConsistent && own.length > 1) inconsistent.push(service);
-        else if (!isConsistent) changed.push(...archives.keys());
+        if (text !== undefined) torn.push({ set: service, text });
       } catch (cause) {
         this.#context.signal.throwIfAborted();
         if (isTargetFault(cause)) throw cause;
@@ -180,8 +172,7 @@ export class VolumeBackup {
       names: [...next.keys()].filter((name) => !isSetAsideName(name)),
       bytes: totalBytes(entries),
       failed,
-      inconsistent,
-      changed,
+      torn,
       offline,
     };
   }
@@ -199,7 +190,7 @@ export class VolumeBackup {
    * have noticed yet.
    */
   async #hasLeft(service: string): Promise<boolean> {
-    const isSilent = await this.#fingerprint(service).then(
+    const isSilent = await this.#client.call('volumes.fingerprint', { volume: service }, patient(this.#context)).then(
       () => false,
       (error: unknown) => isFault(error) && UNANSWERED.includes(error.code),
     );
@@ -207,33 +198,37 @@ export class VolumeBackup {
     return isSilent || volumes.some((each) => each.service === service && each.isOffline === true);
   }
 
-  /** Copies a service's volumes. Repeats an inconsistent copy only once, because a busy service never stops writing. */
-  async #copyService(service: string, volumes: MeshVolumes['volumes'], series: ChunkSeries): Promise<ServiceCopy> {
-    const first = await this.#copyOnce(service, volumes, series);
-    if (first.isConsistent) return first;
-    return this.#copyOnce(service, volumes, series).catch((error: unknown) => {
-      this.#context.signal.throwIfAborted();
-      if (isTargetFault(error)) throw error;
-      return first;
+  /** Copies a service's volumes from one point in time. The local ones must not change from before the others' snapshot. */
+  #copyService(
+    service: string,
+    volumes: MeshVolumes['volumes'],
+    series: ChunkSeries,
+  ): Promise<Copied<Map<string, Entry[]>>> {
+    const local = volumes.filter(({ kind }) => kind === 'local');
+    return copyConsistently(this.#client, this.#context, {
+      sources: local.map((volume) => ({ path: referenceOf(volume), source: { service, volume: volume.name } })),
+      ignored: this.#excludes,
+      maySnapshot: local.length === volumes.length,
+      copy: (token) => this.#copyOnce(service, volumes, series, token),
     });
   }
 
-  /**
-   * Copies each of a service's volumes once. Local volumes have no snapshot, so the copy is consistent only if they
-   * stay unchanged from before the snapshot until they are read.
-   */
-  async #copyOnce(service: string, volumes: MeshVolumes['volumes'], series: ChunkSeries): Promise<ServiceCopy> {
+  async #copyOnce(
+    service: string,
+    volumes: MeshVolumes['volumes'],
+    series: ChunkSeries,
+    token: string | undefined,
+  ): Promise<Map<string, Entry[]>> {
     const archives = new Map<string, Entry[]>();
     const copy = async (volume: string, snapshot?: string, isFollowed?: boolean): Promise<void> => {
       const name = referenceOf({ service, name: volume });
       const etag = snapshot ?? LOCAL;
       const source = { service, volume, ...(snapshot !== undefined && { snapshot, isFollowed }) };
-      const files = { name, path: name, etag, source, excludes: this.#excludes };
+      const files = { name, path: name, etag, source, excludes: this.#excludes, token };
       archives.set(name, await series.copyFiles(files, () => this.#export(name, etag)));
     };
     const local = volumes.filter(({ kind }) => kind === 'local');
     const replicated = volumes.filter(({ kind }) => kind !== 'local');
-    const before = local.length > 0 ? await this.#fingerprint(service) : undefined;
     // The holder keeps the snapshot only while it is read, so the replicated volumes come first.
     let snapshot: string | undefined;
     for (const { name } of replicated) {
@@ -241,7 +236,7 @@ export class VolumeBackup {
       await copy(name, snapshot, name !== replicated.at(-1)?.name);
     }
     for (const { name } of local) await copy(name);
-    return { archives, isConsistent: before === undefined || before === (await this.#fingerprint(service)) };
+    return archives;
   }
 
   /** Copies the volumes of a snapshot with unreplicated changes, each with the exclusions of its volume. */
@@ -261,11 +256,6 @@ export class VolumeBackup {
       archives.set(name, await series.copyFiles(files, () => this.#export(`${service}/${volume}`, snapshot)));
     }
     return archives;
-  }
-
-  /** Returns a value that changes when the service's local volumes change. */
-  #fingerprint(service: string): Promise<string> {
-    return this.#client.call('volumes.fingerprint', { volume: service }, patient(this.#context));
   }
 
   #export(name: string, etag: string): AsyncIterable<Uint8Array> {

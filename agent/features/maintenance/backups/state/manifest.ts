@@ -8,7 +8,9 @@ export const MANIFEST = 'manifest';
 export const SERVICE = 'service';
 export const BACKUP_SCHEDULE = 'backup schedule';
 
-export const optionalParts = z.array(z.enum(OPTIONAL_PARTS)).describe('what a backup holds only on request');
+export const optionalParts = z
+  .array(z.enum(OPTIONAL_PARTS))
+  .describe('what a backup may hold beside volumes and settings');
 
 export const lineage = z
   .array(z.string().max(64))
@@ -45,6 +47,8 @@ export type Exported = z.infer<typeof exported>;
 
 export const manifestSchema = z.object({
   parts: optionalParts,
+  /** The words of `--include`, which later runs remember. */
+  include: z.array(z.string()).readonly().optional(),
   excludes: z.array(z.string()).optional(),
   nodes: z.array(z.string()),
   /**
@@ -67,6 +71,11 @@ export const titleOf = ({ kind, name, label }: SavedItem): string => `${kind} ${
 export const blobName = (kind: string, id: string): string => `${kind} ${id}`;
 /** Returns the host path that a blob name stands for. Undefined unless the blob is a host path of a service. */
 export const hostPathOf = (name: string): string | undefined => /^service host \S+ (\/.*?)\/?$/s.exec(name)?.[1];
+export const appOfHostPath = (name: string): string | undefined => /^service host (\S+) /.exec(name)?.[1];
+
+export function hostPathIdsOf(items: readonly SavedItem[]): string[] {
+  return items.flatMap(({ blobs }) => blobs.filter(({ access }) => access === 'host').map(({ id }) => id));
+}
 
 /** Returns the apps that the run has copied completely. */
 export function restorableApps({ items, outdated }: Manifest): string[] {

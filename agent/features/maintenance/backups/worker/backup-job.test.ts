@@ -37,7 +37,7 @@ function run(afterMs, script = '', input = {}) {
   const keys = async () => ({ storeKey: KEY.toString('hex'), secretsKeys: [], targets: {} });
   const output = { note() {}, line() {}, progress() {} };
   return backUp(
-    { target: join(top, 'backup'), parts: ['host-paths'], systemDisk: true, isScheduled: true, isDue: true, ...input },
+    { target: join(top, 'backup'), systemDisk: true, isScheduled: true, isDue: true, ...input },
     { client: source, signal: new AbortController().signal, output, keys, env: {} },
   );
 }

@@ -2,7 +2,6 @@
 import { mkdir } from 'node:fs/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { RecoveryFile } from '#agent/features/storage/objects/public/recovery-file.ts';
-import type { OptionalPart } from '#agent/platform/contract/backup.ts';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -21,21 +20,24 @@ import { addressOf } from '../storage/address.ts';
 import { ALWAYS_OMITTED } from '../reports/coverage.ts';
 import { describePolicy, type HistoryPolicy, historyPolicy } from '../model/history.ts';
 import { isSuccessor } from '../restore/restore-record.ts';
-import { omissionsOf, StateBackup, stateOfMesh } from '../run/state-backup.ts';
+import { chosenState, omissionsOf, StateBackup } from '../run/state-backup.ts';
 import { openTarget, placeOf, type Target, type TargetAccess } from '../target/target.ts';
 import { withLock } from '../target/target-lock.ts';
 import { countKinds, type Recording, reportRun, type RunReport, type WholeRun } from '../run/run-report.ts';
 import { BackupRun, type RunOptions } from '../run/run-backup.ts';
 import { referenceOf, VolumeBackup, volumesOfMesh } from '../run/volume-backup.ts';
 import { SavedState } from '../format/saved-state.ts';
+import { choiceOf, contentsOfMesh } from '../contents/run-choice.ts';
+import { type Include, inclusionSteps, undecidedOf } from '../model/contents.ts';
 
 export interface BackupInput extends Omit<RunOptions, 'policy'> {
   /** The number of generations to keep. It applies only to a target without a schedule. Default: as in the last run. */
   readonly keep: number | undefined;
   /** Where to write the backup: a folder of this computer, or a remote address. */
   readonly target: string;
-  /** The optional parts to include. Undefined keeps those of the last run, and so does an undefined `excludes`. */
-  readonly parts: readonly OptionalPart[] | undefined;
+  /** The words of `--include`, which add to those of the schedule or of the last run. */
+  readonly include: Include | undefined;
+  /** Undefined keeps the exclusions of the last run. */
   readonly excludes: readonly string[] | undefined;
   /** True to write to the folder although no separate disk is mounted there. */
   readonly systemDisk: boolean;
@@ -250,22 +252,27 @@ interface Preview {
   readonly isGood: boolean;
 }
 
-async function preview({ folder, input, options }: Job, context: BackupContext): Promise<Preview> {
+async function preview({ folder, input, options, known }: Job, context: BackupContext): Promise<Preview> {
   const { client } = context;
   const { toCopy, objects, carried, expired } = await new BackupRun(client, context, folder, options).preview();
   const { volumes } = await volumesOfMesh(client, context);
   const earlier = await SavedState.open(folder, undefined, []).catch(() => undefined);
-  const state = await stateOfMesh(client, input.parts ?? earlier?.manifest.parts ?? [], context);
+  const choice = choiceOf(input, known, earlier?.manifest);
+  const contents = await contentsOfMesh(client, context, choice, true);
+  const state = await chosenState(client, context, choice, contents);
   const would = [
     `copy ${toCopy} of ${counted(objects, 'object')} to ${folder.path}`,
     ...volumes.map((volume) => `copy the changes of volume ${referenceOf(volume)}`),
     `copy ${countKinds(state.items)}`,
+    ...inclusionSteps(contents),
     ...[...omissionsOf(state), ALWAYS_OMITTED].map((text) => `leave out ${text}`),
-    ...(input.excludes ?? earlier?.manifest.excludes ?? []).map((path) => `leave out ${path}`),
+    ...choice.excludes
+      .filter((path) => !contents.hostPaths.some((each) => each.path === path))
+      .map((path) => `leave out ${path}`),
     ...(carried === 0 ? [] : [`keep ${counted(carried, 'object')} that the store has no record of`]),
     ...expired.map((number) => `delete generation ${number}`),
   ];
-  return { would, isGood: carried === 0 };
+  return { would, isGood: carried === 0 && undecidedOf(contents).length === 0 };
 }
 
 async function copyAll(
@@ -282,10 +289,15 @@ async function copyAll(
   // All kinds of generation get the corrected time if this computer's clock is behind.
   const time = Math.max(startedAt, result.report.done.length > 0 ? (dated ?? 0) : 0);
   const series = { ...options, policy: result.policy, time };
-  const stateBackup = await StateBackup.open(client, context, folder, series, input.excludes);
-  const volumeBackup = new VolumeBackup(client, context, folder, stateBackup.excludes);
+  const stateBackup = await StateBackup.open(client, context, folder, series);
+  const choice = choiceOf(input, known, stateBackup.earlier);
+  if (known?.lastGood == null && !input.isScheduled) {
+    const steps = inclusionSteps(await contentsOfMesh(client, context, choice, true));
+    context.output.note(...steps.map((step) => printable(`About to ${step}.`)));
+  }
+  const volumeBackup = new VolumeBackup(client, context, folder, choice.excludes);
   const volumes = await volumeBackup.run({ ...series, referrers: () => stateBackup.heads() });
-  const state = await stateBackup.run(input.parts, volumes);
+  const state = await stateBackup.run(choice, volumes);
   const pruneFailure = (await volumeBackup.expireReleased()) ?? volumes?.pruneFailure;
   return { result, volumes: volumes && { ...volumes, pruneFailure }, state };
 }

@@ -1,0 +1,92 @@
+/** The port to files that an app may be writing. Its implementation acts as root. */
+import { randomUUID } from 'node:crypto';
+import type { Port } from '#agent/platform/machine/machine.ts';
+import { type Pause, pauseServices } from '#agent/platform/workloads/pause.ts';
+import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
+import { LIVE_FILES_SCRIPT } from '../shell/scripts.ts';
+
+export interface ScanOptions {
+  /** restic's patterns of the paths to leave out, relative to the scanned path. */
+  readonly excludes: readonly string[];
+  /** The time from which a changed file is named. Default: no file is. */
+  readonly since?: number | undefined;
+  readonly timeoutMs?: number | undefined;
+  /**
+   * True to sync the file system afterwards, so that a later scan also notices writes to mapped files, and to remove
+   * the snapshots that an earlier agent has left.
+   */
+  readonly precedesCopy?: boolean;
+}
+
+export interface Scan {
+  /** Changes with every write, rename and deletion. */
+  readonly fingerprint: string;
+  readonly bytes: number;
+  /** True if the timeout has ended the scan. */
+  readonly isCutOff: boolean;
+  /** The first few changed files, relative to the scanned path. */
+  readonly changed: readonly string[];
+}
+
+export interface FileSnapshot {
+  /** Where the snapshot has each of the paths, in their order. */
+  readonly paths: readonly string[];
+  remove(): Promise<void>;
+}
+
+export interface LiveFiles {
+  scan(path: string, options: ScanOptions): Promise<Scan>;
+  /** Takes one snapshot of all paths. Undefined unless they lie wholly in one btrfs subvolume. */
+  snapshot(paths: readonly string[]): Promise<FileSnapshot | undefined>;
+  pause(services: readonly string[], msMax: number): Promise<Pause>;
+}
+
+/** The start of the name of a snapshot's folder, which is at the top of its subvolume. */
+export const SNAPSHOT_PREFIX = '.robonet-snapshot-';
+
+const literal = (text: string): string => text.replaceAll(/[$()*+.?[\\^{|]/g, String.raw`\$&`);
+
+/** Returns the extended regular expression that matches what restic's patterns match below `path`. */
+function expressionOf(path: string, excludes: readonly string[]): string {
+  const ofName = (name: string): string =>
+    name === '**' ? '(/[^/]+)*' : `/${name.replaceAll(/\\(.)/g, '$1').split('*').map(literal).join('[^/]*')}`;
+  const patterns = [...excludes, `${SNAPSHOT_PREFIX}*`].map((pattern) => pattern.split('/').map(ofName).join(''));
+  return `${literal(path)}(${patterns.join('|')})`;
+}
+
+const run = (...words: readonly string[]): Promise<string> => runAsRoot({ script: LIVE_FILES_SCRIPT, words });
+
+export const LIVE_FILES: Port<LiveFiles> = {
+  name: 'the files of a backup',
+  deadlines: { scan: 6 * HOUR, snapshot: HOUR, pause: MINUTE },
+  linux: ({ runDirectory }) => {
+    const ownPrefix = `${SNAPSHOT_PREFIX}${randomUUID()}-`;
+    return {
+      async scan(path, { excludes, since, timeoutMs = 0, precedesCopy = false }) {
+        const times = [since === undefined ? '' : String(since / SECOND), String(timeoutMs / SECOND)];
+        const printed = await run(
+          'scan',
+          path,
+          expressionOf(path, excludes),
+          ...times,
+          String(precedesCopy),
+          ownPrefix,
+        );
+        const [fingerprint = '', bytes, end, ...changed] = printed.split('\n').slice(0, -1);
+        return { fingerprint, bytes: Number(bytes), isCutOff: end === 'cut', changed };
+      },
+      async snapshot(paths) {
+        // Without a snapshot the files are read in place, which the run checks.
+        const printed = await run('snapshot', ownPrefix + randomUUID(), ...paths).catch(() => '');
+        const [folder = '', ...copies] = printed.split('\0').slice(0, -1);
+        if (copies.length !== paths.length) return undefined;
+        const remove = async (): Promise<void> => {
+          await run('remove', folder);
+        };
+        return { paths: copies, remove };
+      },
+      pause: (services, msMax) => pauseServices(runDirectory, services, msMax),
+    };
+  },
+};
