@@ -123,8 +123,8 @@ export const scenarios: Record<string, Scenario> = {
     rmSync(`${BACKUP}/other`);
     assert(await world.until(isGood, 4 * 60_000, 5_000));
     const preview = `backup run ${BACKUP} --system-disk --on a --every 1d --dry-run`;
-    assert.doesNotMatch((await world.robonet(preview)).err, /deletes/);
-    assert.match((await world.robonet(`${preview} --keep 30`)).err, /12 monthly generations now; the next run deletes/);
+    assert.doesNotMatch((await world.robonet(preview)).out, /deletes/);
+    assert.match((await world.robonet(`${preview} --keep 30`)).out, /12 monthly generations now; the next run deletes/);
   },
 
   async "an app's restore fills an emptied host path, and no other"(world) {
