@@ -50,6 +50,14 @@ export const EXAMPLES: Examples = {
   'access.revoke-operator': { operator: 'user' },
   'onboarding.install': example({ mac: '3c:d9:2b:00:00:01' }, { fails: /no PC with the MAC address/ }),
   'objects.prune': { kinds: ['purged'] },
+  'objects.prune-unreferenced': {},
+  'objects.restore-as-of': async (scene) => {
+    const name = scene.fresh('draft');
+    const { storedAt } = await scene.run('objects.put', { name }, ['first']);
+    await scene.until(() => false, 2_000);
+    await scene.run('objects.put', { name }, ['second']);
+    return { name, time: storedAt + 1_000 };
+  },
   'disks.use': example({ node: 'c', disk: '/dev/sdz' }, { fails: /sdz/ }),
   'disks.control': example({ node: 'c', action: 'cancel' }, { fails: /not moving/ }),
   'images.pull': example({ image: 'localhost/vault:1' }, { fails: /the registry localhost is unavailable/ }),

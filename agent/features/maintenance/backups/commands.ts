@@ -275,13 +275,8 @@ const storeRestore: VerbSpec = {
     ['robonet store restore photos --as-of 2d', 'put a folder back as it was two days ago'],
   ],
   exits: [notFound, someFailed, agentSilent, tooFew],
-  run: async (invocation, context) => {
-    const time = invocation.number('asOf');
-    if (time !== undefined)
-      return (await import('#agent/features/storage/objects/public/as-of.ts')).restoreAsOf(invocation, context, time);
-    if (invocation.flag('mirror')) throw new Fault(ERROR_CODE.invalidCommandLine, '--mirror needs --as-of TIME');
-    return (await import('#agent/features/storage/objects/public/restore.ts')).restore(invocation, context);
-  },
+  run: async (invocation, context) =>
+    (await import('#agent/features/storage/objects/public/restore.ts')).restore(invocation, context),
 };
 
 const browseOptions: readonly OptionSpec[] = [

@@ -32,7 +32,7 @@ const verbs: readonly VerbSpec[] = [
     ],
     examples: [['robonet store rm -r photos', 'delete a folder']],
     exits: [notFound, agentSilent, tooFew],
-    run: async (invocation, context) => (await import('./change-command.ts')).remove(invocation, context),
+    run: async (invocation, context) => (await import('./remove-command.ts')).remove(invocation, context),
   },
   {
     name: 'where',

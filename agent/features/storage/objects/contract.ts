@@ -418,7 +418,7 @@ export const contract = {
       touches: 'unprotected',
       safeguard: 'own-node',
       timeline: 'rebuild the index of the store',
-      input: z.strictObject({ acceptLoss: flag }),
+      input: z.strictObject({ acceptLoss: flag, dryRun: flag }),
       output: rebuildStatus,
     },
     'objects.watch': {

@@ -37,7 +37,8 @@ import { countFiles, deletedLocally, refuseIfEmptied, replacedByOtherKind } from
 import { removeObjects } from './public/remove-objects.ts';
 import { asFolder, foldersOf, objectsUnder } from './public/names.ts';
 import { type Advance, patient, rethrowLocal, transfer, type TransferReport } from './public/transfer.ts';
-import { finish, transferPlan } from './public/transfer-output.ts';
+import { finish } from './public/transfer-output.ts';
+import { transferPlan } from './public/transfer-texts.ts';
 import { checkMayChange } from './reserved-check.ts';
 
 const READ_BYTES = 256 * 1024;

@@ -1,4 +1,5 @@
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
+import { outsideDryRun } from '#agent/platform/control/dry-run.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { purgedObject, touchesOf } from './rights.ts';
@@ -271,11 +272,12 @@ export function start(platform: Platform): Service<'objects'> {
         }
       },
       'objects.plan-move': ({ path, replace }) => lifecycle.location.plan(lifecycle.storeId, path, replace),
-      'objects.rebuild': async ({ acceptLoss }) => {
-        const node = (await lifecycle.start())?.node;
+      'objects.rebuild': async ({ acceptLoss, dryRun }) => {
+        const node = (await outsideDryRun(() => lifecycle.start()))?.node;
         if (node === undefined) return { complete: true, objects: 0, waitingFor: [] };
-        await (acceptLoss ? node.acceptLoss() : node.rebuild());
-        await maintain();
+        // The node keeps trying to rebuild by itself, so a dry run may try too.
+        await (acceptLoss && !dryRun ? node.acceptLoss() : outsideDryRun(() => node.rebuild()));
+        if (!dryRun) await maintain();
         return {
           complete: node.isComplete,
           objects: node.unlocked?.catalog.totals().objects ?? 0,
@@ -311,7 +313,9 @@ export function start(platform: Platform): Service<'objects'> {
       'objects.status': async () => {
         const node = await lifecycle.unlock();
         if (node === undefined) return emptyStatus(Math.min(config.read(settings).copies, members.list().length));
-        const refreshed = Promise.all([node.replicator.pullAll(), lifecycle.engine?.node.rebuild()]);
+        const refreshed = outsideDryRun(() =>
+          Promise.all([node.replicator.pullAll(), lifecycle.engine?.node.rebuild()]),
+        );
         await Promise.race([refreshed, systemClock.sleep(REPORTS_MS, { ref: false })]);
         node.cluster.checkAdmitted();
         lifecycle.engine?.node.report();

@@ -1,6 +1,5 @@
 /** `store prune`, `retention` and `purged`. */
-import { approvingCaller } from '#agent/features/cluster/approvals/public/approval.ts';
-import { runChange, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -11,7 +10,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatLimit, formatRelative, parseDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
-import { freeSpace, setRetention } from './public/changes.ts';
+import { freeSpace, freeUnreferenced, setRetention } from './public/changes.ts';
 import { patient } from './public/transfer.ts';
 
 const KINDS = [
@@ -32,37 +31,13 @@ export async function prune(invocation: Invocation, context: VerbContext): Promi
   return runChange(freeSpace, input, invocation, context, { document: 'store-prune' });
 }
 
-/**
- * Implements `store prune --unreferenced`. The client plans it, because `objects.status` also refreshes the index,
- * which a plan in the agent must not do.
- */
 async function pruneUnreferenced(invocation: Invocation, context: VerbContext): Promise<number> {
   if (invocation.argument(0) !== undefined)
     throw new Fault(ERROR_CODE.invalidCommandLine, 'unreferenced data belongs to no folder', {
       next: 'Leave the folder out.',
     });
-  const client = clientFor(invocation);
-  const { nodes } = await client.call('objects.status', {}, patient(context));
-  const holders = nodes.filter(({ state, unreferencedBytes }) => state !== 'offline' && unreferencedBytes > 0);
-  const bytes = holders.reduce((sum, node) => sum + node.unreferencedBytes, 0);
-  const operation = {
-    name: 'objects.free-unreferenced',
-    input: {},
-    nodes: holders.map(({ aid }) => aid),
-    reason: invocation.text('reason'),
-  };
-  const step = `delete ${formatBytes(bytes)} of unreferenced data on ${holders.map(({ name }) => name).join(', ')}`;
-  const plan =
-    holders.length === 0
-      ? { steps: [] }
-      : { steps: [step], approval: await client.call('approvals.preview', { kind: 'operation', operation }) };
-  const run = async (): Promise<undefined> => {
-    if (holders.length > 0) await approvingCaller(client, context)('approvals.request', operation);
-    context.output.document('store-prune', { versions: 0, bytes });
-    context.output.line(`freed ${formatBytes(bytes)} of unreferenced data`);
-  };
-  const method = holders.length === 0 ? 'objects.free' : 'approvals.request';
-  return runLocalChange({ method, plan, asks: 'always', run }, invocation, context);
+  const input = { reason: invocation.text('reason') };
+  return runChange(freeUnreferenced, input, invocation, context, { asks: 'always', document: 'store-prune' });
 }
 
 export async function retention(invocation: Invocation, context: VerbContext): Promise<number | undefined> {

@@ -1,15 +1,12 @@
 /** An object or a folder as it was at a time: for `store get --as-of` and `store restore --as-of`. */
 import { isDeepStrictEqual } from 'node:util';
-import type { AgentClient } from '#agent/api/client.ts';
-import { clientFor } from '#agent/cli/connection.ts';
+import * as z from 'zod';
 import { formatLocal } from '#agent/cli/moment.ts';
-import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { defineChange } from '#agent/platform/changes/change.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { Invocation } from '#core/node/command-line/invocation.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import type { ObjectInfo } from './object-info.ts';
 import { errors } from './errors.ts';
@@ -17,8 +14,8 @@ import { folderOf } from './version.ts';
 import { versionAt } from './history.ts';
 import { removeObjects } from './remove-objects.ts';
 import { asFolder, historyUnder } from './names.ts';
-import { patient, requireCopy, transfer, type TransferReport } from './transfer.ts';
-import { finish, transferPlan } from './transfer-output.ts';
+import { patient, planning, requireCopy, transfer, type TransferReport, type Work } from './transfer.ts';
+import { transferOutcome, transferPlan } from './transfer-texts.ts';
 
 interface State {
   readonly isFolder: boolean;
@@ -29,7 +26,7 @@ interface State {
   readonly unknown: TransferReport['failed'];
 }
 
-export async function stateAt(client: AgentClient, name: string, time: number, context: VerbContext): Promise<State> {
+export async function stateAt(client: ApiCaller, name: string, time: number, context: Work): Promise<State> {
   const prefix = name === '/' ? '' : name;
   const all = await historyUnder(client, prefix, context.signal);
   const purged = await purgedSince(client, prefix, time, context);
@@ -64,10 +61,10 @@ export async function stateAt(client: AgentClient, name: string, time: number, c
 
 /** Returns, for each name, the newest version from before `time` that was purged after it and is still held. */
 async function purgedSince(
-  client: AgentClient,
+  client: ApiCaller,
   prefix: string,
   time: number,
-  context: VerbContext,
+  context: Work,
 ): Promise<Map<string, ObjectInfo>> {
   const versions = new Map<string, ObjectInfo>();
   for await (const { object, purgedAt } of client.stream('objects.purged', { prefix }, patient(context)))
@@ -80,7 +77,7 @@ async function purgedSince(
  * freed.
  */
 async function whyIncomplete(
-  client: AgentClient,
+  client: ApiCaller,
   folder: string,
   time: number,
   now: number,
@@ -96,49 +93,49 @@ async function whyIncomplete(
  * Restores a stored file or a folder to its state at a time. It only adds versions, so it can be undone in the same
  * way.
  */
-export function restoreAsOf(invocation: Invocation, context: VerbContext, time: number): Promise<number> {
-  const client = clientFor(invocation);
-  const acceptRisk = invocation.flag('acceptRisk');
-  return runLocalChange(
-    {
-      method: 'objects.restore',
-      async plan() {
-        const { report, toDelete } = await forEachChanged(invocation, context, time, (object) => {
-          requireCopy(object);
-          return Promise.resolve(object);
-        });
-        const steps = [
-          ...report.done.map((object) => `restore version ${object.version} of ${object.name}`),
-          ...toDelete.map((object) => `delete ${object.name}`),
-        ];
-        return transferPlan(steps, 'restore', report.failed);
-      },
-      async run() {
-        const { report, toDelete } = await forEachChanged(invocation, context, time, async (old) => {
-          const input = { name: old.name, version: old.version, acceptRisk };
-          return (await client.call('objects.restore', input, patient(context))).object ?? old;
-        });
-        await removeObjects(client, toDelete, acceptRisk, context);
-        const removed = toDelete.map((object) => object.name);
-        return finish(context, { ...report, ...(removed.length > 0 && { removed }) }, 'restored');
-      },
-    },
-    invocation,
-    context,
-  );
-}
+export const restoreAsOf = defineChange({
+  name: 'objects.restore-as-of',
+  summary: 'Return a stored file or folder to its state at a time.',
+  method: 'objects.restore',
+  input: z.strictObject({
+    name: z.string().min(1),
+    time: z.number().describe('in milliseconds since 1970'),
+    mirror: z.boolean().default(false).describe('also delete the files that were added since'),
+    acceptRisk: z.boolean().default(false),
+  }),
+  isDirect: true,
+  async plan(input, { api }) {
+    const warnings: string[] = [];
+    const { report, toDelete } = await forEachChanged(api, input, planning(warnings), (object) => {
+      requireCopy(object);
+      return Promise.resolve(object);
+    });
+    const changes = [
+      ...report.done.map((object) => `restore version ${object.version} of ${object.name}`),
+      ...toDelete.map((object) => `delete ${object.name}`),
+    ];
+    const { steps, exitCode } = transferPlan(changes, 'restore', report.failed);
+    return { steps, warnings, comparedBy: steps.toSorted(), resolved: { exitCode } };
+  },
+  async run(_, context) {
+    const { api, input } = context;
+    const { acceptRisk } = input;
+    const { report, toDelete } = await forEachChanged(api, input, context, async (old) => {
+      return (await api.call('objects.restore', { name: old.name, version: old.version, acceptRisk })).object ?? old;
+    });
+    await removeObjects(api, toDelete, acceptRisk, context);
+    const removed = toDelete.map((object) => object.name);
+    return transferOutcome({ ...report, ...(removed.length > 0 && { removed }) }, 'restored');
+  },
+});
 
 /** Calls `work` with each version from that time that is no longer current. `toDelete` is what `--mirror` then deletes. */
 async function forEachChanged(
-  invocation: Invocation,
-  context: VerbContext,
-  time: number,
+  client: ApiCaller,
+  { name, time, mirror }: { readonly name: string; readonly time: number; readonly mirror: boolean },
+  context: Work,
   work: (object: ObjectInfo) => Promise<ObjectInfo>,
 ): Promise<{ readonly report: TransferReport; readonly toDelete: readonly ObjectInfo[] }> {
-  const client = clientFor(invocation);
-  const name = invocation.argument(0);
-  if (name === undefined || name === '')
-    throw new Fault(ERROR_CODE.invalidCommandLine, 'say what to restore', { next: 'Name an object or a folder.' });
   const { objects, history, unknown } = await stateAt(client, name, time, context);
   const isCurrent = (object: ObjectInfo): boolean => {
     const [latest] = history.get(object.name) ?? [];
@@ -150,7 +147,7 @@ async function forEachChanged(
   const added = [...history.values()].flatMap(([latest]) =>
     latest?.deleted === false && !existed.has(latest.name) ? [latest] : [],
   );
-  const gone = invocation.flag('mirror') ? added : [];
+  const gone = mirror ? added : [];
   if (gone.length < added.length)
     context.output.note(`${counted(added.length, 'newer object')} left in place; --mirror deletes them`);
   const report = await transfer(context, objects, false, async (object) => {

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { defineChange } from '#agent/platform/changes/change.ts';
+import { defineChange, methodChange } from '#agent/platform/changes/change.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -50,6 +50,48 @@ export const freeSpace = defineChange({
   },
 });
 
+const FREE_UNREFERENCED = { name: 'objects.free-unreferenced', input: {} };
+
+export const freeUnreferenced = defineChange({
+  name: 'objects.prune-unreferenced',
+  summary: 'Delete the data that no known stored file uses.',
+  method: 'approvals.request',
+  input: z.strictObject({ reason: z.string().optional() }),
+  async plan({ reason }, { api }) {
+    const status = await api.call('objects.status', {});
+    const holders = status.nodes.filter(({ state, unreferencedBytes }) => state !== 'offline' && unreferencedBytes > 0);
+    const nodes = holders.map(({ aid }) => aid);
+    const bytes = holders.reduce((sum, node) => sum + node.unreferencedBytes, 0);
+    if (nodes.length === 0) return { steps: [], resolved: { nodes, bytes } };
+    const operation = { ...FREE_UNREFERENCED, nodes, reason };
+    return {
+      steps: [`delete ${formatBytes(bytes)} of unreferenced data on ${holders.map(({ name }) => name).join(', ')}`],
+      approval: await api.call('approvals.preview', { kind: 'operation', operation }),
+      resolved: { nodes, bytes },
+    };
+  },
+  async run({ nodes, bytes }, { input: { reason }, callApproved }) {
+    if (nodes.length > 0) await callApproved('approvals.request', { ...FREE_UNREFERENCED, nodes, reason });
+    return { message: `freed ${formatBytes(bytes)} of unreferenced data`, result: { versions: 0, bytes } };
+  },
+});
+
+export const rebuildIndex = methodChange({
+  method: 'objects.rebuild',
+  summary: "Try to complete this node's index of the file store.",
+  steps: ({ complete, objects }, { acceptLoss = false }) =>
+    complete || !acceptLoss ? [] : [`declare the index complete with ${objects} objects`],
+  outcome({ complete, waitingFor, objects }) {
+    if (complete) return { message: `the index is complete, with ${objects} objects` };
+    const cause = waitingFor.length > 0 ? `it waits for ${waitingFor.join(', ')}` : 'no node has a complete copy';
+    return {
+      message: `the index is incomplete, with ${objects} objects so far: ${cause}`,
+      hints: ['to continue with these objects only, add --accept-loss; no data is deleted'],
+      hasFailed: true,
+    };
+  },
+});
+
 export const setRetention = defineChange({
   name: 'objects.set-retention',
   summary: 'Set how long a top-level folder keeps old versions.',
@@ -69,5 +111,3 @@ export const setRetention = defineChange({
     return { message: '', result: await api.call('objects.retention', {}) };
   },
 });
-
-export const changes = [freeSpace, setRetention];

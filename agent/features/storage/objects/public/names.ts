@@ -1,5 +1,6 @@
 /** Object names as typed, and as paths. */
 import type { AgentClient } from '#agent/api/client.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { ObjectInfo } from './object-info.ts';
 
 export function asFolder(name: string): string {
@@ -28,16 +29,16 @@ export async function* objectsUnder(
 }
 
 /** The latest version of each name under a prefix, deletions included. */
-export async function latestUnder(client: AgentClient, prefix: string, signal: AbortSignal): Promise<ObjectInfo[]> {
+export async function latestUnder(client: ApiCaller, prefix: string, signal?: AbortSignal): Promise<ObjectInfo[]> {
   const latest: ObjectInfo[] = [];
-  for await (const object of client.stream('objects.versions', { name: prefix, isPrefix: true }, { signal }))
+  for await (const object of client.stream('objects.versions', { name: prefix, isPrefix: true }, signal && { signal }))
     if (object.name !== latest.at(-1)?.name) latest.push(object);
   return latest;
 }
 
 /** The retained versions of each name under a prefix, newest first. */
 export async function historyUnder(
-  client: AgentClient,
+  client: ApiCaller,
   prefix: string,
   signal: AbortSignal,
 ): Promise<Map<string, ObjectInfo[]>> {

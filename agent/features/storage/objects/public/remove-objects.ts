@@ -1,16 +1,15 @@
-import type { AgentClient } from '#agent/api/client.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { ObjectInfo } from './object-info.ts';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
-import { patient } from './transfer.ts';
+import { patient, type Work } from './transfer.ts';
 
-const DELETIONS_AT_ONCE = 16;
+export const DELETIONS_AT_ONCE = 16;
 
 export function removeObjects(
-  client: AgentClient,
+  client: ApiCaller,
   objects: readonly ObjectInfo[],
   acceptRisk: boolean,
-  context: VerbContext,
+  context: Work,
 ): Promise<void> {
   return forEachLimited(
     objects,

@@ -3,7 +3,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import type { WorkContext } from '#agent/platform/contract/work-context.ts';
+import type { Runner } from '#agent/platform/changes/change.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { ObjectInfo } from './object-info.ts';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
@@ -22,8 +22,16 @@ const OF_ONE_OBJECT: readonly string[] = [
   ERROR_CODE.invalidRequest,
 ];
 
+export type Work = Pick<Runner, 'output' | 'signal'>;
+
+/** Returns the context for a plan, which shows no progress and collects its notes in `notes`. */
+export const planning = (notes: string[] = []): Work => ({
+  output: { note: (...lines) => void notes.push(...lines), progress: () => undefined },
+  signal: new AbortController().signal,
+});
+
 /** Returns call options without a timeout, for calls that wait for other nodes, which have their own deadlines. */
-export const patient = ({ signal }: WorkContext): { signal: AbortSignal; timeoutMs: number } => ({
+export const patient = ({ signal }: Work): { signal: AbortSignal; timeoutMs: number } => ({
   signal,
   timeoutMs: 0,
 });
@@ -49,7 +57,7 @@ export interface TransferReport {
  * item. With `isSingle`, a failure is thrown instead of listed.
  */
 export async function transfer<Item extends { readonly name: string; readonly size: number }>(
-  { output, signal }: WorkContext,
+  { output, signal }: Work,
   items: readonly Item[],
   isSingle: boolean,
   work: (item: Item, advance: Advance) => Promise<ObjectInfo | undefined>,
