@@ -6,6 +6,7 @@ import { archiveOf } from '../fakes/volume-archives.ts';
 import { sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
 import { press } from '../page.ts';
+import { joinAsRemote } from '../remote-device.ts';
 import type { Scenario, World } from '../world.ts';
 
 const BACK_UP = `backup run ${BACKUP} --system-disk`;
@@ -91,6 +92,25 @@ export const scenarios: Record<string, Scenario> = {
     await world.robonet(/To back that up, run `robonet (.*?)`/.exec(report)[1]);
     await printed(world, 'backup run');
     assert.deepEqual([await warns(world), await holds(world, '/srv/media')], [false, true]);
+  },
+
+  async "backup contents: a remote device's host path waits for the owner, and its app is paused there"(world) {
+    const owner = await Owner.setUp(world, 1, 0);
+    const device = await joinAsRemote(world, await world.addMachine());
+    const app = new App(0);
+    const compose = app.nextCompose.bind(app);
+    app.nextCompose = (behaviour) =>
+      `${compose(behaviour)
+        .replace("'files:/data'", '$&, /srv/media:/media')
+        .replace(/^x-robonet:[^]*/m, '')}x-robonet: {on: [b]}`;
+    device.workloads.hostFolders.set('/srv/media', await archiveOf(new Map([['film', 'kept']])));
+    assert(await owner.deploy(app));
+    assert.match(await printed(world, SCHEDULE, 2), /lacks \/srv\/media of app1, which is on the remote device b/);
+    device.liveFiles.busy.add('/srv/media');
+    assert.match(await printed(world, `${SCHEDULE} --include /srv/media`), /include \/srv\/media of app1 on b \(\d/);
+    assert.match(await printed(world, 'backup run'), /is complete/);
+    assert.deepEqual([await warns(world), await holds(world, '/srv/media')], [false, true]);
+    assert.deepEqual(device.liveFiles.pauses.at(-1), ['app1']);
   },
 
   async 'backup contents: an app whose files keep changing is paused, unless it has a hold'(world) {
