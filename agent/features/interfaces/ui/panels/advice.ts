@@ -14,7 +14,7 @@ const OUT_OF_REACH = /^(?:NODE_|HEALTH_UNKNOWN$)/;
 /** For each command pattern, the panel that has the command's button or shows what it prints. */
 const PAGES: readonly (readonly [command: RegExp, panel: string, title: string])[] = [
   [/^backup key/, 'recovery', 'Recovery'],
-  [/^backup (?:drill|restore .*--resume|run .*--keep-by-time)/, 'backups', 'Backups'],
+  [/^backup (?:drill|restore .*--resume|run .*--(?:keep-by-time|include|exclude))/, 'backups', 'Backups'],
   [/^(?:backup run .*--(?:every|help)|alerts apply)/, 'setup', 'Set-up'],
   [/^config set/, 'config', 'Configuration'],
   [/^store disk/, 'disks', 'Disks'],

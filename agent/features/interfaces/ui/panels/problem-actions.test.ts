@@ -35,6 +35,7 @@ const INPUTS = {
 const INDIRECT = [
   [/objects\/health.ts: 'discards', words, call/, { method: 'objects.free' }],
   [/history-report.ts: 'repairs', words/, { words: 'backup run /b --keep-by-time' }],
+  [/gaps.ts: effect,/, { words: 'backup run /b --include /srv' }],
   [/\$\{words\} --every/, { words: 'backup run /b --every 1d' }],
   [/\$\{words\} --resume/, { words: 'backup restore --resume' }],
   [/'workflows.approve'/, { words: 'workflow approve' }],
@@ -154,3 +155,8 @@ test.each([
     expect(context.operate.mock.calls).toMatchObject([[{ name: kind }, {}, { acceptLosses: ['volume:wiki@old'] }]]);
   },
 );
+
+test('a decision on what to back up links to the page that has its form', () => {
+  const next = 'To back that up, run `robonet backup run /b --on a --every 1d --include /srv/films`.';
+  expect(adviceLink({ next, node: null })).toMatchObject({ panel: 'backups' });
+});
