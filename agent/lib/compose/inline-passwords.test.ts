@@ -55,7 +55,10 @@ test('settings about passwords stay', () => {
 test('a password of any characters keeps its value', () => {
   const pieces = ['$$', '"', "'", '\\', ' ', '#', ':', '=', '{', '}', '@', '/', '\n', 'é', '${HOST}', '-', 'x9'];
   let state = 1;
-  const next = () => (state = (state * 48_271) % 2_147_483_647);
+  const next = () => {
+    state = (state * 48_271) % 2_147_483_647;
+    return state;
+  };
   for (let round = 0; round < 200; round++) {
     const password = `s3cret${Array.from({ length: next() % 6 }, () => pieces[next() % pieces.length]).join('')}`;
     const values = {

@@ -98,7 +98,10 @@ export async function* serveTunnel(
   try {
     signal.throwIfAborted();
     const refused = await once(socket, 'connect').then(() => undefined, messageOf);
-    if (refused !== undefined) return yield { refused };
+    if (refused !== undefined) {
+      yield { refused };
+      return;
+    }
     socket.setNoDelay();
     yield 'open';
     const sent = pipeline(upload, socket);

@@ -93,7 +93,8 @@ test('a node without tunnels gets plain requests directly, and never one that ar
 });
 
 test("without a tunnel, a request goes only to a proxy with the mesh's certificate for its host", async () => {
-  const [own, foreign] = [constrainedAuthority(LOCAL_SCOPE), constrainedAuthority(LOCAL_SCOPE)];
+  const own = constrainedAuthority(LOCAL_SCOPE);
+  const foreign = constrainedAuthority(LOCAL_SCOPE);
   const issue = ({ cert, key }, host) => issueCertificate(`${cert}\n${key}`, [host], Date.now());
   const send = async (pair, ca) => {
     const server = createTlsServer(pair, (socket) => socket.on('error', () => undefined).pipe(socket));
