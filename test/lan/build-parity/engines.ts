@@ -3,9 +3,9 @@ import type { Host } from '../lab/host/host.ts';
 import { tinyImage } from '../stage/container-image.ts';
 import { found } from '../stage/mesh.ts';
 
-/** Prints the files of the image whose ID is in `$id`. Every engine mounts over the paths that it omits. */
+/** Prints the files of the image whose ID is in `$id`. Every engine mounts over the folders that it omits. */
 const LIST_FILES = `cd "$(podman image mount "$id")"
-find . -mindepth 1 \\( -path ./dev -o -path ./proc -o -path ./sys -o -path ./etc/hosts -o -path ./etc/hostname -o -path ./etc/resolv.conf \\) -prune \\
+find . -mindepth 1 \\( -path ./dev -o -path ./proc -o -path ./sys \\) -prune \\
   -o -type f -printf '%p %m %U:%G %s bytes\\n' -o -printf '%p %y %m %U:%G %l\\n'
 find . -type f -size -200 -exec grep -aH '' {} + | cat -v
 cd /; podman image umount "$id" >/dev/null`;

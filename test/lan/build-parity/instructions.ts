@@ -94,6 +94,8 @@ const MOUNTS: readonly Piece[] = [
   ({ id }) =>
     `RUN --mount=type=cache,id=${id},target=/var/${id}/c,uid=5,mode=0700 stat -c %a:%u /var/${id}/c >/var/${id}/kept`,
   ({ id }) => `RUN --mount=type=tmpfs,target=/www --network=none ls /www >/w/${id}; touch /www/gone`,
+  ({ id }) => `RUN --mount=type=tmpfs,target=/data --mount=type=tmpfs,target=/new stat -c %a:%u /data /new >/w/${id}`,
+  ({ id, out }) => `WORKDIR ${out}\nCOPY page kept\nRUN --mount=source=src ls >/w/${id}`,
   ({ id }) =>
     `RUN --mount=type=secret,id=token --mount=type=secret,id=absent --mount=type=ssh wc -c /run/secrets/* >/w/${id}`,
   ({ id }) =>
@@ -109,6 +111,7 @@ export const FROM_STAGE: readonly Piece[] = [
   ({ out }) => `COPY --from=tools /tool/none* /tool/added* /tool/lib ${out}/`,
   () => 'COPY --from=tools /tool/main.py /to-file',
   ({ out }) => `COPY --from=tools /w /to-file ${out}/`,
+  ({ out }) => `COPY --from=tools /etc ${out}`,
   ({ id }) => `RUN --mount=from=tools,source=/tool,target=/mounted cat /mounted/main.py >/w/${id}`,
 ];
 

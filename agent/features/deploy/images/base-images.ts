@@ -62,7 +62,14 @@ export async function readBase(
 
 /** Throws `UnknownBase` for the first image that the build needs and `bases` lacks. */
 export function planWith(
-  { dockerfile, args, target, secrets, imageContexts, listing }: Omit<NodeBuild, 'images' | 'onlyReceives'>,
+  {
+    dockerfile,
+    args,
+    target,
+    secrets,
+    imageContexts,
+    listing,
+  }: Omit<NodeBuild, 'cacheScope' | 'images' | 'onlyReceives'>,
   architecture: string,
   bases: ReadonlyMap<string, BaseImage>,
 ): Plan {

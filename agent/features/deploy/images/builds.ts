@@ -19,6 +19,7 @@ import { type BaseImage, buildFault, dockerArchitecture, planWith, readBase, Unk
 import type { BuildProgress, BuildRequest, NodeBuild } from './contract.ts';
 import { BuildRefusal } from './dockerfile/refusal.ts';
 import { errors } from './public/errors.ts';
+import { annotationsOf, cacheScopeFor, type LatestBuild, originOf } from './latest-build.ts';
 import type { Library } from './library.ts';
 import { saveContext } from './local-builder.ts';
 import { type Descriptor, OCI, variantsOf } from './manifests.ts';
@@ -29,18 +30,20 @@ const isVerified = ({ access }: NodeView): boolean => access?.admission === 'ver
 
 /**
  * Returns the node that builds for each architecture of the app's nodes, or undefined where no node can build now. A
- * builder controls what the app runs, so it must be verified or be allowed to run the app anyway. The choice is
- * deterministic, so that the next build finds the cache.
+ * builder controls what the app runs, so it must be verified or be allowed to run the app anyway. Among equal
+ * nodes, the one that made the latest build comes first, because only its cache is valid.
  */
 export function chooseBuilders(
   members: readonly NodeView[],
   isHost: (node: NodeView) => boolean,
+  latest?: LatestBuild,
 ): ReadonlyMap<string, NodeView | undefined> {
   const able = members.filter(
     ({ liveness, capabilities }) => liveness !== 'left' && capabilities?.skills.includes(CONTAINERS_SKILL),
   );
   const gibibytesOf = ({ capabilities }: NodeView): number => Math.round((capabilities?.memoryBytes ?? 0) / 2 ** 30);
   const architectureOf = ({ capabilities }: NodeView): string => capabilities?.arch ?? '';
+  const builtLatest = (node: NodeView): boolean => originOf(latest, architectureOf(node))?.builder === node.aid;
   // Agents that announce no hardware devices are too old to build.
   const builders = able
     .filter((node) => (isVerified(node) || isHost(node)) && node.capabilities?.devices !== undefined)
@@ -49,6 +52,7 @@ export function chooseBuilders(
       (a, b) =>
         Number(isVerified(b)) - Number(isVerified(a)) ||
         gibibytesOf(b) - gibibytesOf(a) ||
+        Number(builtLatest(b)) - Number(builtLatest(a)) ||
         a.name.localeCompare(b.name),
     );
   const needed = able.filter(isHost).map(architectureOf).sort();
@@ -75,18 +79,20 @@ export class Builds {
   }
 
   async *run(request: BuildRequest, context: ApiContext): AsyncGenerator<BuildProgress> {
-    const builders = this.#buildersFor(request);
     const folder = this.#platform.dataDisk.folder('images') ?? this.#platform.directory;
     const file = join(folder, 'context.tar');
     await this.#turn.acquire();
     try {
+      const latest = await this.#latestBuildOf(request);
+      const builders = this.#buildersFor(request, latest);
       await mkdir(folder, { recursive: true });
       await saveContext(file, context.body);
       const jobs: Job[] = [];
       for (const [architecture, node] of builders) {
         const order = yield* this.#orderFor(architecture, request, context);
         if (order === undefined) return;
-        jobs.push({ architecture, node, order, file });
+        const cacheScope = cacheScopeFor(node.aid, architecture, latest);
+        jobs.push({ architecture, node, order: { ...order, cacheScope }, file });
       }
       // No builder starts before all have their files, because the request is repeated until they do.
       let lacksFiles = false;
@@ -96,11 +102,12 @@ export class Builds {
           yield progress;
         }
       if (lacksFiles) return;
-      const manifests: Descriptor[] = [];
+      const manifests: object[] = [];
       for (const job of jobs) {
         const manifest = yield* this.#buildOn(job, context);
         if (manifest === undefined) return;
-        manifests.push(manifest);
+        const annotations = annotationsOf({ builder: job.node.aid, cacheScope: job.order.cacheScope });
+        manifests.push({ ...manifest, annotations });
       }
       const index = { schemaVersion: 2, mediaType: `${OCI}.index.v1+json`, manifests };
       yield { text: '', digest: await this.#library.putDocument(Buffer.from(JSON.stringify(index))) };
@@ -109,14 +116,30 @@ export class Builds {
     }
   }
 
-  #buildersFor({ on, needs }: BuildRequest): readonly (readonly [architecture: string, NodeView])[] {
+  async #latestBuildOf({ image, siblings }: BuildRequest): Promise<LatestBuild | undefined> {
+    if (image === undefined) return undefined;
+    // The local copy of a node that has just returned may lack the builds that it has missed.
+    const { entries } = await this.#library.records.list('');
+    const digestNamed = (name: string): string | undefined => this.#library.find(name, entries)?.key;
+    const digest = digestNamed(image);
+    if (digest === undefined) return undefined;
+    const index = await this.#document(digest)
+      .then((bytes): unknown => JSON.parse(bytes.toString()))
+      .catch(() => undefined);
+    return { index, digests: [digest, ...Object.keys(siblings).flatMap((name) => digestNamed(name) ?? [])] };
+  }
+
+  #buildersFor(
+    { on, needs }: BuildRequest,
+    latest: LatestBuild | undefined,
+  ): readonly (readonly [architecture: string, NodeView])[] {
     const { members } = this.#platform;
     const named = on.length > 0 ? on.map((node) => members.find(node)) : members.list();
     const awake = named.filter(({ liveness, capabilities }) => liveness === 'up' || capabilities?.sleeps !== true);
     const matching = awake.filter((node) => meetsNeeds(node, needs));
     // `robonet apply` sets the labels later.
     const hosts = matching.length > 0 ? matching : awake.filter(isVerified);
-    const builders = chooseBuilders(members.list(), ({ aid }) => hosts.some((node) => node.aid === aid));
+    const builders = chooseBuilders(members.list(), ({ aid }) => hosts.some((node) => node.aid === aid), latest);
     if (builders.size === 0)
       throw new Fault(ERROR_CODE.noNodeMeetsRequirements, 'no node of the app has Podman', {
         next: 'Run `robonet image setup --on NODE`.',
@@ -131,9 +154,9 @@ export class Builds {
   /** Fetches the images that the build needs. Returns undefined if a sibling must be built first. */
   async *#orderFor(
     architecture: string,
-    { templates, siblings, pull, on: _on, needs: _needs, ...options }: BuildRequest,
+    { templates, siblings, pull, image: _image, on: _on, needs: _needs, ...options }: BuildRequest,
     { principal, signal }: ApiContext,
-  ): AsyncGenerator<BuildProgress, NodeBuild | undefined> {
+  ): AsyncGenerator<BuildProgress, Omit<NodeBuild, 'cacheScope'> | undefined> {
     const { api } = this.#platform.as(principal);
     const dockerfile =
       templates === undefined ? options.dockerfile : resolveTemplate(templates, architecture, options.args);

@@ -78,6 +78,9 @@ const buildOptions = {
 };
 const buildRequest = z.strictObject({
   ...buildOptions,
+  image: imageReference
+    .optional()
+    .describe('the name that it will get; no cached step is then older than the image that has this name'),
   templates: z
     .record(z.string(), buildOptions.dockerfile)
     .optional()
@@ -94,6 +97,7 @@ export type BuildRequest = z.infer<typeof buildRequest>;
 const nodeBuild = z.object({
   ...buildOptions,
   images: z.record(z.string(), digestSchema).describe('each image that the Dockerfile names'),
+  cacheScope: z.string().default('').describe('only steps and cache mounts of builds with this scope are used'),
   onlyReceives: z
     .boolean()
     .default(false)

@@ -82,10 +82,12 @@ export class Library {
    * Returns the record of the image with this tag or digest, if any. A pushed image may be named without the
    * `localhost/` that Podman gave it.
    */
-  find(image: string): { readonly key: string; readonly value: ImageRecord; readonly revision: number } | undefined {
+  find(
+    image: string,
+    entries = this.records.local.list('').entries,
+  ): { readonly key: string; readonly value: ImageRecord; readonly revision: number } | undefined {
     const { target } = parseReference(image);
     const [name, localName] = tagsFor(image);
-    const { entries } = this.records.local.list('');
     return (
       entries.find(({ key, value }) => key === target || value.tags.includes(name)) ??
       entries.find(({ value }) => value.tags.includes(localName))

@@ -14,8 +14,9 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { ContextFiles } from '#agent/features/deploy/services/public/compose/context-files.ts';
-import { packPath } from '#core/node/local-archive.ts';
+import { entriesOf, packPath } from '#core/node/local-archive.ts';
 import { stageFacts } from '#test/kit/stage-facts.ts';
+import { pathsDownTo } from './builder/image-view.ts';
 import { objectOf } from './library.ts';
 import { LocalBuilder } from './local-builder.ts';
 import { digestOf, hexOf, plainManifest } from './manifests.ts';
@@ -24,7 +25,7 @@ import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 const ID = '0'.repeat(64);
 const SECRET = 'made-up secret';
 
-/** A builder whose Podman makes another layer in each run, and sees every image as empty. */
+/** A builder whose Podman makes another layer in each run, and finds in every image only `node.files`. */
 function stage(dockerfile) {
   const directory = mkdtempSync(join(tmpdir(), 'robonet-build-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
@@ -40,7 +41,16 @@ function stage(dockerfile) {
     const described = { os: 'linux', architecture: 'arm64', config, rootfs: { diff_ids: [layer.digest] } };
     return put(plainManifest({ config: blobOf(JSON.stringify(described)), layers: [layer] }));
   };
-  const node = { runs: [], sent: [], freeBytes: Infinity, times: [], failure: '', cache: undefined, clears: 0 };
+  const node = {
+    runs: [],
+    sent: [],
+    freeBytes: Infinity,
+    times: [],
+    failure: '',
+    cache: undefined,
+    clears: 0,
+    files: {},
+  };
   const layersById = new Map();
   const podman = async ({ task, folder, images, options, input = [], signal }) => {
     const received = await buffer(input);
@@ -58,11 +68,12 @@ function stage(dockerfile) {
       const { config } = read(blob(read(file('layout/index.json')).manifests[0].digest));
       layersById.set(hexOf(config.digest), read(blob(config.digest)).rootfs.diff_ids);
     } else if (task === 'inspect') {
-      const targets = received
-        .toString()
-        .split('\0')
-        .filter((path) => path.startsWith('/'));
-      writeFileSync(file('result'), `\0\0${targets.map((path) => `resolved\0${join(path, '.')}\0`).join('')}`);
+      const query = received.toString().split('\0');
+      const targets = query.filter((path) => path.startsWith('/')).map((path) => join(path, '.'));
+      const asked = [...targets.flatMap(pathsDownTo), ...query.map((path) => join(targets[0], path))];
+      const found = asked.filter((path) => path in node.files).map((path) => [node.files[path], path]);
+      const fields = ['', '', ...targets.map((path) => ['resolved', path]), ...found, ''];
+      writeFileSync(file('result'), fields.flat().join('\0'));
     } else if (task === 'build') {
       node.runs.push(readFileSync(file('Dockerfile'), 'utf8') + options.join(' ') + received.toString());
       if (node.failure !== '') throw new Error(node.failure);
@@ -105,8 +116,8 @@ function stage(dockerfile) {
   const order = { ...defaults, dockerfile, images: { base: baseOf('first') }, listing: { id: ID, contexts: [] } };
   const send = (changes, upload) =>
     Array.fromAsync(builder.run({ ...order, ...changes }, { principal: {}, upload, signal: platform.signal }));
-  const build = async (changes = {}) => {
-    const files = new ContextFiles([{ path: context, isIgnored: () => false }]);
+  const build = async (changes = {}, removed = []) => {
+    const files = new ContextFiles([{ path: context, isIgnored: () => false, removed }]);
     for (let wanted = []; ; node.sent.push(...wanted.map(([path]) => path))) {
       const { digest, missingFiles } = (await send(changes, files.upload(wanted))).at(-1);
       if (digest !== undefined) return digest;
@@ -114,7 +125,14 @@ function stage(dockerfile) {
     }
   };
   const edit = (files) => stageFacts(context, files);
-  return { node, order, context, directory, blobs, layersById, builder, baseOf, send, build, edit };
+  /** Returns the paths in each layer above the base. The layer of a command is 'RUN'. */
+  const layersOf = (digest) =>
+    Array.fromAsync(JSON.parse(blobs.get(objectOf(digest))).layers.slice(1), async (layer) => {
+      const bytes = blobs.get(objectOf(layer.digest));
+      if (bytes.toString().startsWith('layer ')) return 'RUN';
+      return (await Array.fromAsync(entriesOf([bytes]), (entry) => entry.resume().header.name)).join(' ');
+    });
+  return { layersOf, node, order, context, directory, blobs, layersById, builder, baseOf, send, build, edit };
 }
 
 const relink = ({ context }) => {
@@ -172,6 +190,48 @@ test('later builds keep the result of no_cache, which also empties cache mounts'
   await build({ dockerfile: 'FROM base\nRUN --mount=type=cache,target=/c other' });
   const [first, second, third] = node.runs.map((run) => /id=([\w-]+)/.exec(run)[1]);
   expect([second === first, third === second]).toEqual([false, true]);
+});
+
+test('a build uses no step or cache mount of another scope', async () => {
+  const { build, node } = stage('FROM base\nRUN --mount=type=cache,target=/c upgrade');
+  const old = await build();
+  const renewed = await build({ cacheScope: 'later' });
+  expect(renewed).not.toBe(old);
+  expect(await build({ cacheScope: 'later' })).toBe(renewed);
+  expect(new Set(node.runs.map((run) => /id=([\w-]+)/.exec(run)[1])).size).toBe(2);
+});
+
+const folderStatus = (mode, entries) => `${0o40000 | mode} 0 0 0 4096 ${entries}`;
+const fileStatus = (mode, size) => `${0o100000 | mode} 0 0 0 ${size} 0`;
+
+test('a deleted file gets a whiteout only if the image has it', async () => {
+  const { build, node, layersOf } = stage('FROM base\nCOPY src /www');
+  const removed = ['src/gone', 'src/never'];
+  expect(await layersOf(await build({}, removed))).toEqual(['www www/code']);
+  node.files = { '/www': folderStatus(0o755, 1), '/www/gone': fileStatus(0o644, 1) };
+  expect(await layersOf(await build({ cacheScope: 'other' }, removed))).toEqual(['www www/.wh.gone www/code']);
+});
+
+test('the mount points that Buildah leaves are removed once, after the last command', async () => {
+  const { build, node, layersOf } = stage('FROM base\nRUN one\nRUN two\nCOPY page /');
+  node.files = {
+    '/etc': folderStatus(0o755, 3),
+    '/etc/hosts': fileStatus(0o700, 0),
+    '/etc/hostname': fileStatus(0o700, 5),
+    '/etc/resolv.conf': fileStatus(0o644, 0),
+    '/run': folderStatus(0o1755, 0),
+  };
+  expect(await layersOf(await build())).toEqual(['RUN', 'RUN', '.wh.run etc etc/.wh.hosts', 'page']);
+});
+
+test.each([
+  ['/covered', 0o750],
+  ['/new', 0o1777],
+])("a tmpfs at %s has Docker's mode", async (target, mode) => {
+  const { build, node } = stage(`FROM base\nRUN --mount=type=tmpfs,target=${target} make`);
+  node.files = { '/covered': folderStatus(0o750, 0) };
+  await build();
+  expect(node.runs[0]).toContain(`${mode.toString(8).padStart(6, '0')} \0`);
 });
 
 test('a download without a checksum is repeated', async () => {

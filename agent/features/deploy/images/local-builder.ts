@@ -206,6 +206,7 @@ export class LocalBuilder {
       secrets: new Map(Object.entries(order.secrets).map(([id, value]) => [id, Buffer.from(value, 'base64')])),
       args: order.args,
       noCache: order.noCache,
+      cacheScope: order.cacheScope,
       now: () => clock.wall(),
       onStart: async (step) => {
         signal.throwIfAborted();

@@ -5,7 +5,7 @@
 # below the last absolute one, without following a link at its end.
 #
 # The output starts with the texts of /etc/passwd and /etc/group. Pairs follow: `resolved` and the result for each
-# absolute path, and `MODE UID GID MTIME ENTRIES` and the path for each file that was found on the way.
+# absolute path, and `MODE UID GID MTIME SIZE ENTRIES` and the path for each file that was found on the way.
 use strict;
 chroot $ARGV[0] and chdir '/' or die "cannot enter the image: $!\n";
 $/ = $\ = $, = "\0";
@@ -21,7 +21,7 @@ sub describe {
   my @status = lstat $path or return;
   my $entries = 0;
   if ($counts_entries and -d _ and opendir my $folder, $path) { $entries = grep !/\A\.\.?\z/, readdir $folder }
-  print "@status[2, 4, 5, 9] $entries", $path;
+  print "@status[2, 4, 5, 9, 7] $entries", $path;
 }
 
 my $resolved = '';

@@ -6,6 +6,7 @@ export interface FileStatus {
   readonly uid: number;
   readonly gid: number;
   readonly modifiedSeconds: number;
+  readonly size: number;
   /** The number of a folder's entries. It is known only for folders on the way to an absolute path of the query. */
   readonly entries: number;
 }
@@ -30,10 +31,10 @@ export function parseView(output: string): ImageView {
   const files = new Map<string, FileStatus>();
   for (let index = 0; index + 1 < fields.length; index += 2) {
     const [key = '', path = ''] = fields.slice(index, index + 2);
-    const [bits = 0, uid = 0, gid = 0, modifiedSeconds = 0, entries = 0] = key.split(' ').map(Number);
+    const [bits = 0, uid = 0, gid = 0, modifiedSeconds = 0, size = 0, entries = 0] = key.split(' ').map(Number);
     const isFolder = (bits & TYPE_BITS) === FOLDER_TYPE;
     if (key === 'resolved') resolved.push(path);
-    else files.set(path, { isFolder, mode: bits & 0o7777, uid, gid, modifiedSeconds, entries });
+    else files.set(path, { isFolder, mode: bits & 0o7777, uid, gid, modifiedSeconds, size, entries });
   }
   return { resolved, files, passwd, group };
 }

@@ -28,17 +28,31 @@ export interface Placement extends Destination {
 
 /** The mode with which crun creates a missing folder on the way to a mount. */
 const MOUNT_FOLDER_MODE = 0o1755;
+/** The mode with which crun creates an empty file to mount another over it. */
+const MOUNT_FILE_MODE = 0o700;
+/** In a layer, a file whose name starts with this deletes the entry with the rest of the name. */
+const WHITEOUT_PREFIX = '.wh.';
 /** The largest time and ID that a tar header holds. */
 const SECONDS_MAX = 2 ** 31 - 1;
 const ID_MAX = 0o7777777;
 /** tar-stream replaces a mode of 0, and removes this bit. */
 const REGULAR_FILE_BIT = 0o100000;
 
-const folderItem = (path: string, status: Omit<FileStatus, 'isFolder' | 'entries'>): Item => ({
-  ...status,
-  path,
-  type: 'directory',
-});
+function folderItem(
+  path: string,
+  { mode, uid, gid, modifiedSeconds }: Omit<FileStatus, 'isFolder' | 'size' | 'entries'>,
+): Item {
+  return { path, type: 'directory', mode, uid, gid, modifiedSeconds };
+}
+
+const wasCreatedForMount = ({ isFolder, mode, size }: FileStatus): boolean =>
+  isFolder ? mode === MOUNT_FOLDER_MODE : mode === MOUNT_FILE_MODE && size === 0;
+
+/** Returns the path that an entry of a layer writes, or that it deletes if it is a whiteout. */
+function affectedPath(path: string): string {
+  const name = posix.basename(path);
+  return name.startsWith(WHITEOUT_PREFIX) ? path.slice(0, -name.length) + name.slice(WHITEOUT_PREFIX.length) : path;
+}
 
 export async function* archiveEntriesOf(items: readonly Item[]): AsyncGenerator<ArchiveEntry> {
   for (const { path, type, mode, modifiedSeconds, uid = 0, gid = 0, size = 0, detail = '', read } of items) {
@@ -58,7 +72,10 @@ export async function* archiveEntriesOf(items: readonly Item[]): AsyncGenerator<
 }
 
 /** Returns the paths to inspect before `placedItems` is called. */
-export const queryFor = ({ target, items }: Placement): readonly string[] => [target, ...items.map(({ path }) => path)];
+export const queryFor = ({ target, items }: Placement): readonly string[] => [
+  target,
+  ...items.map(({ path }) => affectedPath(path)),
+];
 
 /** Returns the layer that copies items into an image as BuildKit does, or no entries if that changes nothing. */
 export function placedItems(placement: Placement, view: ImageView, nowSeconds: number): readonly Item[] {
@@ -83,11 +100,15 @@ export function placedItems(placement: Placement, view: ImageView, nowSeconds: n
   // A layer's folders replace the mode and owner of those below it.
   for (const path of above) add(folderItem(path, view.files.get(path) ?? created));
   const prefix = resolved === '/' ? '/' : `${resolved}/`;
-  for (const item of placement.items) {
+  // overlayfs lists a whiteout as an unreadable file, if no lower layer has its folder.
+  const deletesNothing = ({ path }: Item): boolean =>
+    affectedPath(path) !== path && !view.files.has(prefix + affectedPath(path));
+  const items = placement.items.filter((item) => !deletesNothing(item));
+  for (const item of items) {
     const path = renames ? resolved : prefix + item.path;
     add({ ...item, ...ids, path, mode: item.type === 'symlink' ? 0o777 : (mode ?? item.mode) });
   }
-  const changesNothing = placement.items.length === 0 && above.every((path) => view.files.has(path));
+  const changesNothing = items.length === 0 && above.every((path) => view.files.has(path));
   return changesNothing ? [] : [...layer.values()];
 }
 
@@ -108,13 +129,14 @@ export function mountRepairOf(before: ImageView, after: ImageView): MountRepair 
   const removed = new Set<string>();
   for (const path of paths.toReversed()) {
     const status = after.files.get(path);
-    if (status?.isFolder !== true || before.files.has(path)) continue;
+    if (status === undefined || before.files.has(path)) continue;
+    if (!status.isFolder && !wasCreatedForMount(status)) continue;
     const removedEntries = [...removed].filter((each) => posix.dirname(each) === path).length;
     if (status.entries === removedEntries) removed.add(path);
     else if (status.mode === MOUNT_FOLDER_MODE) corrected.set(path, folderItem(path, { ...status, mode: 0o755 }));
   }
   for (const path of [...removed].filter((each) => !removed.has(posix.dirname(each)))) {
-    const whiteout = posix.join(posix.dirname(path), `.wh.${posix.basename(path)}`);
+    const whiteout = posix.join(posix.dirname(path), WHITEOUT_PREFIX + posix.basename(path));
     corrected.set(whiteout, { path: whiteout, type: 'file', mode: 0, modifiedSeconds: 0 });
   }
   const deleted = before.resolved.filter((path) => before.files.has(path) && !after.files.has(path));
@@ -127,4 +149,10 @@ export function mountRepairOf(before: ImageView, after: ImageView): MountRepair 
     if (status !== undefined && !corrected.has(path)) corrected.set(path, folderItem(path, status));
   }
   return { items: [...corrected.values()].sort((a, b) => (a.path < b.path ? -1 : 1)), deleted };
+}
+
+/** Returns the layer that removes what earlier commands have left of their mounts at the view's paths, or no entries. */
+export function mountPointRemovalOf(view: ImageView): readonly Item[] {
+  const files = new Map([...view.files].filter(([, status]) => !wasCreatedForMount(status)));
+  return mountRepairOf({ ...view, files }, view).items;
 }

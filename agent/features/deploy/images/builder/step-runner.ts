@@ -7,12 +7,29 @@ import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { singleQuoted } from '#core/terminal/quoting.ts';
 import { rethrowAt } from '../dockerfile/refusal.ts';
-import type { Action, Copy, Destination, Document, Files, Mount, Run, Step } from '../dockerfile/steps.ts';
+import {
+  type Action,
+  type Copy,
+  type Destination,
+  type Document,
+  type Files,
+  lastCommandsOf,
+  type Mount,
+  type Run,
+  type Step,
+} from '../dockerfile/steps.ts';
 import { hasWildcards } from '../public/path-patterns.ts';
 import { type BuildahStep, mountOption, runStep, type Transfer, transferStep } from './buildah-lines.ts';
 import type { Source } from './context-tree.ts';
 import { homeOf, idsOf, type ImageView } from './image-view.ts';
-import { type Item, mountRepairOf, type Placement, placedItems, queryFor } from './layer-entries.ts';
+import {
+  type Item,
+  mountPointRemovalOf,
+  mountRepairOf,
+  type Placement,
+  placedItems,
+  queryFor,
+} from './layer-entries.ts';
 import { keyOf, keyOfLayers, type Layers, type StepCache } from './step-cache.ts';
 import type { StepInputs } from './step-inputs.ts';
 
@@ -36,6 +53,8 @@ export interface RunnerOptions {
   readonly secrets: ReadonlyMap<string, Buffer>;
   readonly args: Readonly<Record<string, string>>;
   readonly noCache: boolean;
+  /** Part of the key of every step and cache mount. */
+  readonly cacheScope: string;
   readonly now: () => number;
   /** Called before a step that is not in the cache. */
   readonly onStart: (step: Step) => Promise<void>;
@@ -51,6 +70,8 @@ export interface StepResult {
 
 /** How Buildah reports that a source does not exist. */
 const NO_SOURCE = /no such file or directory$/;
+/** The files that Buildah mounts for every command. */
+const RUNTIME_MOUNTS = ['/etc/hostname', '/etc/hosts', '/etc/resolv.conf', '/run/.containerenv'];
 const PROXY_ARGUMENT = /^(?:http|https|ftp|no|all)_proxy$/i;
 
 const identityOf = (items: readonly Item[]): string =>
@@ -71,12 +92,13 @@ export class StepRunner {
 
   /** The steps must be in the order of `stepsFor`. */
   async run(steps: readonly Step[]): Promise<ReadonlyMap<Step, StepResult>> {
+    const lastCommands = lastCommandsOf(steps);
     for (const step of steps) {
       const current = { step, createdAt: 0, hasStarted: false };
       this.#current = current;
-      const layers = await this.#apply(this.#layersOf(step.parent), step.action).catch((error: unknown) =>
-        rethrowAt(step.place, error),
-      );
+      const layers = await this.#apply(this.#layersOf(step.parent), step.action)
+        .then((applied) => (lastCommands.has(step) ? this.#removeMountPoints(applied) : applied))
+        .catch((error: unknown) => rethrowAt(step.place, error));
       this.#results.set(step, { layers, createdAt: current.createdAt });
     }
     return this.#results;
@@ -127,8 +149,12 @@ export class StepRunner {
     return layers;
   }
 
+  #keyOfStep(parent: Layers, inputs: unknown): string {
+    return keyOf(this.#options.cacheScope, keyOfLayers(parent), inputs);
+  }
+
   async #cached(parent: Layers, inputs: unknown, work: () => Promise<Layers>): Promise<Layers> {
-    const known = this.#options.cache.steps[keyOf(keyOfLayers(parent), inputs)];
+    const known = this.#options.cache.steps[this.#keyOfStep(parent, inputs)];
     const layers = [...parent, ...(known?.added ?? [])];
     if (known === undefined || !this.#storage.has(layers)) return this.#refresh(parent, inputs, work);
     this.#noteTime(known.createdAt);
@@ -143,7 +169,7 @@ export class StepRunner {
       await onStart(this.#current.step);
     }
     const layers = await work();
-    const key = keyOf(keyOfLayers(parent), inputs);
+    const key = this.#keyOfStep(parent, inputs);
     const added = layers.slice(parent.length);
     const known = cache.steps[key];
     const isSame = known !== undefined && keyOfLayers(known.added) === keyOfLayers(added);
@@ -253,7 +279,7 @@ export class StepRunner {
     const [uid] = /^\d+(?=:)/.exec(run.user) ?? [];
     const home = uid !== undefined && { HOME: homeOf(uid, await this.#storage.inspect(parent, ['/'])) };
     const prepared: PreparedMount[] = [];
-    for (const [index, mount] of run.mounts.entries()) prepared.push(await this.#prepare(mount, String(index)));
+    for (const [index, mount] of run.mounts.entries()) prepared.push(await this.#prepare(parent, mount, String(index)));
     const step = runStep(
       { ...run, variables: { ...Object.fromEntries(proxies), ...home, ...run.variables } },
       prepared.map(({ fields }) => mountOption(fields)),
@@ -267,8 +293,8 @@ export class StepRunner {
   }
 
   /** A mount without a type is a bind mount. With the type, Podman 5 would hash its files for nothing. */
-  async #prepare(mount: Mount, name: string): Promise<PreparedMount> {
-    const { inputs, secrets, cache, noCache } = this.#options;
+  async #prepare(parent: Layers, mount: Mount, name: string): Promise<PreparedMount> {
+    const { inputs, secrets, cache, noCache, cacheScope } = this.#options;
     const { target, isWritable } = mount;
     const common = { target, rw: isWritable, ro: !isWritable };
     const ofItems = (source: string, items: readonly Item[]): PreparedMount => ({
@@ -276,7 +302,11 @@ export class StepRunner {
       items,
     });
     const folder = { path: name, type: 'directory', modifiedSeconds: this.#nowSeconds() } as const;
-    if (mount.kind === 'empty') return ofItems(name, [{ ...folder, mode: 0o1777 }]);
+    if (mount.kind === 'empty') {
+      // In Docker, a tmpfs has the mode of the folder that it covers.
+      const { resolved, files } = await this.#storage.inspect(parent, [target]);
+      return ofItems(name, [{ ...folder, mode: files.get(resolved[0] ?? target)?.mode ?? 0o1777 }]);
+    }
     if (mount.kind === 'script') {
       const script = this.#itemOf(mount.document, `${name}/${mount.document.name}`, 0o755);
       return ofItems(name, [{ ...folder, mode: 0o755 }, script]);
@@ -301,13 +331,19 @@ export class StepRunner {
       const read = (): Promise<Buffer> => Promise.resolve(content);
       return ofItems(path, [{ ...folder, type: 'file', path, uid, gid, mode, read }]);
     }
-    const key = keyOf(id, uid, gid, mode);
+    const key = keyOf(cacheScope, id, uid, gid, mode);
     if (noCache && !this.#renewed.has(key)) cache.renewals[key] = (cache.renewals[key] ?? 0) + 1;
     this.#renewed.add(key);
     const permissions = { uid: String(uid), gid: String(gid), mode: mode.toString(8) };
     return {
       fields: { type: 'cache', id: `${key}-${cache.renewals[key] ?? 0}`, ...permissions, target, ro: !isWritable },
     };
+  }
+
+  #removeMountPoints(layers: Layers): Promise<Layers> {
+    return this.#cached(layers, RUNTIME_MOUNTS, async () =>
+      this.#storage.write(layers, mountPointRemovalOf(await this.#storage.inspect(layers, RUNTIME_MOUNTS))),
+    );
   }
 
   async #repairTargets(parent: Layers, result: Layers, targets: readonly string[]): Promise<Layers> {

@@ -111,7 +111,7 @@ function mountOf(text: string, scope: Scope): Mount | readonly Mount[] {
     return field('target') === '' ? script : [file, script];
   }
   const target = pathIn(scope.settings, field('target'));
-  if (field('target') === '' || target === '/') throw new BuildRefusal('--mount needs a target other than /');
+  if (target === '/') throw new BuildRefusal('--mount cannot cover /; give it another target, or set a WORKDIR');
   const isWritable = flag('rw') ?? !(flag('ro') ?? type === 'bind');
   if (type === 'tmpfs') return { kind: 'empty', target, isWritable };
   if (type === 'cache' && field('from') === '')

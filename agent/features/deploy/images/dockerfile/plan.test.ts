@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { readDockerfile } from './instructions.ts';
 import { planBuild } from './plan.ts';
 import { BuildRefusal } from './refusal.ts';
-import { stepsFor } from './steps.ts';
+import { lastCommandsOf, stepsFor } from './steps.ts';
 import { Expander } from './words.ts';
 
 function planOf(dockerfile, { bases = {}, ...given } = {}) {
@@ -11,7 +11,8 @@ function planOf(dockerfile, { bases = {}, ...given } = {}) {
   const settingsOf = (image) => (images.add(image), bases[image] ?? {});
   const inputs = { args: {}, target: '', architecture: 'arm64', secretIds: ['given'], contextNamed: () => undefined };
   const { files, settings } = planBuild({ ...inputs, ...given, dockerfile, settingsOf });
-  return { images: [...images], settings, actions: stepsFor(files).map(({ action }) => action) };
+  const steps = stepsFor(files);
+  return { images: [...images], settings, steps, actions: steps.map(({ action }) => action) };
 }
 
 function refusalOf(dockerfile, given?) {
@@ -51,6 +52,7 @@ test.each([
   ['RUN --mount=type=secret,id=given,env=A;B x', 'not the name of a variable'],
   ['RUN --mount=type=ssh,required=true x', 'no SSH agent'],
   ['RUN --mount=target=/a,relabel=shared x', 'no field relabel'],
+  ['RUN --mount=type=bind x', 'cannot cover /'],
   ['RUN <<EOF\n EOF', 'no line EOF'],
   ['RUN echo \ufffd', 'not UTF-8'],
   ['COPY --chmod=+x a b', 'octal'],
@@ -78,6 +80,16 @@ test('variables and instructions are limited', () => {
   expect(refusalOf(['ARG A0=aa', ...doubling].join('\n'))).toContain('variables expand to more than');
   expect(refusalOf(`FROM a\n${'USER b\n'.repeat(1_000)}`)).toContain('1000 instructions');
   expect(refusalOf(`FROM a\nENV A=${'a'.repeat(999)}\nENV B=\${A##*a*a*a*b}`)).toContain('too many wildcards');
+});
+
+test('a mount without a target covers the working folder', () => {
+  expect(planOf('FROM a\nWORKDIR /work\nRUN --mount=from=b x').actions.at(-1).mounts[0].target).toBe('/work');
+});
+
+test('the last commands are those of the image, and of each stage that is copied or mounted', () => {
+  const stages = ['RUN a\nRUN b\nCOPY x y', 'RUN c', 'RUN --mount=from=1,target=/m d\nRUN e\nCOPY --from=0 / /'];
+  const { steps } = planOf(stages.map((stage) => `FROM a\n${stage}`).join('\n'));
+  expect(Array.from(lastCommandsOf(steps), ({ action }) => action.command.at(-1))).toEqual(['e', 'c', 'b']);
 });
 
 test('a later ARG overrides ENV for commands, but not in the image', () => {

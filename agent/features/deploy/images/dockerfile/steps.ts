@@ -108,3 +108,15 @@ export function stepsFor(files: Files): readonly Step[] {
   visit(files);
   return [...ordered];
 }
+
+/**
+ * Returns the `RUN` steps whose files reach the image, a copy or a mount without passing through another `RUN`. The
+ * steps must be in the order of `stepsFor`.
+ */
+export function lastCommandsOf(steps: readonly Step[]): ReadonlySet<Step> {
+  const lastCommandOf = (files: Files): readonly Step[] => {
+    if (files.kind !== 'step') return [];
+    return files.action.kind === 'run' ? [files] : lastCommandOf(files.parent);
+  };
+  return new Set([...steps.slice(-1), ...steps.flatMap(inputsOf)].flatMap(lastCommandOf));
+}

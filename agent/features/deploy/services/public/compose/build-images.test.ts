@@ -138,6 +138,12 @@ test.each([
   expect(tagged).toEqual([]);
 });
 
+test("a request names its image, so that the mesh can find that image's latest build", async () => {
+  const { build, requests } = projectWith({ a: from('tiny') });
+  await build();
+  expect(requests.map(({ image }) => image)).toEqual(['localhost/p-a']);
+});
+
 test('a Dockerfile may be in UTF-16', async () => {
   const { build, tagged } = projectWith(
     { a: { build: '.' } },

@@ -203,6 +203,7 @@ class AppBuilder {
       ...options,
       ...this.#common,
       ...dockerfileOf(build),
+      image: build.image,
       pull: this.#common.pull || options.pull,
       imageContexts,
       secrets: secretsOf(build, this.#sources.lookup),
