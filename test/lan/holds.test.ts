@@ -84,6 +84,7 @@ test('systemd-inhibit holds an update until an admin overrides it', LONG, async 
 
 test('a program that has emptied /tmp can still take a hold', LONG, async () => {
   await eventually('robonet app list --check');
+  await sh('robonet app run rover tidy -- true');
   const ways = [
     'rm -rf /tmp/*; : >$BALENA_APP_LOCK_PATH',
     'rm -rf /tmp/*; sleep 5; : >/tmp/balena/updates.lock',
@@ -100,6 +101,8 @@ test('a program that has emptied /tmp can still take a hold', LONG, async () => 
 test('a lock ends with its container', LONG, async () => {
   await eventually('robonet app list --check');
   await sh(inContainer('motors', ': >/tmp/balena/updates.lock'));
-  await sh('podman kill robonet-rover.motors');
+  await sh(inContainer('tidy', 'rm -rf /tmp/*; mkdir -p /tmp/balena; : >/tmp/balena/updates.lock'));
+  await sh('podman kill robonet-rover.motors robonet-rover.tidy');
+  await eventually(inContainer('tidy', 'test ! -e /tmp/balena/updates.lock'));
   await eventually("robonet node holds | grep 'No program keeps a hold'");
 });

@@ -128,16 +128,22 @@ create_one_off() {
     ${user:+"--user=$user"} -- "$IMAGE" "$@"
 }
 
-# link_locks ROOT: points balena's paths to the folder for locks. It follows no link of the image, and deletes no file.
+# link_locks ROOT PID: points balena's paths to the folder for locks. It follows no link of the image, and deletes only
+# the locks that an earlier run has left in a folder of its own.
 # It also mounts the container's /tmp where the agent sees it, because a program may delete the links.
 link_locks() {
   [ -n "$LOCK_LINKS" ] && [ ! -L "$1/tmp" ] || return 0
   [ -e "$1/tmp" ] || mkdir -m 1777 "$1/tmp"
   for path in $LOCK_LINKS; do
     if [ -L "$1$path" ]; then continue; fi
-    if [ -d "$1$path" ]; then rmdir "$1$path"; fi
+    if [ -d "$1$path" ]; then
+      rm -rf "$1$path/updates.lock" "$1$path/resin-updates.lock"
+      rmdir "$1$path"
+    fi
     ln -sT "$LOCK_FOLDER" "$1$path"
   done
+  # A container of `app run` has the same hook, and must not take the place of the app's container.
+  is_own "$2" || return 0
   release_folder "$TMP_MOUNT"
   install -d -m 700 "${TMP_MOUNT%/*}" "$TMP_MOUNT"
   mount --bind "$1/tmp" "$TMP_MOUNT"
@@ -159,7 +165,7 @@ on_created() {
     printf '%s\n' "$(cut -d '' -f 1 "/proc/$PPID/cmdline")" "${id%%\"*}" "$pid" "$config" >"$NAME.runtime"
   fi
   # Docker's mode of /.
-  root=$(grep -o '"root":{"path":"[^"]*' "$config") && chmod u+w "${root##*\"}" && link_locks "${root##*\"}"
+  root=$(grep -o '"root":{"path":"[^"]*' "$config") && chmod u+w "${root##*\"}" && link_locks "${root##*\"}" "$pid"
   connect "$pid"
   exit 0
 }
