@@ -231,6 +231,7 @@ export const ERROR_CODE = {
   hostAwaitsApproval: 'RN-PROV-036',
   hostBeingProvisioned: 'RN-PROV-037',
   loginRunsNoCommands: 'RN-PROV-038',
+  hostRemoved: 'RN-PROV-039',
   escrowFailed: 'RN-PROV-060',
   keyNotInEscrow: 'RN-PROV-061',
   invalidEscrowData: 'RN-PROV-062',

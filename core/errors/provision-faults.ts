@@ -330,6 +330,14 @@ export const provisionFaults = {
     retry: 'never',
     exit: EXIT.notPermitted,
   },
+  'RN-PROV-039': {
+    title: 'the mesh no longer accepts the host',
+    why: 'The host was retired, removed or banned, and its agent still has the identity with which it was a member.',
+    effect: 'Nothing was changed on the host.',
+    next: 'To add it as a new node, run `sudo robonet leave` on the host, then run again. To lift a ban, run `robonet node unbar NAME` on a member.',
+    retry: 'never',
+    exit: EXIT.notPermitted,
+  },
   'RN-PROV-060': {
     title: 'the next key could not be escrowed',
     why: 'The key was already exported or escrowed, the agent is stopped or too old, or the host has an unexpected identity.',

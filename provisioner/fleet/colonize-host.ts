@@ -115,6 +115,8 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
             .catch((error: unknown) => (isFault(error) ? error : Promise.reject(error)));
     const verdict = judge(facts, { meshId, agentBytes: image === null || image instanceof Fault ? null : image.bytes });
     if (verdict.kind === 'refused') throw new Fault(verdict.code, `${host.label}: ${verdict.message}`);
+    if (verdict.kind === 'member' && options.found === null)
+      await checkListed(host.label, verdict.fingerprint, options.sponsor);
     const run: HostRun = {
       label: host.label,
       destination: host.destination,
@@ -225,6 +227,14 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
   } finally {
     if (!keep) await session?.close();
   }
+}
+
+/** Throws unless the mesh lists the host. A host that was removed while it was offline may not know that yet. */
+async function checkListed(label: string, fingerprint: string | null, sponsor: Sponsor | null): Promise<void> {
+  if (sponsor === null || fingerprint === null) return;
+  const listed = await sponsor.sees(fingerprint);
+  if (listed === null || listed.liveness === 'left')
+    throw new Fault(ERROR_CODE.hostRemoved, `${label}: ${sponsor.where} does not list it as a member`);
 }
 
 async function offerSettings(

@@ -135,6 +135,15 @@ describe.skipIf(problem !== null)(
       expect(meshFile('invites')).toBe(before);
     });
 
+    it('fails for a host that the mesh has removed', async () => {
+      const members = meshFile('members');
+      writeFileSync(join(mesh.mesh, 'members'), '');
+      const result = await provision(target('admin'), '--json');
+      writeFileSync(join(mesh.mesh, 'members'), members);
+      expect(result.code).not.toBe(0);
+      expect(result.json().hosts).toMatchObject([{ error: { code: 'RN-PROV-039' } }]);
+    });
+
     it('undo leaves the mesh in good order and the host as it was', async () => {
       const before = installed();
       const plan = await provision('--undo', '--dry-run', target('admin'), '--json');

@@ -106,6 +106,8 @@ function judgeAgent(facts: Facts, wish: Requirements): Verdict | null {
       : { kind: 'refused', code: ERROR_CODE.hostAgentNotRunning, message: 'an agent is installed but does not answer' };
   }
   const name = agent.meshName ?? agent.meshId?.slice(0, 16) ?? 'unknown';
+  if (agent.state === 'refused' && agent.meshId !== null && agent.meshId === wish.meshId)
+    return { kind: 'refused', code: ERROR_CODE.hostRemoved, message: `the mesh "${name}" no longer accepts it` };
   switch (agent.state) {
     case 'unjoined':
       return null;

@@ -195,6 +195,7 @@ describe('the verdict', () => {
       'RN-PROV-018',
       'does not answer',
     ],
+    ['a removed member', { agent: { ...agent, state: 'refused', meshId: 'm1' } }, 'RN-PROV-039', 'no longer accepts'],
     ['an agent in the lobby', { agent: { ...agent, state: 'lobby' } }, 'RN-PROV-036', 'approval'],
   ] as const)('refuses %s with a code of its own', (_name, change, code, words) => {
     expect(judge({ ...blank, ...change } as Facts, wish)).toMatchObject({
