@@ -78,6 +78,14 @@ test.each([
   ]);
 });
 
+test('too many workflows are refused before any is saved', async () => {
+  const names = Array.from({ length: 101 }, (_, index) => `many${index}`);
+  for (const name of names) writeFileSync(join(mesh.folder, `${name}.yaml`), `name: ${name}\nsteps: {a: {run: x}}`);
+  const { err } = await apply(`workflows: [${names.map((name) => `${name}.yaml`).join()}]`, '--yes');
+  expect(err).toContain('at most 100 workflows');
+  expect((await mesh.agents[0].client.call('workflows.list', {})).workflows).toEqual([]);
+});
+
 test('only --prune removes what the file leaves out', async () => {
   expect((await apply('settings: {tasks_per_user: 8}')).out).toBe('The mesh matches the file.\n');
   expect((await apply('settings: {tasks_per_user: 8}', '--prune', '--yes')).out).toContain('Removed web.');

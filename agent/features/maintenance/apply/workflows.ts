@@ -4,6 +4,7 @@ import { invalid } from '#agent/features/cluster/config/public/catalog.ts';
 import { AUTO_UPDATE_PREFIX, isScheduleName } from '#agent/features/work/workflows/public/schedule-draft.ts';
 import { readWorkflowFile, type WorkflowFile } from '#agent/features/work/workflows/public/workflow-file.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { checkWorkflowCount } from './mesh-limits.ts';
 
 export interface WorkflowChange {
   readonly name: string;
@@ -39,6 +40,10 @@ export async function planWorkflows(
   { signal }: VerbContext,
 ): Promise<readonly WorkflowChange[]> {
   const { workflows: saved } = await client.call('workflows.list', {}, { signal });
+  checkWorkflowCount(
+    files.map(({ workflow }) => workflow.name),
+    saved.map(({ name }) => name),
+  );
   const changes: WorkflowChange[] = [];
   for (const { workflow: definition, refuse } of files) {
     const { name } = definition;
