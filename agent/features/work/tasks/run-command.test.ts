@@ -1,7 +1,7 @@
-import { writeFileSync } from 'node:fs';
+import { closeSync, openSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { TaskView } from './public/task.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
@@ -182,6 +182,12 @@ describe('robonet run', () => {
     expect([...err.matchAll(/position (\d)/g)].map(([, place]) => place)).toEqual(['3', '1', '2']);
     expect(err).toContain('its node went offline');
     expect(agent.calls[0]).toMatchObject(['run', { repeatable: true, priority: 'urgent', input: false }]);
+    const fd = openSync(import.meta.filename, 'r');
+    const stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue({ fd } as never);
+    const withInput = await agent.robonet(['run', '--repeatable', '--', 'x']);
+    stdin.mockRestore();
+    closeSync(fd);
+    expect(withInput.err).toContain('--no-input');
     expect(await agent.robonet(['run', '--priority', 'high', '--', 'x'])).toMatchObject({
       code: 64,
       err: expect.stringContaining('urgent, normal, low'),

@@ -14,7 +14,15 @@ import type { Share } from './public/waves.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { cancelNow, exitOf } from './public/collect.ts';
 import { replay, waitWords } from './replay.ts';
-import { filesAt, given, interpreterOf, isNullDevice, type LocalFile, sendInput } from './public/task-input.ts';
+import {
+  filesAt,
+  given,
+  interpreterOf,
+  isFileWithData,
+  isNullDevice,
+  type LocalFile,
+  sendInput,
+} from './public/task-input.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { assert } from '#core/errors/assert.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -82,13 +90,13 @@ async function prepareRun(
   const spread = invocation.text('spread') ?? null;
   if (spread !== null && size === undefined) throw new Fault(ERROR_CODE.invalidTask, '--spread needs --nodes');
   const isMany = invocation.flag('all') || size !== undefined;
+  const expectsInput = invocation.flag('input') && !invocation.flag('detach');
+  if (repeatable && expectsInput && isFileWithData(process.stdin))
+    throw new Fault(ERROR_CODE.invalidTask, 'a --repeatable task cannot read standard input', {
+      next: 'Leave out --repeatable, or add --no-input if the command needs no input.',
+    });
   // Input from a terminal is not forwarded to many nodes, because all their commands would wait for typing.
-  const reads =
-    invocation.flag('input') &&
-    !invocation.flag('detach') &&
-    !repeatable &&
-    !(isMany && process.stdin.isTTY) &&
-    !isNullDevice(process.stdin);
+  const reads = expectsInput && !repeatable && !(isMany && process.stdin.isTTY) && !isNullDevice(process.stdin);
   const script = invocation.text('script');
   const skill = invocation.text('skill');
   if (script === undefined && skill === undefined && invocation.arguments.length === 0)
