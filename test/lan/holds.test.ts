@@ -44,7 +44,7 @@ const lan = useLan(
     await mkdir(a.path('/root/rover'));
     await writeFile(
       a.path('/root/base.tar'),
-      await tinyImage({ name: 'localhost/tiny:1', text: '', programs: ['/usr/bin/flock'], applets: ['rm', 'mkdir'] }),
+      await tinyImage({ name: 'localhost/tiny:1', text: '', programs: ['/usr/bin/flock'], applets: ['rm'] }),
     );
     await writeFile(a.path('/root/rover/compose.yaml'), COMPOSE);
     await sh('robonet image push ../base.tar; robonet app up --yes');
