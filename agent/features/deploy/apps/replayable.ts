@@ -13,7 +13,9 @@ export function replayable(input: AsyncIterable<Uint8Array>): () => Readable {
   async function* replay(): AsyncGenerator<Uint8Array> {
     let bytes = 0;
     for (let index = 0; ; index += 1) {
-      const read = await (reads[index] ??= source.next());
+      const pending = reads[index] ?? source.next();
+      reads[index] = pending;
+      const read = await pending;
       if (read.done === true) return;
       bytes += read.value.length;
       if (bytes > MEBIBYTES_MAX * 1_024 * 1_024)
