@@ -59,6 +59,12 @@ for my $name (keys %CALLS) {
   }
 }
 
+# Whether the call can be nothing but a sync, unlike `io_submit`, which can also make a gap.
+sub is_sync_call {
+  my ($number, $architecture) = unpack('x16 L L', $_[0]);
+  return $NAMES{"$architecture $number"} =~ /sync/;
+}
+
 # Takes a struct seccomp_notif. Returns `sync`, `other`, or the cause of a gap (calls.ts).
 sub classify {
   my ($notification, $mounts) = @_;

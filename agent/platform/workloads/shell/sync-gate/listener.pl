@@ -100,9 +100,16 @@ sub handle_call {
   my ($filter, $slot, $notification) = @_;
   my $service = $filter->{service};
   my $call = { filter => $filter, slot => $slot, id => substr($notification, 0, 8), ticket => $UNTIL_OPEN };
+  # The thread, the call and its first argument. An import repeats one sync, which an open gate only needs to count.
+  my $origin = join('', unpack('x8 a4 x4 a8 x8 a8', $notification));
+  if ($origin eq $filter->{last_sync} && !is_held($service)) {
+    $new_syncs{$service} += 1;
+    return answer($call);
+  }
   my $kind = classify($notification, $filter->{mounts});
   return answer($call) if $kind eq 'other';
   if ($kind eq 'sync') {
+    $filter->{last_sync} = $origin if is_sync_call($notification);
     $new_syncs{$service} += 1;
     $call->{ticket} = ++$serial;
   } elsif (is_pending($filter, $call->{id})) {
@@ -173,7 +180,7 @@ sub receive_filter {
   my ($service, $container) = $state =~ /"metadata":\s*"([\w-]+) ([\w.-]*)"/ or return forget_connection($connection);
   # From Linux 6.6 on, the listener then runs at once on the caller's processor.
   syscall($SYS{ioctl}, $descriptor, $NOTIF_SET_FLAGS, $SYNC_WAKE_UP);
-  $filters{$descriptor} = { %$connection, handle => $handle, service => $service, container => $container, mounts => {} };
+  $filters{$descriptor} = { %$connection, handle => $handle, service => $service, container => $container, mounts => {}, last_sync => '' };
 }
 
 # Its last process has ended.
