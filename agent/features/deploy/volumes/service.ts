@@ -10,7 +10,7 @@ import { PartReader } from '#agent/platform/codec/parts-stream.ts';
 import { fingerprintOf, hasLostVolume } from './sets/contents.ts';
 import { importAll } from './import-request.ts';
 import { importVolumes } from './node/imports.ts';
-import { acceptSetAside, SetAsideCopies } from './replication/set-aside-copies.ts';
+import { acceptSetAside, SetAsideCopies, uncopiedSetAside } from './replication/set-aside-copies.ts';
 import { Integrity } from './replication/integrity.ts';
 import { VOLUME_LIMITS as LIMITS } from './public/limits.ts';
 import { type LocalSet, retentionOf } from './sets/local-set.ts';
@@ -49,6 +49,7 @@ import { nearLimit } from './space/space-problems.ts';
 import { deleteFile, spaceMethods } from './space/space-requests.ts';
 import { ownSetOf } from './sets/node-set-holders.ts';
 import { parseSnapshot } from './public/snapshot-id.ts';
+import { holdingItem } from '#agent/platform/inventory/item.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { runsBackups } from '#agent/platform/definitions/backup-runners.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -282,6 +283,8 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       },
       async *'volumes.roll-back'({ service, snapshot }) {
         const undo = await local.holder(service).restore(snapshot);
+        // Lists the replaced data before the volumes can move. The loop repeats and reports a failure.
+        await setAside.round([local.get(service).set]).catch(() => undefined);
         if (undo !== null) yield undo;
       },
       async *'volumes.unpack'({ service, name, isLocal }, { upload, from, principal }) {
@@ -362,7 +365,12 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       ...nestingProblems(local.all().map(({ set }) => set)),
       ...recovery.problems(),
     ],
-    inventory: (outlook) => volumeInventory(parts, outlook),
+    async inventory(outlook) {
+      const self = platform.members.self().aid;
+      const isDraining = outlook.outages.some(({ node, change }) => node.aid === self && change === 'drain');
+      const uncopied = isDraining ? await Promise.all(local.all().map(({ set }) => uncopiedSetAside(set))) : [];
+      return [...volumeInventory(parts, outlook), ...uncopied.flat().map(holdingItem)];
+    },
     obligations: () => problems.obligations(),
     metrics: () => [...samples(parts, local), ...pool.budget.samples()],
     stop: async () => {

@@ -81,6 +81,32 @@ export const scenarios: Record<string, Scenario> = {
     assert.deepEqual(volumeGenerations.at(-1).volumes.sort(), ['app1/database', 'app1/files']);
   },
 
+  async 'the data that a restore has replaced outlasts its node'(world) {
+    const owner = await Owner.setUp(world, 3, 0);
+    const app = world.addApp();
+    assert(await owner.deploy(app));
+    await sleep(10_000);
+    const { snapshots } = JSON.parse(await world.must('volume snapshots app1 --json'));
+    const snapshot = snapshots.find(({ label }) => label === null).id;
+    const former = app.holder;
+    former.programs(app.name)[0].context.volumes.get('/data').write('upload', 'saved before the restore');
+    await sleep(5_000);
+    assert(await owner.rewind(app, `volume restore app1 --snapshot ${snapshot}`));
+    const [undo] = (await world.must('volume snapshots app1')).match(SET_ASIDE) ?? [];
+    const early = await world.robonet(
+      `node retire ${former.name} --yes`,
+      world.members.find((each) => each !== former),
+    );
+    assert.equal(early.code, 77, 'only that node has the snapshot yet');
+    await sleep(10_000);
+    assert(await owner.retire(former));
+    for (const machine of world.members) {
+      const kept = setAsideOn(machine, app).find(({ name }) => name === undo);
+      const uploads = [...(kept?.volumes.values() ?? [])].flatMap((files) => files.get('upload') ?? []);
+      assert.deepEqual(uploads, ['saved before the restore'], `${machine.name} has ${kept?.name}`);
+    }
+  },
+
   async 'twelve failovers lose no report and no snapshot (long)'(world) {
     const { app } = await loseWrites(world, 12);
     assert.equal(new Set((await world.robonet('status')).out.match(SET_ASIDE)).size, 12);

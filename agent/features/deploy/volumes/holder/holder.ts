@@ -26,7 +26,7 @@ import { POOL } from '../disk/calls.ts';
 import { type VolumeSet, volumesOfKind, withFork, withoutTrial, withoutUpdate } from '../public/records.ts';
 import { postponementOfMove } from './postponed-move.ts';
 import type { Postponement } from '#agent/features/cluster/holds/public/schemas.ts';
-import { isRollback, withBegunUpdate, withFailedUpdate, withKeptUpdate } from './update-records.ts';
+import { withBegunUpdate, withFailedUpdate, withKeptUpdate } from './update-records.ts';
 import { LeaseRenewal } from './renewal.ts';
 import { Replicator } from '../replication/replicator.ts';
 import { hasVotersForFailover } from '../sets/placement.ts';
@@ -236,16 +236,18 @@ export class Holder {
     });
   }
 
-  /** Restores a snapshot. Returns the snapshot that undoes the restore, or null if the present contents were lost. */
+  /**
+   * Restores a snapshot, and sets the present contents aside. Returns the snapshot that undoes the restore, or null if
+   * the present contents were lost.
+   */
   restore(snapshot: string): Promise<string | null> {
     return this.#exclusive('restoring a snapshot', async () => {
       await fetchSnapshot(this.#set, snapshot);
       return this.#whileStopped(async () => {
         const undo = isLiveLost(this.#set) ? null : await this.snapshotOfStopped('undo');
-        const setsAside = isRollback(this.#set.record, snapshot);
         await this.#set.write((record) => handedOver(withoutUpdate(record), this.#set.self, snapshot));
-        await this.#set.retireLives(undo === null || setsAside ? [] : [undo]);
-        return undo;
+        const setAside = await this.#set.retireLives();
+        return undo === null ? null : (setAside ?? undo);
       });
     }).finally(this.replicator.hold(snapshot));
   }

@@ -2,10 +2,6 @@
 import type { Update } from '../public/interfaces.ts';
 import { type Mark, type VolumeSet, withMark, withoutTrial, withoutUpdate } from '../public/records.ts';
 
-/** Whether a restore of this snapshot is a rollback, whose later data is set aside like that of a failover. */
-export const isRollback = ({ marks = [] }: VolumeSet, snapshot: string): boolean =>
-  marks.some((mark) => mark.snapshot === snapshot);
-
 /**
  * Returns the record with which a version starts. A trial leaves an earlier kept update open, so that its failure does
  * not bring an older version onto that data either.

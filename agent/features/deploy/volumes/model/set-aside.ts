@@ -26,7 +26,7 @@ export function setAsideOf(record: VolumeSet, loss: LostWrites): SetAside | unde
 export function branchPointOf(snapshot: string, ids: readonly string[], record: VolumeSet): string | undefined {
   const { epoch, base, forks } = record;
   const own = parseSnapshot(snapshot);
-  // A rollback records no fork.
+  // A rollback or a restore records no fork.
   if (epoch === own.epoch + 1 && base !== null && ids.includes(base)) return base;
   return historyOf(ids).findLast((each) => compareSnapshots(each, own) < 0 && !isAbandoned(each, forks))?.id;
 }

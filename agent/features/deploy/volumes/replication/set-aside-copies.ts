@@ -1,11 +1,12 @@
 /**
- * Copies the changes that a failover has set aside off their node. The former holder offers its snapshot to the holder,
+ * Copies the changes that were set aside off their node. The former holder offers its snapshot to the holder,
  * which fetches it and lists it in the record. The standbys fetch what the record lists.
  */
 import { join } from 'node:path';
 import * as z from 'zod';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
+import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { branchPointOf, isSetAside } from '../model/set-aside.ts';
 import { refused } from '../public/errors.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
@@ -62,6 +63,29 @@ async function copySetAside(set: LocalSet): Promise<void> {
   const available = (await snapshotsByNode(set.parts, set.service, record)).flatMap(({ ids }) => ids);
   for (const { snapshot } of lacking)
     if (available.includes(snapshot)) await fetchSnapshot(set, snapshot, { sparesDisk: true });
+}
+
+/**
+ * Returns this node's snapshots of changes that were set aside, if no other online node has them yet. Volumes that have
+ * no copy elsewhere are left out, because they are reported as a whole.
+ */
+export async function uncopiedSetAside(set: LocalSet): Promise<readonly Holding[]> {
+  const { parts, service, copy, record, self } = set;
+  const own = copy.snapshots.filter((id) => isSetAside(id) && !isRemoved(set, id));
+  const isSoleCopy = record.holder === self && record.standbys.length === 0;
+  if (own.length === 0 || isSoleCopy) return [];
+  const copies = await snapshotsByNode(parts, service, record);
+  const elsewhere = copies.flatMap(({ node, ids }) => (node === self ? [] : ids));
+  return own
+    .filter((snapshot) => !elsewhere.includes(snapshot))
+    .map((snapshot) => ({
+      kind: 'set-aside',
+      name: `${service}/${snapshot}`,
+      text: `the changes of ${service} that were set aside as ${snapshot} stay on ${nameOf(parts, self)}`,
+      blocks: false,
+      folder: service,
+      next: `Leave the node on until they have been copied, or delete them with \`robonet volume remove ${service} --snapshot ${snapshot}\`.`,
+    }));
 }
 
 /** Fetches a former holder's snapshot, and lists it in the record. Runs on the holder. */

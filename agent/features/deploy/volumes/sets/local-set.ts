@@ -335,12 +335,13 @@ export class LocalSet {
 
   /**
    * Deletes the live subvolumes of past epochs, keeping their unreplicated changes as snapshots. `passedOn` names
-   * snapshots that need no second copy. Call this on the `disk` queue.
+   * snapshots that need no second copy. Returns the last snapshot that it has kept. Call this on the `disk` queue.
    */
-  async retireLives(passedOn: readonly string[] = [], label: Label = 'unreplicated'): Promise<void> {
+  async retireLives(passedOn: readonly string[] = [], label: Label = 'unreplicated'): Promise<string | undefined> {
     const { platform } = this.parts;
     const { epoch, base, waitMs, forks = [] } = this.record;
     const continued = [base, ...forks.map((fork) => fork.base), ...passedOn];
+    let lastKept: string | undefined;
     for (const past of this.copy.lives.filter((each) => each < epoch)) {
       // The successor may still fetch these changes.
       if (waitMs > 0 && past === epoch - 1) continue;
@@ -351,7 +352,9 @@ export class LocalSet {
       const text = `the unreplicated changes to the volumes of ${this.service} are kept on ${platform.members.self().name} as snapshot ${kept ?? ''}`;
       if (kept !== undefined && label === 'unreplicated')
         platform.node.record({ code: 'VOLUME_CHANGES_KEPT', severity: 'warning', text });
+      lastKept = kept ?? lastKept;
     }
+    return lastKept;
   }
 
   /** The snapshots of the record that this node does not delete by itself for their space. */

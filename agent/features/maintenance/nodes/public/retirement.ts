@@ -44,16 +44,22 @@ export const retirement: OperationKind<Retirement> = {
  */
 export function refusalForData({ node, name }: Retirement, staying: readonly Holding[]): Fault | undefined {
   if (staying.length === 0) return undefined;
-  const step = staying.every(({ kind }) => kind === 'snapshot')
-    ? `Copy the files that you miss with \`robonet volume get\`, then run \`robonet volume dismiss ${staying.map((each) => each.name).join(' ')}\``
-    : 'Let another node take it with `robonet node prepare NODE`, or copy it';
   const texts = staying.map(({ text }) => text).join('; ');
   return new Fault(ERROR_CODE.approvalNotGranted, printable(`${name} has data that cannot move: ${texts}`), {
     effect: 'It is still a member.',
     retry: 'never',
     losses: staying.map((holding) => lossOf(holding, node)),
-    next: printable(`${step}. \`robonet node forget ${name}\` leaves it behind.`),
+    next: printable(`${stepForData(staying)}. \`robonet node forget ${name}\` leaves it behind.`),
   });
+}
+
+function stepForData(staying: readonly Holding[]): string {
+  const names = staying.map(({ name }) => name).join(' ');
+  if (staying.every(({ kind }) => kind === 'snapshot'))
+    return `Copy the files that you miss with \`robonet volume get\`, then run \`robonet volume dismiss ${names}\``;
+  if (staying.every(({ kind }) => kind === 'set-aside'))
+    return 'Try again once another node has copied those changes, or delete them with `robonet volume remove APP --snapshot ID`';
+  return 'Let another node take it with `robonet node prepare NODE`, or copy it';
 }
 
 /** The kinds that a drain copies, and whose copies it has confirmed when it ends. */
