@@ -203,7 +203,8 @@ export const scenarios: Record<string, Scenario> = {
     const before = await imports();
     expectRewind(app);
     await beginAsRelease4(machine, request, null);
-    assert(await world.until(async () => (await machine.api('operations.list'))?.[0]?.state === 'done'));
+    const isRestored = ({ kind, state }) => kind === 'backups.restore' && state === 'done';
+    assert(await world.until(async () => (await machine.api('operations.list'))?.some(isRestored)));
     const restored = await imports();
     assert.notEqual(restored, before);
     assert.deepEqual(await machine.api('backups.restores'), []);
