@@ -146,7 +146,7 @@ test('after an import, the app waits for its node and returns with every commit'
 test('a write with O_SYNC returns only when no standby is complete', async () => {
   const { holder, others } = await protectedHolder();
   const writer = `sysopen(F, "/data/log", 0x101042) && syswrite(F, "x") && open(D, ">/data/written") && sleep 999`;
-  await sh(holder, `systemd-run robonet app exec notes -- /usr/bin/perl -e '${writer}'`);
+  await sh('a', `systemd-run --uid=root robonet app exec notes -- /usr/bin/perl -e '${writer}'`);
   await until('the write has returned', () => sh(holder, 'ls /run/robonet-volumes/pool/notes.*/live-*/data/written'));
   expect((await volume(holder)).copies.filter(({ isComplete }) => isComplete)).toEqual([]);
   await until('the reason is stated', async () => (await volume(others[0])).waitReason?.includes('O_SYNC'));
