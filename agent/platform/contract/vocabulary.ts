@@ -220,7 +220,7 @@ interface FrameWords {
  * Describes the sentences that invoke an API method. A method that is not read-only needs confirmation, and has
  * `verbs`, one of which must begin the sentence ("roll web back" has the verb "roll back").
  */
-type Frame<Method extends ApiMethod, Slots extends Readonly<Record<string, FrameSlot>>> = FrameWords & {
+export type Frame<Method extends ApiMethod, Slots extends Readonly<Record<string, FrameSlot>>> = FrameWords & {
   readonly method: Method;
   readonly slots?: Slots;
   /**

@@ -92,3 +92,6 @@ export function eligibility(
   const misses = terms.kind === 'problem' ? [terms.problem] : missesOf({ ...facts, trusted: true }, terms.value);
   return { obstacles: [...new Set([...misses, ...prohibitions])], prohibitions };
 }
+
+/** The refusal of a node that runs no work for others. */
+export const TASKS_OFF = 'its setting `tasks` is false';

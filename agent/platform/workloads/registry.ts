@@ -1,4 +1,5 @@
 /** The list of this node's workloads. Everything that it starts is listed until it has ended. Sandboxes load on first use. */
+import { TASKS_OFF } from './eligibility.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -97,7 +98,7 @@ export class WorkloadRegistry implements Workloads {
   refusal(): string | null {
     const missing = this.#manager.missingSandbox();
     if (missing !== null) return `it has no sandbox: ${missing}`;
-    return this.#host.settings.tasks ? null : 'its setting `tasks` is false';
+    return this.#host.settings.tasks ? null : TASKS_OFF;
   }
 
   launcher(): Promise<Launch> {

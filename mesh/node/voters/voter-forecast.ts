@@ -9,6 +9,8 @@ export interface Supposition {
   readonly capabilities: Capabilities | null;
   /** Set if a user gives or takes its vote. A member that leaves the mesh loses it. */
   readonly hasVote?: boolean | undefined;
+  /** True if the member is offline now, and is supposed to be online. */
+  readonly isBack?: boolean | undefined;
 }
 
 export interface VoterForecast {
@@ -41,12 +43,13 @@ export function forecastVoters(
 
 function asSupposed(member: Candidate, supposition: Supposition | undefined): Candidate {
   if (supposition === undefined) return member;
-  const { capabilities, hasVote } = supposition;
+  const { capabilities, hasVote, isBack = false } = supposition;
   const isLeaving = capabilities?.drain !== undefined || hasVote === false;
   return {
     ...member,
     ...traitsOf(capabilities),
     place: placeOf(capabilities),
+    awayMs: isBack ? 0 : member.awayMs,
     isLeaving,
     mayVote: member.mayVote && !isLeaving,
   };

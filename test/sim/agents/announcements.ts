@@ -17,7 +17,7 @@ const ANNOUNCEMENTS = {
   BACKUP_FAILED: () => /the backup to \S+ on \w+ ends|A run cannot copy the volumes of/,
   BACKUP_UNREACHABLE: () => /the backup to \S+ on \w+ (?:can neither run nor be restored|ends)/,
   BACKUP_MISSING: () => /no other backup remains/,
-  S3_CREDENTIALS: ({ text }) => new RegExp(`change this: ${text.split(' knows ')[1]}`),
+  S3_CREDENTIALS: ({ text }) => new RegExp(`Check this afterwards: ${text.split(' knows ')[1]}`),
   SECRET_EXPOSED: ({ text }) => new RegExp(`${text.split('can decrypt ')[1]}, which the node can decrypt`),
   WORKFLOW_SUSPENDED: () => /until an admin takes it over: workflow/,
 };

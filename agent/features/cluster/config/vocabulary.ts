@@ -6,13 +6,15 @@ import {
   type AnyFrame,
   ASKER,
   commandFrame,
+  type Frame,
   frame,
+  type FrameSlot,
   LATEST_WORDS,
   type NameType,
   type TimeRange,
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
-import type { ChangeView } from './public/schemas.ts';
+import type { ChangeInput, ChangeView } from './public/schemas.ts';
 
 /**
  * The keys of the settings that sentences can name. They are listed here because the catalogue of settings loads the
@@ -138,8 +140,23 @@ function historyAnswer(
   return { text, rows: rows.slice(0, 20) };
 }
 
+/** A frame whose sentence shows the same plan as its command, with the consequences for apps and voters. */
+function changeFrame<const Slots extends Readonly<Record<string, FrameSlot>> = Record<never, FrameSlot>>(
+  declaration: Frame<'config.change', Slots>,
+): AnyFrame {
+  const plain = frame(declaration);
+  return {
+    ...plain,
+    change(slots) {
+      // These inputs do not depend on the time, and the change itself records who asks.
+      const { by: _asker, ...input } = plain.input(slots, 0) as ChangeInput;
+      return { name: 'config.change', input };
+    },
+  };
+}
+
 const toggle = (verbs: string, isOn: boolean): AnyFrame =>
-  frame({
+  changeFrame({
     method: 'config.change',
     commands: ['config set'],
     examples: [`turn ${isOn ? 'on' : 'off'} {key} [on {node}]`],
@@ -253,7 +270,7 @@ export const vocabulary: Vocabulary = {
       slots: { key, range: { type: 'range' } },
       answer: historyAnswer,
     }),
-    frame({
+    changeFrame({
       method: 'config.change',
       commands: ['config set'],
       examples: ['set {key} to {value} [on {node}]'],
@@ -267,7 +284,7 @@ export const vocabulary: Vocabulary = {
       }),
       answer: changed,
     }),
-    frame({
+    changeFrame({
       method: 'config.change',
       commands: ['config set'],
       examples: ['set the log level to {level} [on {node}]'],
@@ -280,7 +297,7 @@ export const vocabulary: Vocabulary = {
       input: ({ level: [text], node }) => ({ edits: [{ key: 'log_level', node, text }], by }),
       answer: changed,
     }),
-    frame({
+    changeFrame({
       method: 'config.change',
       commands: ['config set'],
       examples: ['turn on debug logging [on {node}]'],
@@ -291,7 +308,7 @@ export const vocabulary: Vocabulary = {
       input: ({ node }) => ({ edits: [{ key: 'log_level', node, text: 'debug' }], by }),
       answer: changed,
     }),
-    frame({
+    changeFrame({
       method: 'config.change',
       commands: ['config set'],
       examples: ['turn off debug logging [on {node}]'],
@@ -302,7 +319,7 @@ export const vocabulary: Vocabulary = {
       input: ({ node }) => ({ edits: [{ key: 'log_level', node, text: 'info' }], by }),
       answer: changed,
     }),
-    frame({
+    changeFrame({
       method: 'config.change',
       commands: ['config set'],
       examples: ['keep {copies} copies of each file'],
@@ -315,7 +332,7 @@ export const vocabulary: Vocabulary = {
     }),
     toggle('turn on, switch on, enable, activate', true),
     toggle('turn off, switch off, disable, deactivate', false),
-    frame({
+    changeFrame({
       method: 'config.change',
       commands: ['config unset'],
       examples: ['unset the setting {key} [on {node}]', 'set {key} back to the default'],
@@ -326,7 +343,7 @@ export const vocabulary: Vocabulary = {
       input: ({ key, node }) => ({ edits: [{ key: keyOf(key), node }], by }),
       answer: changed,
     }),
-    frame({
+    changeFrame({
       method: 'config.change',
       commands: ['config unset'],
       examples: ['unset the setting {key} [on {node}]'],
@@ -336,7 +353,7 @@ export const vocabulary: Vocabulary = {
       input: ({ key, node }) => ({ edits: [{ key: keyOf(key), node }], by }),
       answer: changed,
     }),
-    frame({
+    changeFrame({
       method: 'config.change',
       commands: ['config unset'],
       examples: ['unset the setting {key} [on {node}]'],
@@ -347,7 +364,7 @@ export const vocabulary: Vocabulary = {
       input: ({ key, node }) => ({ edits: [{ key: keyOf(key), node }], by }),
       answer: changed,
     }),
-    frame({
+    changeFrame({
       method: 'config.change',
       commands: ['config rollback'],
       examples: ['roll back the last configuration change'],
@@ -358,7 +375,7 @@ export const vocabulary: Vocabulary = {
       input: () => ({ rollBackTo: 'previous' as const, by }),
       answer: changed,
     }),
-    frame({
+    changeFrame({
       method: 'config.change',
       commands: ['node rename'],
       examples: ['rename [the] {node} to {name}', 'change the name of [the] {node} to {name}'],

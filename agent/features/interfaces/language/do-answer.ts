@@ -6,7 +6,7 @@ import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { nameOfCaller } from '#agent/features/cluster/approvals/public/signing.ts';
 import { exitCodeOf, runLocalChange, runnerOf } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { Conclusion } from '#agent/features/work/workflows/public/plans/conclusion.ts';
-import { callWords, type Graph, stepOf, stepWords } from '#agent/features/work/workflows/public/plans/graph.ts';
+import { type Graph, stepOf, stepWords } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { conclusionDocument } from '#agent/features/work/workflows/public/plans/print-conclusion.ts';
 import { anomalyLines, answerLines } from '#agent/features/work/queries/public/answer-lines.ts';
 import { COMPARED_MIN } from '#agent/features/work/queries/public/compare.ts';
@@ -118,12 +118,8 @@ export async function callIntent(
     return (await import('./do-command-line.ts')).runCommandLine(features, intent.command, invocation, context);
   };
   if (intent.isReadOnly) return run();
-  const step = commandLine === undefined ? `call ${callWords(call)}` : `run ${commandLine}`;
-  return runLocalChange(
-    { plan: { steps: [deployment === undefined ? step : intent.phrase] }, run },
-    invocation,
-    context,
-  );
+  const step = commandLine === undefined ? intent.phrase : `run ${commandLine}`;
+  return runLocalChange({ plan: { steps: [step] }, run }, invocation, context);
 }
 
 /** Returns a function that runs and follows the change. It is planned now, so that the confirmation binds it. */

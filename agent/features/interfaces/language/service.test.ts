@@ -239,7 +239,9 @@ it('runs the steps of a sentence in a terminal, each once the one before it is d
   const { client, robonet } = attic();
   const sentence = 'set the log level to debug on attic and shed, then scale web to 0, then show the memory of shed';
   expect((await robonet(['do', sentence])).code).toBe(77);
-  expect((await robonet(['do', '--dry-run', sentence])).out).toMatch(/config change[^]*services scale/);
+  expect((await robonet(['do', '--dry-run', sentence])).out).toMatch(
+    /log level to debug on attic[^]*would scale web to 0/,
+  );
   expect(await client.call('config.history', {})).toEqual([]);
   expect(await robonet(['do', sentence, '--confirm', await idOf(sentence)])).toMatchObject({
     code: 0,

@@ -26,6 +26,7 @@ const FOR_GOOD = ['remove', 'ban'];
 /** Each makes something depend on the node c. `named` is what a plan says, after the changes in `changes`. */
 const DEPENDENCIES = {
   vote: { changes: OFF, named: /one more voter stops all changes/ },
+  failover: { changes: OFF, named: /automatic failover (?:ends|is suspended|does not resume) for wiki/ },
   standby: {
     changes: OFF,
     named: /volumes of wiki[^\n]* have one copy fewer/,
@@ -229,6 +230,55 @@ export const scenarios: Record<string, Scenario> = {
       await planOf('config set class server --node c'),
       /gives c a vote[^]*automatic failover begins for wiki/,
     );
+  },
+
+  async 'plans name what an offline voter hides, and what a stopped or an immovable app cannot do'(world) {
+    await Owner.setUp(world, 3, 0);
+    const [a, , c] = world.machines;
+    await deployApp(world, 'wiki');
+    if ((await a.api('volumes.list'))[0].holder !== 'a') await world.must('volume move wiki --to a');
+    await world.must('node label c room=attic');
+    await world.must('service run cam --needs room=attic --yes -- sleep 1000');
+    await deployApp(world, 'pin', 'on: [b]');
+    await world.must(`backup run ${BACKUP} --system-disk --every 24h --on c`);
+    world.faults.begin(world.machines);
+    await sleep(10_000);
+    const outputOf = async (...words) => {
+      const { out, err } = await world.robonet(words.length > 1 ? words : words[0], a);
+      return out + err;
+    };
+    const planOf = (line) => outputOf(`${line} --dry-run`);
+
+    const retirement = await planOf('node retire c');
+    assert.match(retirement, /The retirement waits until you act: service cam cannot move/);
+    assert.doesNotMatch(retirement, /Stops: cam/);
+    assert.match(retirement, /backup run \S+ --on c --off/);
+
+    assert.doesNotMatch(await outputOf('app stop pin --yes'), /healthy/);
+    assert.match(await planOf('app restart pin'), /^Nothing restarts[^]*would leave pin stopped/);
+    assert.match(await planOf('config set tasks false --node b'), /pin is stopped, and no node can start it/);
+    assert.doesNotMatch(await planOf('app start pin'), /No node can run/);
+    await world.must('config set tasks false --node b');
+    assert.match(await planOf('app start pin'), /No node can run pin now.*b: its setting `tasks` is false/);
+    await outputOf('app start pin --yes');
+    assert.match(await planOf('config unset tasks --node b'), /New: pin starts on b/);
+    await world.must('config unset tasks --node b');
+
+    const sentence = await outputOf('do', 'rename b to shed', '--dry-run');
+    assert.match(sentence, /This will rename node b to shed/);
+    assert.doesNotMatch(sentence, /would call/);
+    await world.must('node rename c cellar');
+
+    await c.shutDown();
+    await sleep(20_000);
+    const plan = await planOf('config set class edge --node a');
+    assert.match(plan, /once cellar is back, without the vote of a/);
+    assert.match(plan, /once cellar is back, automatic failover does not resume for wiki/);
+    assert.doesNotMatch(await planOf('node label a room=hall'), /is back/);
+
+    await world.must('node forget cellar --yes');
+    assert.equal((await a.api('backups.list'))[0].host, 'cellar');
+    await world.must(`backup run ${BACKUP} --on cellar --off --yes`);
   },
 
   async 'an app, a sentence and a command follow the renaming of their node, until another node takes its name'(world) {

@@ -34,7 +34,7 @@ export async function consequencesOf(
 /** Returns a warning for each definition that ends with the rights of a node or an operator, and for each key to replace. */
 export function dependantWarnings(dependants: readonly Dependant[]): string[] {
   return dependants.map(({ what, ends, next }) => {
-    const heading = ends ? 'This stops, until an admin takes it over' : 'You must still change this';
+    const heading = ends ? 'This stops, until an admin takes it over' : 'Check this afterwards';
     return `${heading}: ${what}: ${next}`;
   });
 }

@@ -21,7 +21,7 @@ import type { Outage } from '#agent/platform/inventory/outlook.ts';
 
 const ASK_TIMEOUT_MS = 5 * SECOND;
 /** The asking node computes these itself, so that a plan describes one outcome. */
-const COMPUTED_KINDS = ['app', 'failover', 'replica', 'restart', 'vote', 'voter'];
+const COMPUTED_KINDS = ['app', 'failover', 'placement', 'replica', 'restart', 'vote', 'voter'];
 
 const isNodesOwn = ({ kind }: Consequence): boolean => !COMPUTED_KINDS.includes(kind);
 

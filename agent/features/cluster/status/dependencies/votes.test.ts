@@ -62,6 +62,9 @@ test.each([
   ['v v v m', { change: 'remove' }, /^the vote of a goes to d$/],
   ['v v v m', { settings: { class: 'edge' } }, /^the vote of a goes to d$/],
   ['v v v', { settings: { class: 'edge' } }, /^without the vote of a, the failure of one more voter/],
+  ['v v v-', { settings: { class: 'edge' } }, /^once c is back, without the vote of a, the failure of one more/],
+  ['v v v-', { settings: { name: 'shed' } }, /^$/],
+  ['v v v m-', { settings: { class: 'edge' } }, /^without the vote of a, the failure[^,]*,no other node[^,]*$/],
   ['v v v', { voter: false }, /^without the vote of a/],
   ['v v v m', { settings: { name: 'shed', 'labels.room': 'attic' } }, /^$/],
 ])('%s, after %j for the first', (words, edit, text) => {

@@ -2,13 +2,27 @@
 import { listOf } from '#agent/platform/contract/answers.ts';
 import type { Consequence } from '#agent/platform/health/consequence.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
-import { isOnlineIn, type Outlook } from '#agent/platform/inventory/outlook.ts';
+import { isOnlineIn, onceBack, type Outlook } from '#agent/platform/inventory/outlook.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
 const namesOf = (nodes: readonly NodeView[]): string => listOf(nodes.map(({ name }) => name));
 
 export function voteConsequences(members: readonly NodeView[], outlook: Outlook): readonly Consequence[] {
   if (members.length === 1) return [];
+  const { recovery } = outlook;
+  const immediate = differenceOf(members, outlook);
+  if (recovery === undefined) return immediate;
+  const later = { ...outlook, ...recovery.after };
+  // The mesh postpones a change of voters that needs the vote of an offline node.
+  const isPostponed = members.some(({ aid }) => outlook.members.get(aid)?.voter !== later.members.get(aid)?.voter);
+  const postponed = (isPostponed ? differenceOf(members, later) : []).map((each) => ({
+    ...each,
+    text: onceBack(recovery) + each.text,
+  }));
+  return [...immediate, ...postponed];
+}
+
+function differenceOf(members: readonly NodeView[], outlook: Outlook): readonly Consequence[] {
   const before = members.filter(({ voter }) => voter);
   const after = outlook.members.list().filter(({ voter }) => voter);
   const votesAfter = ({ aid }: NodeView): boolean => after.some((each) => each.aid === aid);

@@ -25,6 +25,7 @@ export interface PlannedChange {
 export async function effectsOf(draft: Draft, change: PlannedChange): Promise<readonly Effect[]> {
   return [
     ...(await restarts(draft, change)),
+    ...(await lackOfNodes(draft, change)),
     ...singleNodes(draft, change),
     ...ports(draft, change),
     ...floatingAddress(draft, change),
@@ -65,6 +66,20 @@ async function whyAllRestart({ name, restore, parts }: Draft, node: string): Pro
   if (report === undefined) return undefined;
   const isAdopted = report.replicas.some((each) => each.name === name && each.restartsTogether === true);
   return isAdopted ? 'they were started as one unit' : undefined;
+}
+
+/** Warns of a start that no node can follow. It is accepted, unlike a new version, because a node may be about to return. */
+async function lackOfNodes(
+  { name, current, parts, newSecret }: Draft,
+  { spec }: PlannedChange,
+): Promise<readonly Effect[]> {
+  const isStart = current?.replicas === 0 && spec.replicas > 0;
+  if (!isStart) return [];
+  const { platform, nodes } = parts;
+  const why = await nodes.whyNone(platform.members.list(), name, withoutSecret(spec, newSecret?.name), nodes.reports());
+  if (why === null) return [];
+  const text = `No node can run ${name} now, so it stays down until one can (${why}).`;
+  return [{ kind: 'source', level: 'notice', subject: name, text }];
 }
 
 /** The nodes that lose their replica of a global app, or their pin, which ends with the approval of its version. */

@@ -104,7 +104,8 @@ async function planRequest(
   ];
   const fields = fieldDiffs(current && nodes.withNames(current), nodes.withNames(spec));
   const lines = [
-    ...describeFields(fields),
+    // A new generation restarts nothing while the app is stopped.
+    ...describeFields(fields.filter(({ field }) => field !== 'generation' || spec.replicas > 0)),
     ...effects.filter(({ level }) => level === 'change').map(({ text }) => text),
   ];
   const [on] = preferredNodes(parts, name, withoutSecret(spec, pendingSecret));

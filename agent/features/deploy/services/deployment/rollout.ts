@@ -47,8 +47,10 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
   const waits = view.replicas.flatMap(({ node, postponed }) =>
     postponed === undefined ? [] : describeWait(node, name, postponed),
   );
+  // A replica stays healthy until its node has seen the stop, which is no progress.
+  const progressing = underWay.filter(({ state }) => view.spec.replicas > 0 || state === 'stopping');
   const progress = [
-    ...underWay.map((each) => `${each.node}: ${each.state}${each.detail === null ? '' : `, ${each.detail}`}`),
+    ...progressing.map((each) => `${each.node}: ${each.state}${each.detail === null ? '' : `, ${each.detail}`}`),
     ...(view.pendingOn ?? []).map((node) => `${node}: waiting for its replica`),
     ...waits,
   ];

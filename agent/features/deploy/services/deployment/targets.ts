@@ -52,6 +52,14 @@ export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceS
     case 'place':
       return { ...present(), on: [target.node] };
     case 'restart':
+      // A stopped app stays stopped, so that a scheduled restart does not undo its owner's stop.
+      if (present().replicas === 0)
+        draft.effects.push({
+          kind: 'restart',
+          level: 'change',
+          subject: name,
+          text: `Nothing restarts, because ${name} is stopped.`,
+        });
       return { ...present(), generation: parts.records.find(name).revision };
     case 'stop':
       return { ...present(), replicas: 0 };

@@ -17,7 +17,7 @@ import { deployService, type DeployInput, planDeployment } from './deploy-change
 import type { DeploymentPlan, DeployRequest } from './deployment.ts';
 import { describeRollout } from './describe-rollout.ts';
 import { signedDeployment } from './operations.ts';
-import { remarksOf, textsOf } from './plan-texts.ts';
+import { idleRestartStep, remarksOf, textsOf } from './plan-texts.ts';
 import type { ServiceView } from './schemas.ts';
 import { reportVolumes } from './volume-options.ts';
 
@@ -53,8 +53,9 @@ export const APP_LAYOUT: Layout = {
     const { name, needsApproval, spec } = plan;
     const lines = plan.lines.map(printable);
     const condition = needsApproval ? ` after approval of ${describePrivileges(spec, name)}` : '';
-    const verb = ['stop', 'start'].includes(request.target.kind) ? request.target.kind : 'deploy';
-    const what = lines.length === 0 && !needsApproval ? `leave ${name} unchanged` : `${verb} ${name}${condition}`;
+    const verb = ['stop', 'start', 'restart'].includes(request.target.kind) ? request.target.kind : 'deploy';
+    const step = idleRestartStep(request, plan) ?? `${verb} ${name}`;
+    const what = lines.length === 0 && !needsApproval ? `leave ${name} unchanged` : step + condition;
     printDifference(plan, request, context);
     context.output.line(...remarksOf(plan));
     return { steps: [what], details: lines.length === 0 ? [] : [...lines, ...remarksOf(plan)] };

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { signedDeployment, spreading } from './operations.ts';
+import { digestOf } from '#agent/platform/operations/signature.ts';
+import { changeOrderOf, signedDeployment, spreading } from './operations.ts';
 
 const put = (key, value = true) => ({ kind: 'put', key, value });
 const remove = (key) => ({ kind: 'delete', key });
@@ -16,6 +17,15 @@ describe("an app's signed change", () => {
     remove('secrets/approved/app.wiki.ffffffffffff'),
     { kind: 'delete-prefix', prefix: 'secrets/nodes/NODE/app.wiki.ffffffffffff/' },
   ];
+
+  test('lets no reader of its record test a guess of a password against its digest', () => {
+    const plan = { ...change, spec: { replicas: 1, secrets: {} } };
+    const request = { name: 'wiki', target: { kind: 'edit', variables: { PASSWORD: 'quince' } } };
+    const { input, privateData } = changeOrderOf(plan, request, 'NODE');
+    expect(input.privateDigest).toBe(digestOf(privateData));
+    expect(input.privateDigest).not.toBe(changeOrderOf(plan, request, 'NODE').input.privateDigest);
+    expect(JSON.stringify(input)).not.toContain(privateData.salt);
+  });
 
   test('covers its definition, its approval and its secret', () => {
     expect(signedDeployment.approves(change, { writes: own })).toBe(true);

@@ -41,7 +41,8 @@ export function planOf(request: DeployRequest, plan: DeploymentPlan): Plan<Deplo
     return [...new Set(chosen.map((effect) => EFFECT_SENTENCES[effect.kind] ?? effect.text))];
   };
   const changedFields = kind === 'stop' || kind === 'start' ? [] : fieldSentences(plan);
-  const steps = lines.length > 0 ? [stepOf(request)] : stepsIfUnchanged(request, plan);
+  const steps =
+    lines.length > 0 ? [idleRestartStep(request, plan) ?? stepOf(request)] : stepsIfUnchanged(request, plan);
   return {
     steps,
     details: lines.length > 0 ? [...changedFields, ...sentencesOf(false)] : [],
@@ -55,6 +56,11 @@ export function planOf(request: DeployRequest, plan: DeploymentPlan): Plan<Deplo
     ],
     resolved: plan,
   };
+}
+
+/** Returns the step of restarting a stopped app, and undefined for any other request. */
+export function idleRestartStep({ name, target }: DeployRequest, { spec }: DeploymentPlan): string | undefined {
+  return target.kind === 'restart' && spec.replicas === 0 ? `leave ${name} stopped` : undefined;
 }
 
 function stepOf({ name, target, adopt }: DeployRequest): string {

@@ -1,5 +1,6 @@
 /** Runs placement on the mesh as a change would leave it, to say where each app would run and whether it could fail over. */
-import type { Outlook } from '#agent/platform/inventory/outlook.ts';
+import type { SupposedMesh } from '#agent/platform/inventory/outlook.ts';
+import { TASKS_OFF } from '#agent/platform/workloads/eligibility.ts';
 import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/public/support.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { Layouts } from '../cluster/layouts.ts';
@@ -33,20 +34,34 @@ export interface Placement {
   readonly stranded: readonly { readonly node: NodeView; readonly reasons: readonly string[] }[];
 }
 
-const TASKS_OFF = 'its setting `tasks` is false';
+export interface Failover {
+  /** Why the app would not fail over, or undefined if it would. */
+  readonly obstacle: string | undefined;
+}
+
+/** The mesh without a change, and with it. */
+export interface Forecasts {
+  readonly before: Forecast;
+  readonly after: Forecast;
+}
+
+/** The most nodes whose obstacles a plan lists for one app. */
+const REASONS_MAX = 3;
 
 export class Forecast {
   /** The real parts, for everything that the change leaves alone. */
   readonly #parts: Parts;
-  readonly #outlook: Pick<Outlook, 'edits' | 'members' | 'quorum'>;
+  readonly #outlook: SupposedMesh;
+  readonly #refusing: ReadonlySet<string>;
   readonly #nodes: Parts['nodes'];
   readonly #layouts: Layouts;
 
-  /** Without an outlook, forecasts the mesh as it is. */
-  constructor(parts: Parts, outlook?: Outlook) {
+  /** Without an outlook, forecasts the mesh as it is. `refusing` are nodes whose setting `tasks` is false now. */
+  constructor(parts: Parts, outlook?: SupposedMesh, refusing: ReadonlySet<string> = new Set()) {
     const { platform, records, nodes, volumes, layouts } = parts;
     const quorum = platform.node.ownStatus().mesh?.quorum ?? 1;
     this.#parts = parts;
+    this.#refusing = refusing;
     this.#outlook = outlook ?? { edits: new Map(), members: platform.members, quorum };
     const supposed = { ...platform, members: this.#outlook.members };
     this.#nodes = outlook === undefined ? nodes : nodes.among(outlook.members);
@@ -113,9 +128,25 @@ export class Forecast {
     return needed.every(keepsQuorumWithout) ? undefined : 'too few voters are online for an automatic failover';
   }
 
-  /** Returns why an app with one replica would stop if its node failed, or undefined if it would fail over. */
-  whyNoFailover(app: App, host: NodeView): string | undefined {
-    return this.whyNoMove(app, host, new Set())?.text ?? this.whyNotAutomatic(app, host.aid);
+  /** Returns whether the app would fail over from the node on which it ends up. Undefined unless it has one replica. */
+  failoverOf(app: App): Failover | undefined {
+    const [only = '', second] = this.placementOf(app).hosts;
+    const host = this.#parts.nodes.find(only);
+    if (host === undefined || second !== undefined || app.spec.mode === 'global') return undefined;
+    return { obstacle: this.whyNoMove(app, host, new Set())?.text ?? this.whyNotAutomatic(app, host.aid) };
+  }
+
+  /** Returns why no node could run a stopped app, or undefined if one could. */
+  whyNoStart(app: App): string | undefined {
+    if (this.#targetsFor(app, new Set()).length > 0) return undefined;
+    const reasons = this.#outlook.members
+      .online()
+      .filter((node) => isSelected(node, app.spec))
+      .slice(0, REASONS_MAX)
+      .map((node) => `${node.name}: ${this.#obstacles(app, node).join(', ')}`);
+    if (reasons.length > 0) return reasons.join('; ');
+    const pinned = this.#parts.nodes.withNames(app.spec).on;
+    return pinned.length > 0 ? `it is pinned to ${pinned.join(' or ')}` : 'no node that may run it is online';
   }
 
   /** `misplaced` replicas move only if another node can take them. `ends` replicas stop in any case. */
@@ -163,6 +194,7 @@ export class Forecast {
   }
 
   #refusesWork(node: string): boolean {
-    return this.#outlook.edits.get(node)?.settings?.['tasks'] === false;
+    const setting = this.#outlook.edits.get(node)?.settings?.['tasks'];
+    return setting === undefined ? this.#refusing.has(node) : setting === false;
   }
 }

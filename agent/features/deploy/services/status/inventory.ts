@@ -5,6 +5,7 @@ import { isPermanent, type Consequence } from '#agent/platform/health/consequenc
 import { fact } from '#agent/platform/health/obligation.ts';
 import { dependantItems, holdingItem, type Item } from '#agent/platform/inventory/item.ts';
 import { isOnlineIn, type Outlook } from '#agent/platform/inventory/outlook.ts';
+import { TASKS_OFF } from '#agent/platform/workloads/eligibility.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Parts } from '../cluster/parts.ts';
@@ -13,7 +14,8 @@ import type { DataFolder } from '../public/schemas.ts';
 import { variablesOn } from '../records/node-selectors.ts';
 import { foldersLeftOn } from '../replicas/left-data.ts';
 import { availabilityOf } from './availability.ts';
-import { type App, type Departure, Forecast, type Placement } from './forecast.ts';
+import { failoverItems } from './failover-difference.ts';
+import { type App, type Departure, Forecast, type Forecasts, type Placement } from './forecast.ts';
 import type { Handover } from './handover.ts';
 import { passwordsToChange } from './readable-passwords.ts';
 import { definitionsReadableBy } from '../cluster/app-keys.ts';
@@ -39,7 +41,7 @@ export async function serviceInventory(parts: Parts, outlook: Outlook, local: Lo
       ...(await local.handover.holdings(node.aid)).map(holdingItem),
     ]);
   return [
-    ...(edits.size === 0 ? [] : differenceOf(parts, outlook)),
+    ...(edits.size === 0 ? [] : await differenceOf(parts, outlook)),
     ...(await Promise.all(onNodes)).flat(),
     ...(await rightsOf(parts, outlook)),
   ];
@@ -60,29 +62,45 @@ interface Comparison {
   readonly after: Placement;
 }
 
-function differenceOf(parts: Parts, outlook: Outlook): readonly Item[] {
-  const present = new Forecast(parts);
-  const supposed = new Forecast(parts, outlook);
-  const comparisons = parts.records
-    .all()
-    .map(({ key: name, value: { spec } }) => ({ name, spec }))
-    .filter(({ spec }) => spec.replicas > 0)
-    .map((app) => ({ app, before: present.placementOf(app), after: supposed.placementOf(app) }));
-  const failoverOf = (forecast: Forecast, app: App, { hosts: [only, second] }: Placement): Failover | undefined => {
-    const host = parts.nodes.find(only ?? '');
-    const hasOneReplica = host !== undefined && second === undefined && app.spec.mode !== 'global';
-    return hasOneReplica ? { obstacle: forecast.whyNoFailover(app, host) } : undefined;
+async function differenceOf(parts: Parts, outlook: Outlook): Promise<readonly Item[]> {
+  const { recovery, isLasting } = outlook;
+  const refusing = await refusingAmong(parts, outlook);
+  const now = { before: new Forecast(parts, undefined, refusing), after: new Forecast(parts, outlook, refusing) };
+  const recovered = recovery && {
+    before: new Forecast(parts, recovery.before, refusing),
+    after: new Forecast(parts, recovery.after, refusing),
   };
-  const failovers = (outlook.isLasting ? comparisons : []).map(({ app, before, after }) => ({
-    name: app.name,
-    before: failoverOf(present, app, before),
-    after: failoverOf(supposed, app, after),
+  const apps = parts.records.all().map(({ key: name, value: { spec } }) => ({ name, spec }));
+  const running = apps.filter(({ spec }) => spec.replicas > 0);
+  const stopped = apps.filter(({ spec }) => spec.replicas === 0);
+  const comparisons = running.map((app) => ({
+    app,
+    before: now.before.placementOf(app),
+    after: now.after.placementOf(app),
   }));
   return [
     ...comparisons.flatMap((each) => appItems(parts, outlook, each)),
-    ...failoverItems(failovers),
+    ...(isLasting ? stopped.flatMap((app) => stoppedItems(app, recovered ?? now)) : []),
+    ...failoverItems(outlook, running, now, recovered),
     ...takenNames(parts, outlook),
   ];
+}
+
+/** Of the nodes whose setting `tasks` changes, returns those that refuse work now. No node announces that setting. */
+async function refusingAmong({ nodes }: Parts, { edits }: Outlook): Promise<ReadonlySet<string>> {
+  const reports = nodes.reports();
+  const answers = [...edits]
+    .filter(([, { settings }]) => settings?.['tasks'] !== undefined)
+    .map(async ([node]) => ((await reports(node))?.refusal === TASKS_OFF ? [node] : []));
+  return new Set((await Promise.all(answers)).flat());
+}
+
+/** Warns if a stopped app loses the last node that could run it. */
+function stoppedItems(app: App, { before, after }: Forecasts): readonly Item[] {
+  const why = before.whyNoStart(app) === undefined ? after.whyNoStart(app) : undefined;
+  if (why === undefined) return [];
+  const text = `${app.name} is stopped, and no node can start it afterwards (${why})`;
+  return [{ kind: 'placement', name: app.name, impact: 'degrades', text }];
 }
 
 /** Names the apps whose files may use a former name of their node, which the change gives to another node. */
@@ -201,34 +219,4 @@ function deviceItems(outlook: Outlook, { name, spec }: App): readonly Item[] {
       name,
       ...stopOf(outlook, name, node, `no other node has its device ${device}`),
     }));
-}
-
-interface Failover {
-  /** Why the app would not fail over, or undefined if it would. */
-  readonly obstacle: string | undefined;
-}
-
-/** Returns one item for the apps that lose their automatic failover for the same reason, and one for those that gain it. */
-function failoverItems(
-  apps: readonly {
-    readonly name: string;
-    readonly before: Failover | undefined;
-    readonly after: Failover | undefined;
-  }[],
-): readonly Item[] {
-  const changed = apps.filter(
-    ({ before, after }) => before && after && (before.obstacle === undefined) !== (after.obstacle === undefined),
-  );
-  return Array.from(
-    Map.groupBy(changed, ({ after }) => after?.obstacle),
-    ([obstacle, alike]) => {
-      const name = listOf(
-        alike.map((app) => app.name),
-        Infinity,
-      );
-      if (obstacle === undefined)
-        return { kind: 'failover', name, impact: 'starts', text: `automatic failover begins for ${name}` };
-      return { kind: 'failover', name, impact: 'degrades', text: `automatic failover ends for ${name}: ${obstacle}` };
-    },
-  );
 }

@@ -158,7 +158,7 @@ export class Registry {
     const lastGood = last?.lastGood ?? null;
     const failedDrills = this.#failedDrillsOf(where.path);
     return {
-      host: this.#platform.members.list().find(({ aid }) => aid === where.host)?.name ?? where.hostName,
+      host: this.#hostNameOf(where),
       path: where.path,
       ...(last?.disk !== undefined && { disk: last.disk }),
       schedule:
@@ -187,6 +187,8 @@ export class Registry {
    */
   named(host: string, path: string): Location {
     const known = this.#locations().filter((each) => each.path === path);
+    const current = known.find((each) => this.#hostNameOf(each) === host);
+    if (current !== undefined) return current;
     const aid = known.some(({ hostName }) => hostName === host) ? undefined : this.#platform.members.find(host).aid;
     const found = known.find((each) => each.host === aid || each.hostName === host);
     if (found === undefined) throw new Fault(errors.backupNotFound, `no backup to ${path} on ${host} is known`);
@@ -307,6 +309,13 @@ export class Registry {
         .then(() => null);
     const reason = `end the backups to ${where.path} on ${where.hostName}`;
     return (await this.#platform.store.requestApproval({ writes: deletionOf(key) }, reason)).request;
+  }
+
+  /** Returns the last name of the backup's node. The stored name is outdated if the node was renamed since. */
+  #hostNameOf({ host, hostName }: Location): string {
+    const { members, node } = this.#platform;
+    const member = members.list().find(({ aid }) => aid === host);
+    return member?.name ?? node.credentials.findRemoved(host)?.name ?? hostName;
   }
 
   /** Returns the name of the disk that holds the backup. Undefined unless this node has that disk. */

@@ -2,6 +2,7 @@
 import { type Consequence, isPermanent, type NodeChange } from '#agent/platform/health/consequence.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
+import { quoteWord } from '#core/terminal/quoting.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Destination } from '../model/schemas.ts';
 import { isRemoteAddress } from '../storage/address.ts';
@@ -34,9 +35,15 @@ export function backupConsequences(backups: Backups, node: NodeView, change: Nod
       ...common,
       impact: hasDisk ? 'loses' : 'stops',
       text: `${titleOf(backup)} ends, because ${fate}${rest}`,
-      next: `${hasDisk ? 'Keep that disk. ' : ''}Schedule a backup on another node.`,
+      next: `${hasDisk ? 'Keep that disk. ' : ''}Schedule a backup on another node.${scheduleAdvice(backup, node)}`,
     };
   });
+}
+
+/** A schedule outlasts its node, because a replacement of that node takes it over. */
+function scheduleAdvice({ host, path, schedule }: Destination, node: NodeView): string {
+  if (schedule === null || host !== node.name) return '';
+  return ` \`status\` reports this one as critical until you run \`robonet backup run ${quoteWord(path)} --on ${host} --off\`.`;
 }
 
 /** Says that a good backup is out of reach, before its next run is overdue. `host` is the node that has its disk. */

@@ -11,7 +11,7 @@ import { holdingsOn, wouldLeave } from '#agent/features/cluster/members/public/h
 import { defineChange, type Outcome, type Plan } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
-import { subjectOf, mergedConsequences } from '#agent/platform/health/consequence.ts';
+import { type Consequence, subjectOf, mergedConsequences } from '#agent/platform/health/consequence.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -87,10 +87,11 @@ export const retireNode = defineChange({
         next: 'Run this on another node.',
       });
     requireOnline(node);
-    const staying = (await holdingsOn(api, node)).filter(({ folder }) => folder !== undefined);
+    const holdings = await holdingsOn(api, node);
+    const staying = holdings.filter(({ folder }) => folder !== undefined);
     const refusal = refusalForData({ node: aid, name }, staying);
     if (refusal !== undefined) throw refusal;
-    const { consequences, warnings } = await effectsAfterDrain(api, node);
+    const { consequences, warnings } = withWaits(await effectsAfterDrain(api, node), holdings);
     const announced = consequences.filter(({ impact }) => impact === 'loses').map(subjectOf);
     return {
       steps: [`move the services, data and vote of ${name} to other nodes, and remove it from the mesh for good`],
@@ -176,6 +177,15 @@ async function effectsAfterDrain(api: ApiCaller, node: NodeView): Promise<NodeEf
     return moved ?? (each.loss === undefined || each.impact === 'unknown' ? each : []);
   });
   return { ...ofRemoval, consequences };
+}
+
+/** A retirement does not end what blocks its drain. It waits for the owner, so the plan says that instead. */
+function withWaits({ consequences, warnings }: NodeEffects, holdings: readonly Holding[]): NodeEffects {
+  const stuck = holdings.filter(({ blocks, isStuck }) => blocks && isStuck === true);
+  const isAwaited = ({ kind, name }: Consequence): boolean =>
+    kind === 'app' && stuck.some((each) => each.kind === 'service' && each.name === name);
+  const waits = stuck.map(({ text, next = '' }) => `The retirement waits until you act: ${text}. ${next}`.trim());
+  return { consequences: consequences.filter((each) => !isAwaited(each)), warnings: [...waits, ...warnings] };
 }
 
 function stepsForHoldings(holdings: readonly Holding[], node: string): readonly string[] {
