@@ -149,7 +149,7 @@ export const peer: Examples = {
       // The app starts on the new holder only once the former holder's lease has ended.
       after: () => sleep(60_000),
     }),
-    example(stranded, { to: 'c', isLast: true }),
+    example(stranded, { to: 'c', isLast: true, after: () => sleep(60_000) }),
   ],
   'volumes.receive': onApps(
     async (scene, app) => ({
