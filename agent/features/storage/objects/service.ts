@@ -375,7 +375,7 @@ export function start(platform: Platform): Service<'objects'> {
         return unlocked === undefined
           ? []
           : problemsOf(
-              statusOf(unlocked),
+              { ...statusOf(unlocked), ...(node.cluster.isReconnecting() && { degraded: 0 }) },
               wall,
               () => recentFreeableOf(unlocked, mono),
               node.cluster.unreachable().map(({ id }) => id),

@@ -3,6 +3,7 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Environment, Member } from './environment.ts';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
+import { OBJECT_LIMITS as LIMITS } from '#agent/features/storage/objects/public/limits.ts';
 import { MeshClock } from './mesh-clock.ts';
 import type { Candidate } from './placement.ts';
 import type { Input, Message, Method, Output, Report } from './protocol.ts';
@@ -10,6 +11,8 @@ import type { Pieces } from '#agent/features/storage/objects/public/sealed-recor
 
 /** The fewest nodes that must be able to take a write, unless fewer copies are wanted. */
 const COPIES_MIN = 2;
+/** The time in which two syncs have tried to reach a member again. */
+const RECONNECT_MS = 2 * LIMITS.syncMs;
 
 const OBSTACLES = {
   full: 'is full',
@@ -114,6 +117,20 @@ export class Cluster {
   unreachable(): Member[] {
     const reachable = new Set(this.reachable().map(({ id }) => id));
     return this.#env.members().filter(({ id }) => !reachable.has(id));
+  }
+
+  /**
+   * Whether the only unreachable members are online, and have failed a call so recently that the next sync may reach
+   * them. That happens whenever links are renewed, as after a key rotation.
+   */
+  isReconnecting(): boolean {
+    const unreachable = this.unreachable();
+    const hasJustFailed = ({ id, isUp }: Member): boolean => {
+      const { absentSince, report } = this.peer(id);
+      const absentMs = this.#env.elapsed() - (absentSince ?? -Infinity);
+      return isUp && report !== undefined && absentMs < RECONNECT_MS;
+    };
+    return unreachable.length > 0 && unreachable.every(hasJustFailed);
   }
 
   copiesWanted(): number {
