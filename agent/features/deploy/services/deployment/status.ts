@@ -14,6 +14,7 @@ import { type DeploymentView, hasEnded, isUncommitted } from '../public/deployme
 import { errors } from '../public/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import { deploymentIdOf, isDeployment, partsOfId, STILL_STOPPED, UNCHANGED } from '../public/operations.ts';
+import type { ServiceView } from '../public/schemas.ts';
 import { versionOf } from '../public/versions.ts';
 import { KEYS } from '../records/records.ts';
 import { listServices } from '../status/views.ts';
@@ -23,6 +24,8 @@ import { failed, judgeRollout, type Rollout, stoppedMeanwhile, superseded } from
 
 /** Events that follow each other within this time cause one query of the nodes. */
 const COALESCE_MS = 20;
+/** The time after a commit within which the scheduler has asked the nodes for their holds and stored the first stage. */
+const FIRST_STAGE_MS_MAX = LIMITS.scheduleMs + 3 * LIMITS.responseMsMax;
 
 interface Query {
   readonly name: string;
@@ -114,8 +117,23 @@ async function judge(parts: Parts, name: string, deployment: Parameters<typeof j
   const [view] =
     parts.records.definitions.local.get(name) === undefined ? [] : await listServices(parts, name, reports);
   if (view === undefined) return superseded(name);
-  const { unplaced, ...rollout } = judgeRollout(deployment, view, canUndo);
-  return unplaced === undefined || isSharing(parts, name, deployment.at) ? rollout : { ...rollout, unplaced };
+  const { unplaced, isPostponed, ...rollout } = judgeRollout(deployment, view, canUndo);
+  return {
+    ...rollout,
+    ...(isPostponed === true && !mayUpdateAnother(parts, view, deployment.at) && { isPostponed }),
+    ...(unplaced !== undefined && !isSharing(parts, name, deployment.at) && { unplaced }),
+  };
+}
+
+/**
+ * Whether the scheduler may be about to update a replica that is not postponed. A node shows its postponement as soon
+ * as the scheduler has asked it, which is before the scheduler stores the first stage. A replica that is still outdated
+ * after that waits for a postponed one, such as a canary.
+ */
+function mayUpdateAnother({ platform }: Parts, { version, replicas }: ServiceView, committedAt = 0): boolean {
+  if (platform.clock.wall() - committedAt > FIRST_STAGE_MS_MAX) return false;
+  const outdated = replicas.filter((each) => each.version !== version && each.isPinned !== true);
+  return outdated.some(({ state, postponed }) => state !== 'unreachable' && postponed === undefined);
 }
 
 /**
