@@ -8,9 +8,18 @@ import { stateOf } from './pairing.ts';
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { addOperator } from '#agent/features/security/access/public/operator-changes.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { Fault } from '#core/errors/fault.ts';
+
+function operatorOf({ name = '', key = '' }: Values): Operator {
+  if (key.trim() === '')
+    throw new Fault(ERROR_CODE.invalidCommandLine, "the computer's key is missing", {
+      next: 'Paste the key that the computer prints into the field Key.',
+    });
+  return checkedOperator(name.trim(), 'admin', key.trim());
+}
 
 function addComputerAction(api: ApiCaller): Action {
-  const operatorOf = ({ name = '', key = '' }: Values): Operator => checkedOperator(name.trim(), 'admin', key.trim());
   return changeAction(api, addOperator, operatorOf, {
     label: 'Add a computer',
     fields: [
