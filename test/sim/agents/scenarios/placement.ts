@@ -97,7 +97,8 @@ export const scenarios: Record<string, Scenario> = {
       leaving.abort();
       await reader.return();
     });
-    assert(await world.until(async () => (await world.terminal().api('operations.list'))[0].state === 'done'));
+    const isSpread = ({ kind, state }) => kind === 'services.spread' && state === 'done';
+    assert(await world.until(async () => (await world.terminal().api('operations.list')).some(isSpread)));
     assert.match(await world.must('app spread'), /No move/);
     assert.deepEqual(
       world.members.map((machine) => machine.programs().length),
