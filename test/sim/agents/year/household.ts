@@ -1,4 +1,5 @@
 /** A household with two apps and a daily backup, and what happens to it. It is awake for a few seconds of each day. */
+import { VOLUME_LIMITS } from '#agent/features/deploy/volumes/public/limits.ts';
 import type { Destination } from '#agent/features/maintenance/backups/model/schemas.ts';
 import type { Rng } from '#core/random/random.ts';
 import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
@@ -20,6 +21,7 @@ const SCHEDULER_LOOK_MS = 30 * SECOND;
 const RECOVERY_MS = 3 * MINUTE;
 /** For the standbys to get a write. */
 const COPY_MS = 3 * SECOND;
+const REJOIN_MS = VOLUME_LIMITS.rejoinQuietMs + 10 * SECOND;
 
 export class Household {
   readonly generations: GenerationsCheck;
@@ -98,6 +100,8 @@ export class Household {
   async outage(machines: readonly SimMachine[], days: number, isOrderly: boolean, clockWrongMs: number): Promise<void> {
     const world = this.#world;
     const names = machines.map(({ name }) => name).join(', ');
+    const needsFailover = !isOrderly && machines.length < world.machines.length;
+    if (needsFailover) await this.#awaitCompleteStandbys();
     await sleep(COPY_MS);
     world.history.note(`${names}: ${isOrderly ? 'shutdown' : 'power cut'} for ${days} days`);
     const end = world.faults.begin(machines, 'outage');
@@ -209,6 +213,17 @@ export class Household {
     const isWhole = async (): Promise<boolean> => (await Promise.all(world.machines.map(seesAll))).every(Boolean);
     if (!(await world.until(isWhole, RECOVERY_MS))) world.history.fail('recovers-by-itself', 'a node stays offline');
     await this.#awaitApps();
+  }
+
+  /** A standby becomes complete again after a steady minute, towards which skipped time does not count. */
+  async #awaitCompleteStandbys(): Promise<void> {
+    const world = this.#world;
+    const areComplete = async (): Promise<boolean> => {
+      const volumes = await world.terminal()!.api('volumes.list', {});
+      return volumes?.every(({ copies }) => copies.every(({ isComplete }) => isComplete)) === true;
+    };
+    if (!(await world.until(areComplete, REJOIN_MS, SECOND)))
+      world.history.fail('recovers-by-itself', 'a standby does not become complete');
   }
 
   async #awaitApps(): Promise<void> {
