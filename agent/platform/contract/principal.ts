@@ -24,6 +24,8 @@ export interface Principal {
    * approve requests.
    */
   readonly isManager?: boolean | undefined;
+  /** True if this agent reads for a signed operation that it runs itself, so that no person sees the result. */
+  readonly isOwnRead?: boolean | undefined;
   /** The stored definition that acts in the principal's name, such as `workflow backup`. */
   readonly via?: string | undefined;
   /**

@@ -144,7 +144,8 @@ export class Mandates {
       return { ...mandate.principal, node: caller.node, operation: { ...operation, id, delegation, isAdmitted: true } };
     }
     const member = this.#platform.authority.ofPeer(caller.node, undefined);
-    return isApi ? { ...member, role: 'viewer', via: `operation ${id}` } : member;
+    const isOwnRead = mandate !== undefined && caller.node === this.#platform.members.self().aid;
+    return isApi ? { ...member, role: 'viewer', via: `operation ${id}`, isOwnRead } : member;
   }
 
   /** On a remote device, fetches the key of an operation's records. Without it, the caller has only its own rights. */

@@ -146,7 +146,7 @@ export const scenarios: Record<string, Scenario> = {
     const { problems } = await world.machines[0].api('status.checked');
     assert.match(problems.find(({ code }) => code === 'NODE_DOWN').remedies[0].command, /node restore/);
     assert.match(await world.must(`${line} --dry-run`), /move app1 back/);
-    assert.match((await world.robonet(line.replace(' --yes', ''))).err, /needs confirmation/);
+    assert.match((await world.robonet(line.replace(' --yes', ''))).err, /Nothing was changed.*add --yes/s);
     assert.equal((await nodeNamed(world, 'attic')).aid, aid);
     assert.equal(await nodeNamed(world, 'b'), undefined);
     await world.must(line);
@@ -265,13 +265,13 @@ export const scenarios: Record<string, Scenario> = {
     assert.doesNotMatch((await world.robonet('status')).out, /volume recover app1 --on b/);
   },
 
-  async 'node restore exits with 1 if its rollout is reverted'(world) {
+  async 'node restore exits with 2 if its rollout is reverted'(world) {
     await Owner.setUp(world, 2, 0);
     const line = await reflash(world, world.machines[1]);
     await world.must('config set interfaces nosuch0 --node b');
     const { code, out, err } = await world.robonet(line);
-    assert.equal(code, 1, err);
-    assert.match(err, /RN-CONFIG-003/);
+    assert.equal(code, 2, err);
+    assert.match(err, /Not restored: its name and labels: version 2 was reverted/);
     assert.match(err, /Restoring its packages and secrets/);
     assert.doesNotMatch(out, /has its place back/);
   },

@@ -10,7 +10,8 @@ export const HIDDEN = '(hidden)';
  * A viewer sees no value of a variable, and a user none that looks like a password. Whoever may deploy gets the exact
  * definition, because they may change it and send it back.
  */
-export function specFor({ role, deviceMethods = [] }: Principal, spec: ServiceSpec): ServiceSpec {
+export function specFor({ role, deviceMethods = [], isOwnRead }: Principal, spec: ServiceSpec): ServiceSpec {
+  if (isOwnRead === true) return spec;
   if (role === 'admin' || role === 'local' || deviceMethods.includes('services.deploy')) return spec;
   return { ...spec, ...withHiddenValues(spec, role === 'viewer' ? 'all' : 'passwords') };
 }
