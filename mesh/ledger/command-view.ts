@@ -41,7 +41,12 @@ export interface CommandView {
    * approval.
    */
   readonly effects?:
-    | readonly { readonly danger: string; readonly text: string; readonly isDetail?: boolean | undefined }[]
+    | readonly {
+        readonly danger: string;
+        readonly text: string;
+        readonly publicText?: string | undefined;
+        readonly isDetail?: boolean | undefined;
+      }[]
     | undefined;
   readonly risk: string;
   readonly targets: readonly NamedView[];

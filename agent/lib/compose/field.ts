@@ -13,6 +13,8 @@ export interface Field {
   readonly tag?: 'reset' | 'override' | undefined;
   /** True if the value comes from a variable or an environment file. */
   readonly isPrivate?: boolean | undefined;
+  /** True if the Compose file has other text around the variables of this value. */
+  readonly hasPublicText?: boolean | undefined;
   /** True for a path that was given relative to the Compose file. */
   readonly isRelative?: boolean | undefined;
   /** True if the model omits this field when its value is empty, zero or false. */
@@ -90,8 +92,8 @@ export function textOf(field: Field | undefined): string {
 }
 
 /** Returns a field that holds `value`, with the position and the origin flags of the given field. */
-export function derived({ at, isPrivate, isRelative }: Field, value: Json | undefined): Field {
-  const base = { at, isPrivate, isRelative };
+export function derived({ at, isPrivate, hasPublicText, isRelative }: Field, value: Json | undefined): Field {
+  const base = { at, isPrivate, hasPublicText, isRelative };
   if (typeof value !== 'object' || value === null) return { ...base, value: value ?? null };
   const inner = (part: Json): Field => derived({ ...base, value: null }, part);
   if (Array.isArray(value)) return { ...base, value: value.map(inner) };

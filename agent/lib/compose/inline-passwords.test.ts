@@ -25,6 +25,24 @@ test.each([
   'command: redis-server --requirepass s3cret',
   'command: [app, --password, s3cret, --token=s3cret2]',
   'environment: {MYSQL_PWD: s3cret}\nhealthcheck: {test: mysqladmin -ps3cret ping}',
+  'command: [mysqldump, -uroot, -ps3cret]',
+  'command: mysqldump -u root -p"s3cret" app',
+  'healthcheck: {test: [CMD, /usr/bin/redis-cli, -a, s3cret, ping]}',
+  'healthcheck: {test: [CMD-SHELL, "redis-cli -a s3cret ping | grep PONG"]}',
+  `command: sh -c 'sleep 1; mosquitto_sub -P s3cret -t "$$TOPIC"'`,
+  'command: [curl, -u, "admin:s3cret", "http://${HOST}"]',
+  'command: curl --user=admin:s3cret http://${HOST}',
+  `command: '-u "bob;s3cret" -s "share;/m"'`,
+  'command: [-u, bob, -p, s3cret]',
+  'command: bob:s3cret:1001',
+  'command: [curl, -H, "Authorization: Bearer s3cret"]',
+  'environment: {DSN: "app:s3cret@tcp(db:3306)/app", SOURCE: "app:s3cret2@(db:3306)/", B: "app:s3cret3@db:5432/x"}',
+  'environment: {NOTIFY: "gotify://host/s3cret", HOOK: "https://discord.com/api/webhooks/1/s3cret"}',
+  'environment: {USERS: "bob|s3cret ann|s3cret2"}',
+  `environment:\n  CONFIG: |\n    rails['smtp_password'] = "s3cret"\n    port = 25`,
+  'environment:\n  CONFIG: |\n    password   = "s3cret"',
+  'labels: [auth.basicauth.users=admin:$$apr1$$s3cret$$IgXLP6ewTrSuBkTrqE8wj/]',
+  'command: app --token s3cret --unknown s3cretive-not-recognised',
   'build: {context: ., args: {NPM_TOKEN: s3cret}}',
 ])('a password leaves the file, which means the same: %s', (lines) => {
   const { files, variables } = extract(fileOf(lines));
@@ -41,7 +59,38 @@ test('a password is found through an alias, and gets a name that is free', () =>
 });
 
 test('a password ends before the punctuation of a script', () => {
-  expect([...extract(fileOf('command: app --token s3cret; exit')).variables.values()]).toEqual(['s3cret']);
+  expect([...extract(fileOf('command: app ${HOST} --token s3cret; exit')).variables.values()]).toEqual(['s3cret']);
+});
+
+test('a value with a password leaves the file whole', () => {
+  const { files, variables } = extract(fileOf('command: app --token s3cret unrecognised'));
+  expect(files.get('compose.yaml')).toContain('command: "${PRIVATE_COMMAND}"');
+  expect([...variables.values()]).toEqual(['app --token s3cret unrecognised']);
+});
+
+test.each([
+  'mkdir -p /data Backup2024',
+  'mkdir -p Backup2024',
+  'ssh -p 22 -u bob host',
+  'cp -a x y',
+  'cp -u -a Photos2024 y',
+  'mysql -u root -P 3306 -p wordpress1',
+  'mysqladmin ping -p$$MYSQL_ROOT_PASSWORD',
+  'redis-cli -p 6379 -a ${PASSWORD} ping',
+  'redis-cli ping; ls -a data',
+  'pg_isready -U postgres -p 5432',
+  'run -u 1000:1000 -p 8080:80 -a 0.0.0.0',
+  'run --user www-data:www-data -a x86_64',
+  'curl -u admin:$$PASSWORD http://db:80/a@b',
+  'date -u +%H:%M',
+  'python -u app.py -p 8000',
+  'ffmpeg -i rtsp://cam:554/1 -preset veryfast -pix_fmt yuv420p',
+  'notify gotify://host/${TOKEN} mailto:bob@example.org',
+  'pull app:1.2@sha256:0123 git@example.org:a/b.git',
+  'rsync -a bob@nas:/photos /photos',
+])('an ordinary command stays: %s', (command) => {
+  for (const typed of [command, command.split(/;? /)].slice(0, command.includes(';') ? 1 : 2))
+    expect([...extract(fileOf(`command: ${JSON.stringify(typed)}`)).variables]).toEqual([]);
 });
 
 test('settings about passwords stay', () => {

@@ -1,13 +1,25 @@
 /** Replaces the passwords that are written in Compose files with variables. Pure. */
 import { isAlias, isMap, isScalar, isSeq, type Scalar } from 'yaml';
 import { scalarText } from '#core/node/user-files/yaml-source.ts';
-import { findPasswords, isPasswordName, optionOf, replaceSpans, type Span, UNKNOWN } from '../secrets/passwords.ts';
+import type { Span } from '../secrets/command-passwords.ts';
+import {
+  findInArguments,
+  findPasswords,
+  isPasswordName,
+  merged,
+  optionOf,
+  replaceSpans,
+} from '../secrets/passwords.ts';
 import { textOf } from './field.ts';
+import { withoutVariables } from './interpolation.ts';
 import { parseLeniently, scalar } from './yaml-fields.ts';
 
 /** The keys under which a password may be written. */
 const SEARCHED = /^(?:environment|command|entrypoint|healthcheck|content|args|labels|options|x-.*)$/;
 const SKIPPED = /^(?:image|volumes|secrets|x-catalog)$/;
+
+/** Begins the name of a variable that holds a whole value with a password in it, such as a command. */
+export const WHOLE_VALUE_PREFIX = 'PRIVATE_';
 
 /** One use of a scalar. An alias uses it once more, maybe under another name. */
 interface Use {
@@ -17,7 +29,12 @@ interface Use {
   readonly name: string;
   /** The offset of the value in `text`, which is after `NAME=` in a list. */
   readonly offset: number;
+  /** The passwords in `text` that only the earlier words of its command reveal. */
+  readonly inCommand?: readonly Span[] | undefined;
 }
+
+/** Returns a reference to a new variable with this text. `name` is the name of the use. */
+type Refer = (name: string, typed: string, kind: 'password' | 'value') => string;
 
 interface Parsed {
   readonly text: string;
@@ -39,10 +56,11 @@ export function extractPasswords(files: ReadonlyMap<string, string>, isTaken: (n
   );
   const known = [...new Set(found)];
   const variables = new Map<string, string>();
-  const refer = (name: string, typed: string): string => {
+  const refer: Refer = (name, typed, kind) => {
     const value = typed.replaceAll('$$', '$');
     const word = name.toUpperCase().replace(/\W/g, '_').replace(/^\d/, '_$&');
-    const base = isPasswordName(word) ? word : `${word}_PASSWORD`;
+    const ofPassword = isPasswordName(word) ? word : `${word}_PASSWORD`;
+    const base = kind === 'value' ? WHOLE_VALUE_PREFIX + word : ofPassword;
     let variable = base;
     for (let count = 2; isTaken(variable) || (variables.get(variable) ?? value) !== value; count++)
       variable = `${base}_${String(count)}`;
@@ -56,48 +74,62 @@ export function extractPasswords(files: ReadonlyMap<string, string>, isTaken: (n
   return { files: new Map(rewritten), variables };
 }
 
+const wordOf = (node: unknown): string =>
+  isScalar(node) ? textOf({ ...scalar(node), at: { line: 1, column: 1 } }) : '';
+
 function parse(typed: string): Parsed {
   const { text, document, aliases } = parseLeniently(typed);
   const scalars = new Set<Scalar>();
   const uses: Use[] = [];
-  const visit = (given: unknown, keys: readonly string[], item?: { readonly option: string }): void => {
+  const visit = (
+    given: unknown,
+    keys: readonly string[],
+    item?: Pick<Use, 'inCommand'> & { readonly option: string },
+  ): void => {
     const node = isAlias(given) ? aliases.get(given) : given;
     if (isMap(node))
       for (const { key, value } of node.items) {
         if (isScalar(key)) scalars.add(key);
         visit(value, [...keys, isScalar(key) ? scalarText(key) : '']);
       }
-    if (isSeq(node))
-      for (const [index, each] of node.items.entries()) {
-        const before = node.items[index - 1];
-        visit(each, keys, { option: optionOf(isScalar(before) && before.value) });
-      }
+    if (isSeq(node)) {
+      const words = node.items.map((each) => wordOf(isAlias(each) ? aliases.get(each) : each));
+      const inCommand = findInArguments(words.map(withoutVariables));
+      for (const [index, each] of node.items.entries())
+        visit(each, keys, { option: optionOf(words[index - 1]), inCommand: inCommand[index] });
+    }
     if (!isScalar(node)) return;
     scalars.add(node);
     // The names of services and resources are no keys of Compose.
     const path = keys[0]?.startsWith('x-') === true ? keys : keys.slice(2);
     if (!path.some((key) => SEARCHED.test(key)) || path.some((key) => SKIPPED.test(key))) return;
-    const value = textOf({ ...scalar(node), at: { line: 1, column: 1 } });
+    const value = wordOf(node);
     const [prefix = '', variable] = (item && /^([\w.-]+)=/.exec(value)) ?? [];
-    const name = variable?.replace(/^-+/, '') ?? (item?.option || keys.at(-1));
-    uses.push({ node, text: value, name: name ?? '', offset: prefix.length });
+    const name =
+      variable?.replace(/^-+/, '') ?? (item !== undefined && item.option.length > 1 ? item.option : keys.at(-1));
+    uses.push({ node, text: value, name: name ?? '', offset: prefix.length, inCommand: item?.inCommand });
   };
   visit(document.contents, []);
   return { text, scalars, uses };
 }
 
-function rewrite(
-  { text, scalars, uses }: Parsed,
-  known: readonly string[],
-  refer: (name: string, typed: string) => string,
-): string {
+function rewrite({ text, scalars, uses }: Parsed, known: readonly string[], refer: Refer): string {
   const replace = (use: Omit<Use, 'node'>): string =>
-    replaceSpans(use.text, spansOf(use, known), (typed) => refer(use.name, typed));
+    replaceSpans(use.text, spansOf(use, known), (typed) => refer(use.name, typed, 'password'));
+  // A value with one password may have another that is not recognised, and the plan calls all of it private.
+  const replaceWhole = (use: Use): string => {
+    const value = use.text.slice(use.offset);
+    const [first] = findPasswords(use.name, value, known);
+    const hasOtherText = first !== undefined && first[1] - first[0] < value.length;
+    const hasVariables = withoutVariables(value) !== value;
+    if (!hasOtherText || hasVariables) return replace(use);
+    return use.text.slice(0, use.offset) + refer(use.name, value, 'value');
+  };
   const replaced = new Map<Scalar, string>();
   // A scalar is replaced once, so a use that names it as a password goes first.
   const rankOf = ({ name }: Use): number => (isPasswordName(name) ? 0 : 1);
   for (const use of uses.toSorted((a, b) => rankOf(a) - rankOf(b))) {
-    const value = replaced.has(use.node) ? use.text : replace(use);
+    const value = replaced.has(use.node) ? use.text : replaceWhole(use);
     if (value !== use.text) replaced.set(use.node, value);
   }
   const withComments = (syntax: string): string =>
@@ -117,7 +149,7 @@ function rewrite(
 }
 
 /** Returns the passwords in the literal parts of a value, and in the defaults of its variables. */
-function spansOf({ text, name, offset }: Omit<Use, 'node'>, known: readonly string[]): readonly Span[] {
+function spansOf({ text, name, offset, inCommand = [] }: Omit<Use, 'node'>, known: readonly string[]): readonly Span[] {
   const value = text.slice(offset);
   const defaults = [...value.matchAll(/\$\$|\$\{(\w+):?-((?:\$\$|[^${}])+)\}/dg)].flatMap((match) => {
     const [, variable = '', typed = ''] = match;
@@ -125,19 +157,8 @@ function spansOf({ text, name, offset }: Omit<Use, 'node'>, known: readonly stri
     return shifted(findPasswords(isPasswordName(variable) ? variable : name, typed, known), start);
   });
   const literal = findPasswords(name, withoutVariables(value), known);
-  return shifted([...literal, ...defaults], offset).toSorted(([a], [b]) => a - b);
+  return merged(text, [...inCommand, ...shifted([...literal, ...defaults], offset)]);
 }
 
 const shifted = (spans: readonly Span[], by: number): readonly Span[] =>
   spans.map(([start, end]) => [start + by, end + by]);
-
-/** Returns a text of the same length, in which each character of a variable reference is `UNKNOWN`. */
-function withoutVariables(template: string): string {
-  let depth = 0;
-  return template.replace(/\$\$|\$\{|\$[a-z_]\w*|[^]/gi, (token) => {
-    if (token === '${' || (token === '{' && depth > 0)) depth += 1;
-    const isReference = depth > 0 || /^\$\w/.test(token);
-    if (token === '}' && depth > 0) depth -= 1;
-    return isReference ? UNKNOWN.repeat(token.length) : token;
-  });
-}

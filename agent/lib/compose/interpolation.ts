@@ -3,6 +3,7 @@
  * `$$`.
  */
 import type { Position } from '#core/node/user-files/problem.ts';
+import { UNKNOWN } from '../secrets/passwords.ts';
 import { type Field, FieldError, type Findings, isList, isMapping, mapEntries } from './field.ts';
 
 export type Lookup = (name: string) => string | undefined;
@@ -70,6 +71,17 @@ function closingBrace(template: string, start: number): number {
   return last;
 }
 
+/** Returns a text of the same length, in which each character of a variable reference is `UNKNOWN`. */
+export function withoutVariables(template: string): string {
+  let depth = 0;
+  return template.replace(/\$\$|\$\{|\$[a-z_]\w*|[^]/gi, (token) => {
+    if (token === '${' || (token === '{' && depth > 0)) depth += 1;
+    const isReference = depth > 0 || /^\$\w/.test(token);
+    if (token === '}' && depth > 0) depth -= 1;
+    return isReference ? UNKNOWN.repeat(token.length) : token;
+  });
+}
+
 /** Substitutes variables in all values of a field, but not in its keys. */
 export function interpolate(field: Field, lookup: Lookup, findings: Findings): Field {
   const { value, at } = field;
@@ -82,5 +94,10 @@ export function interpolate(field: Field, lookup: Lookup, findings: Findings): F
     return lookup(name);
   };
   const text = findings.attempt(() => substitute(value, recording, at, findings)) ?? '';
-  return { ...field, value: text, isPrivate, isRelative: /^\$\{?PWD\b/.test(value) };
+  // The name in `NAME=${VALUE}` is not part of the value.
+  const hasPublicText =
+    withoutVariables(value.replace(/^[\w.-]+=/, ''))
+      .replaceAll(UNKNOWN, '')
+      .trim() !== '';
+  return { ...field, value: text, isPrivate, hasPublicText, isRelative: /^\$\{?PWD\b/.test(value) };
 }

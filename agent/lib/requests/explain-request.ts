@@ -44,7 +44,12 @@ export async function explainRequest(approver: Approver, view: CommandView): Pro
   if (view.phase === 'open' && REMOVALS.includes(view.operation)) return withOnlyCopies(approver, view);
   if (view.operation !== 'store-write' || view.phase !== 'open') return view;
   const all = await effectsOfRequest(approver, view.id);
-  const effects = all.map(({ danger, text, isDetail }) => ({ danger, text, ...(isDetail && { isDetail }) }));
+  const effects = all.map(({ danger, text, publicText, isDetail }) => ({
+    danger,
+    text,
+    ...(publicText !== undefined && { publicText }),
+    ...(isDetail && { isDetail }),
+  }));
   // An approved transaction is no longer staged.
   const latest = approver.node.highRiskRequest(view.id);
   if (latest.phase !== 'open') return latest;

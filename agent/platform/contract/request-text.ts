@@ -11,6 +11,8 @@ export interface Effect {
   readonly danger: (typeof DANGERS)[number];
   /** Describes the effect to an approver. It completes "NODE wants to …". */
   readonly text: string;
+  /** Replaces `text` for viewers and users, if that has the arguments of a command. */
+  readonly publicText?: string;
   /** True if this effect is only one setting of a change that another effect describes. */
   readonly isDetail?: boolean;
   /**

@@ -39,6 +39,7 @@ export const command = z.strictObject({
       z.strictObject({
         danger: text.describe('`unexplained`, `access`, `loss` or `change`'),
         text,
+        publicText: text.optional().describe('without the arguments of commands'),
         isDetail: flag.optional(),
       }),
     )

@@ -205,7 +205,8 @@ export const contract = {
       output: z.custom<CommandView>(),
     },
     log: {
-      summary: 'The signed mesh log, as base64url entries. A last entry holds the keys of encrypted requests, if any.',
+      summary:
+        'The signed mesh log, as base64url entries. A last entry holds the keys of encrypted requests, except for a viewer.',
       role: 'viewer',
       risk: 'read',
       touches: 'unprotected',

@@ -44,7 +44,11 @@ export function start(platform: Platform): Service<'approvals'> {
       request: async ({ request }, { principal }) =>
         requestFor(principal, await explainRequest(platform, node.highRiskRequest(request))),
       policy: () => node.policy(),
-      log: () => [...node.log(), ...node.keys.forAudit()].map((entry) => Buffer.from(entry).toString('base64url')),
+      log: (_, { principal }) => {
+        // The keys decrypt the arguments and reasons of requests. The signatures can be verified without them.
+        const keys = principal.role === 'viewer' ? [] : node.keys.forAudit();
+        return [...node.log(), ...keys].map((entry) => Buffer.from(entry).toString('base64url'));
+      },
     },
     // A drill exercises approval and rollout; the step itself does nothing.
     wire: { 'turn.drill': () => new Uint8Array(0) },

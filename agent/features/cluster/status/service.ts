@@ -43,10 +43,13 @@ function addressedTo({ authority }: Platform, principal: Principal, status: Stat
   const voters = status.nodes.filter(({ voter }) => voter);
   const onlyVoter = voters.length === 1 ? voters[0]?.name : undefined;
   const reader = { role: principal.role, actsAsAdmin: authority.actsAsAdmin(principal), onlyVoter };
+  // A problem about a request quotes its description.
+  const textFor = (text: string): string =>
+    status.approvals.reduce((shown, view) => shown.replace(view.what, () => requestFor(principal, view).what), text);
   return {
     ...status,
     approvals: status.approvals.map((view) => requestFor(principal, view)),
-    problems: status.problems.map((problem) => forReader(problem, reader)),
+    problems: status.problems.map((problem) => forReader({ ...problem, text: textFor(problem.text) }, reader)),
   };
 }
 

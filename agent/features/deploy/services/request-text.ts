@@ -2,7 +2,13 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { doubtAbout } from '#agent/features/deploy/images/contract.ts';
 import { authorSchema } from '#agent/platform/authority/author.ts';
-import { describePrivileges, describeProgram, describeNodes, PRIVATE_VALUES } from './public/containers.ts';
+import {
+  describePrivileges,
+  describeProgram,
+  describeNodes,
+  nameProgram,
+  PRIVATE_VALUES,
+} from './public/containers.ts';
 import { describeField, fieldDiffs } from './public/difference.ts';
 import { serviceName, type ServiceSpec } from './public/spec.ts';
 import { isPrivileged, reachesBeyondItself, versionOf } from './public/versions.ts';
@@ -49,6 +55,12 @@ const bookkeeping = (key: string, context: WriteContext): Explanation =>
 const ofRemoved = (name: string, { after }: WriteContext): Explanation =>
   after(KEYS.definitions + name) === undefined ? [] : undefined;
 
+const withProgram = (effect: Effect, spec: ServiceSpec): Effect => ({
+  ...effect,
+  text: `${effect.text}; it runs ${describeProgram(spec)}`,
+  publicText: `${effect.text}; it runs ${nameProgram(spec)}`,
+});
+
 /** Marks a definition's effects as ones that a manager may request, unless the definition needs an admin. */
 function ofDefinition(name: string, spec: ServiceSpec, effects: readonly Effect[]): readonly Effect[] {
   const needsAdmin = !serviceName.safeParse(name).success || reachesBeyondItself(name, spec);
@@ -77,7 +89,7 @@ function explainFallback(name: string, { replicas, versions }: Placement, contex
   if (next === undefined || replicas.length > 0) return undefined;
   return Object.values(versions).flatMap((spec) =>
     ofDefinition(name, spec, [
-      access(`if that fails, run ${name} with ${describePrivileges(spec, name)}; it runs ${describeProgram(spec)}`),
+      withProgram(access(`if that fails, run ${name} with ${describePrivileges(spec, name)}`), spec),
       ...fieldDiffs(next, spec).map((field) => detail(`if that fails, ${describeSetting(field, spec)}`)),
     ]),
   );
@@ -137,9 +149,7 @@ function explainDefinition(
   });
   const danger = isPrivileged(spec) ? access : change;
   return ofDefinition(name, spec, [
-    danger(
-      `run the service ${name} on ${where} with ${describePrivileges(spec, name)}; it runs ${describeProgram(spec)}`,
-    ),
+    withProgram(danger(`run the service ${name} on ${where} with ${describePrivileges(spec, name)}`), spec),
     ...doubts,
     ...(spec.replicas === 0 ? [loss(`stop the service ${name} and keep its definition`)] : []),
     ...(restore === undefined ? [] : [loss(`return the volumes of ${name} to ${describeRestore(spec, restore)}`)]),

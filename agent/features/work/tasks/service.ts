@@ -146,7 +146,13 @@ export function start(platform: Platform): Service<'tasks'> {
         taken: await (await load()).write(task, offset, data === null ? null : Buffer.from(data, 'base64')),
       }),
       'task-cancel': async ({ task }) => (await load()).cancel(task),
-      tasks: async () => (await load()).list(),
+      tasks: async (_, { principal }) => {
+        const views = (await load()).list();
+        // An argument may be a password.
+        return principal.role === 'viewer'
+          ? views.map((view) => ({ ...view, command: view.command.slice(0, 1) }))
+          : views;
+      },
     },
     wire: wireHandlers(METHODS, async (method, body, from) => (await load()).server.answer(method, body, from)),
     provides: {

@@ -1,4 +1,5 @@
 /** The problems that follow from a node's view of itself, of the mesh and of each member. Pure. */
+import { withPublicEffects } from '#agent/lib/requests/for-caller.ts';
 import type { OnlyCopies } from '../plain/data-safety.ts';
 import { hasJustStopped } from '#agent/platform/peers/absence.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -578,7 +579,8 @@ function waiting({ requests }: StatusView): readonly Problem[] {
 function commands({ approvals, self }: StatusView): readonly Problem[] {
   return approvals.flatMap((view) => {
     const { id, by, asksHere, given, needed, phase, waitingFor } = view;
-    const what = summaryOf(view);
+    // Every role reads problems, and alerts send them out of the mesh.
+    const what = summaryOf(withPublicEffects(view, false));
     const number = id.slice(0, 8);
     if (phase !== 'open' && phase !== 'certified') return [];
     if (asksHere === null || phase !== 'open') {

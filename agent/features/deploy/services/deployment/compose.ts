@@ -106,6 +106,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const app = { ...translation.app, spec: withDockerVolumes(draft, asked, volumes.names) };
   draft.renamed = app.renamed;
   draft.privateValues = app.privateValues;
+  draft.partlyPrivate = app.partlyPrivate;
   const named = source.on === undefined || source.on.length === 0 ? app.spec.on : source.on;
   const on = await nodesFor(draft, { ...app.spec, on: named }, volumes.holder);
   // Private values must survive the loss of one SD card. If the owner has named the nodes, only confirmed nodes get

@@ -1,4 +1,6 @@
 /** Deployments on real agents. The apps have no replicas, so that no container starts. */
+import { createNodeCrypto } from '#core/node/crypto.ts';
+import { auditLog } from '#mesh/ledger/audit.ts';
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -629,7 +631,7 @@ test('a password in the Compose file is private, and plans name the private valu
   const web = { environment: { DB_PASSWORD: 'first-quince1', TZ: 'UTC' }, command: 'serve --token other-quince2' };
   const textsOf = async (target) =>
     (await client.call('services.plan', { name: 'inline', target })).effects.map(({ text }) => text).join('\n');
-  expect(await textsOf(compose(web))).toContain('DB_PASSWORD, COMMAND_PASSWORD. This protects inline');
+  expect(await textsOf(compose(web))).toContain('DB_PASSWORD, PRIVATE_COMMAND. This protects inline');
   await deploy('inline', compose(web));
   const shown = ['services.list', 'services.history', 'services.source'].map((method) =>
     client.call(method, { name: 'inline' }),
@@ -664,6 +666,28 @@ test('a read-only file with a password is private, with its exact text and mode'
   expect((await filesOf('mounted'))['keys.yaml']).toEqual(files['keys.yaml']);
   for (const again of [target, { kind: 'edit' }])
     expect((await client.call('services.plan', { name: 'mounted', target: again })).change).toBe('unchanged');
+});
+
+test('what a plan calls private is not in the stored source, and logs mask its password', async () => {
+  const service = {
+    command: 'mysqldump -pdump-7731 unknown-7731',
+    healthcheck: { test: ['CMD-SHELL', 'redis-cli -a ping-7731 other-7731'] },
+    environment: { URL: 'http://${WORD}/readable' },
+    labels: { 'basicauth.users': 'admin:$$apr1$$salt7731$$IgXLP6ewTrSuBkTrqE8wj/' },
+    volumes: ['./conf:/conf:ro'],
+  };
+  const files = { '.env': 'WORD=db', 'conf/app.yml': 'password: file-7731', 'conf/app.py': 'password = read()' };
+  const target = compose(service, files);
+  const { lines, spec } = await client.call('services.plan', { name: 'whole', target });
+  expect(lines).toContain('  + command: (private) (private) (private)');
+  expect(lines).toContain('  + environment URL: (partly private)');
+  expect(spec.containers.web.mounts).toMatchObject([{ type: 'files' }, { type: 'text', target: '/conf/app.yml' }]);
+  await deploy('whole', target);
+  const stored = await client.call('services.source', { name: 'whole' });
+  expect(stored.withheld).toContain('conf/app.yml');
+  expect(JSON.stringify(stored)).not.toMatch(/(?:-|salt)7731/);
+  await eventually(() => expect(a.platform('apps').redactor.mask('bad dump-7731 ping-7731')).toBe('bad *** ***'));
+  expect((await client.call('services.plan', { name: 'whole', target: { kind: 'edit' } })).change).toBe('unchanged');
 });
 
 test('a plan names a writable file with a password', async () => {
@@ -717,9 +741,17 @@ test('an app that was stored with its password is named, and its next deployment
 
 const SHOWING_VARIABLES = ['services', 'workflows', 'approvals', 'status', 'logs', 'operations', 'sentinel', 'tasks'];
 
-test("a viewer sees no variable's value in a definition, and a user no password", async () => {
+test("a viewer sees no variable's value or argument in a definition, and a user no password", async () => {
   const environment = { DB_PASSWORD: 'plain-quince1', TZ: 'Europe/Oslo' };
-  const containers = { web: { image: 'localhost/web:1', environment, command: ['serve', '-pplain-quince1'] } };
+  const containers = {
+    web: {
+      image: 'localhost/web:1',
+      environment,
+      command: ['serve', '-pplain-quince1', 'Oslo'],
+      entrypoint: ['redis-cli', '-a', 'other-quince1', 'Oslo'],
+      healthCheck: { command: ['check', 'Oslo'] },
+    },
+  };
   await deploy('older', { kind: 'spec', spec: { containers, replicas: 0 } });
   const platform = a.platform('apps');
   const platformAs = (role) => platform.as({ kind: 'key', name: 'kim', node: platform.members.self().aid, role });
@@ -728,6 +760,9 @@ test("a viewer sees no variable's value in a definition, and a user no password"
   const steps = { dump: { run: ['true'], env: environment } };
   await client.call('workflows.apply', { definition: { name: 'older', steps } });
   await client.call('workflows.run', { workflow: 'older' });
+  await a.robonet(['run', '--on', 'a', '--', 'true', 'Tromso']);
+  expect(JSON.stringify(await platformAs('user').api.call('tasks', {}))).toContain('Tromso');
+  expect(JSON.stringify(await platformAs('viewer').api.call('tasks', {}))).not.toContain('Tromso');
   const inputs = [{}, { name: 'older' }, { run: 'older' }];
   const reads = methods.filter(({ section, isRead, isStream }) => section === 'api' && isRead && !isStream);
   const methodsShowing = async (role, text) => {
@@ -755,7 +790,27 @@ test("a viewer sees no variable's value in a definition, and a user no password"
   const { api } = platformAs('viewer');
   expect(JSON.stringify([await api.call('request', { request }), await api.call('status', {})])).not.toContain('Oslo');
   expect(await api.call('approvals.entry', { request })).not.toHaveProperty('transaction');
+  expect(JSON.stringify(await platformAs('user').api.call('request', { request }))).not.toContain('quince1');
   await b.client.call('approvals.cancel', { request });
+  const auditAs = async (role) => {
+    const entries = await platformAs(role).api.call('log', {});
+    const audit = auditLog(
+      createNodeCrypto(),
+      entries.map((entry) => new Uint8Array(Buffer.from(entry, 'base64url'))),
+    );
+    expect(audit.kind).toBe('holds');
+    return JSON.stringify(audit.commands);
+  };
+  expect(await auditAs('user')).not.toMatch(/quince1|Oslo/);
+  const again = await b.client.call('services.deploy', {
+    name: 'asked',
+    target: { kind: 'spec', spec },
+    reason: 'Bergen',
+  });
+  const second = await reaches(again, 'approval');
+  expect(await auditAs('user')).toContain('Bergen');
+  expect(await auditAs('viewer')).not.toContain('Bergen');
+  await b.client.call('approvals.cancel', { request: second.request });
   await expect(planWith('(hidden)')).rejects.toThrow('in place of a value');
 });
 

@@ -36,6 +36,8 @@ export interface Draft {
   newSecret?: NewSecret;
   /** The private values of the new version. Set only if it is made from Compose files. */
   privateValues?: ReadonlyMap<string, string>;
+  /** The keys of the private values of which the stored Compose file has a part. */
+  partlyPrivate?: ReadonlySet<string>;
   /** The name in the mesh of each renamed volume, keyed by its name in the Compose file. */
   renamed?: ReadonlyMap<string, string>;
   /** The images that a dry run has not built. */

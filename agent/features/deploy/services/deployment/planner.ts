@@ -102,7 +102,7 @@ async function planRequest(
     ...(await windowEffects(draft, planned)),
     ...(await effectsOf(draft, planned)),
   ];
-  const fields = fieldDiffs(current && nodes.withNames(current), nodes.withNames(spec));
+  const fields = fieldDiffs(current && nodes.withNames(current), nodes.withNames(spec), draft.partlyPrivate);
   const lines = [
     // A new generation restarts nothing while the app is stopped.
     ...describeFields(fields.filter(({ field }) => field !== 'generation' || spec.replicas > 0)),

@@ -13,7 +13,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
 import type { Check, Entry, Transaction, Write } from '#mesh/store/types.ts';
 import { checkPushers, completeContainers } from './container-definition.ts';
-import { describePrivileges, describeProgram, stopPeriodOf, describeNodes } from '../public/containers.ts';
+import { describePrivileges, nameProgram, stopPeriodOf, describeNodes } from '../public/containers.ts';
 import type { Applied, ChangeAction } from '../public/schemas.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { errors, refused } from '../public/errors.ts';
@@ -179,7 +179,7 @@ export class Registry {
     const applied: Applied = { change, diff, version, needsApproval, request: null };
     if (needsApproval && !dryRun) {
       const where = describeNodes(nodes.withNames(spec));
-      const summary = `on ${where} with ${describePrivileges(spec, name)}: ${describeProgram(spec)}`;
+      const summary = `on ${where} with ${describePrivileges(spec, name)}: ${nameProgram(spec)}`;
       const transaction = {
         checks,
         writes: [

@@ -115,6 +115,15 @@ export function describeProgram({ command, containers }: ServiceSpec): string {
   return containers === undefined ? command.join(' ') : Object.values(containers).map(describe).join(', ');
 }
 
+/** Names a service's program or images. It has no arguments, so a viewer may read it. */
+export function nameProgram({ command: [program = ''], containers }: ServiceSpec): string {
+  return containers === undefined
+    ? program
+    : Object.values(containers)
+        .map(({ image }) => image)
+        .join(', ');
+}
+
 /** Describes the nodes on which an approval lets a service run. `on` must hold node names, not identities. */
 export function describeNodes({ mode, replicas, on, needs }: ServiceSpec): string {
   if (mode !== 'global') return `${String(replicas)} of ${on.join(', ') || 'all nodes'}`;

@@ -11,7 +11,14 @@ type Port = NonNullable<ContainerSpec['ports']>[number];
 const NONE = '(none)';
 
 const shortDigest = (digest: string): string => digest.slice('sha256:'.length, 'sha256:'.length + 12);
-const valueText = (value: ContainerValue): string => (typeof value === 'string' ? JSON.stringify(value) : '(private)');
+
+/** The keys of the private values of which the stored Compose file has a part. */
+type PartlyPrivate = ReadonlySet<string> | undefined;
+
+function valueText(value: ContainerValue, partly?: PartlyPrivate): string {
+  if (typeof value === 'string') return JSON.stringify(value);
+  return partly?.has(value.key ?? '') === true ? '(partly private)' : '(private)';
+}
 
 type Fact = Pick<FieldDiff, 'field' | 'key'> & { readonly text: string };
 
@@ -19,10 +26,14 @@ const show = (value: unknown): string => canonicalJson(value ?? '').replace(/^(?
 const optionOf = (field: string): ServiceField | undefined => SERVICE_FIELDS.find((each) => each.field === field);
 
 /** Returns the fields that differ. Their texts show no password, so a changed one has the same text on both sides. */
-export function fieldDiffs(before: Partial<ServiceSpec> | undefined, after: Partial<ServiceSpec>): FieldDiff[] {
+export function fieldDiffs(
+  before: Partial<ServiceSpec> | undefined,
+  after: Partial<ServiceSpec>,
+  partly?: PartlyPrivate,
+): FieldDiff[] {
   const idOf = ({ container, field, key }: FieldDiff): string => JSON.stringify([container, field, key]);
   const textsOf = (spec: Partial<ServiceSpec> = {}): ReadonlyMap<string, string | null> =>
-    new Map(exactDiffs(undefined, withHiddenValues(spec, 'passwords')).map((diff) => [idOf(diff), diff.after]));
+    new Map(exactDiffs(undefined, withHiddenValues(spec, 'passwords'), partly).map((diff) => [idOf(diff), diff.after]));
   const old = textsOf(before);
   const wanted = textsOf(after);
   return exactDiffs(before, after).map((diff) => ({
@@ -32,11 +43,15 @@ export function fieldDiffs(before: Partial<ServiceSpec> | undefined, after: Part
   }));
 }
 
-function exactDiffs(before: Partial<ServiceSpec> | undefined, after: Partial<ServiceSpec>): FieldDiff[] {
+function exactDiffs(
+  before: Partial<ServiceSpec> | undefined,
+  after: Partial<ServiceSpec>,
+  partly?: PartlyPrivate,
+): FieldDiff[] {
   const old = new Map(Object.entries(before?.containers ?? {}));
   const wanted = new Map(Object.entries(after.containers ?? {}));
   const ofContainers = [...new Set([...old.keys(), ...wanted.keys()])].flatMap((container) =>
-    compare(containerFacts(old.get(container)), containerFacts(wanted.get(container))).map((diff) => ({
+    compare(containerFacts(old.get(container)), containerFacts(wanted.get(container), partly)).map((diff) => ({
       container,
       ...diff,
     })),
@@ -74,17 +89,21 @@ function serviceFacts({ containers: _containers, env = {}, ...rest }: Partial<Se
   return [...facts.filter(({ text }) => text !== NONE), ...variables];
 }
 
-function containerFacts(container: ContainerSpec | undefined): Fact[] {
+function containerFacts(container: ContainerSpec | undefined, partly?: PartlyPrivate): Fact[] {
   if (container === undefined) return [];
   const { image, pin, environment = {}, mounts = [], ports = [], command, entrypoint, ...rest } = container;
   return [
     { field: 'image', text: pin === undefined ? image : `${image} (${shortDigest(pin.digest)})` },
     ...Object.entries({ entrypoint, command }).flatMap(([field, words]) =>
-      words === undefined ? [] : { field, text: words.map(valueText).join(' ') },
+      words === undefined ? [] : { field, text: words.map((word) => valueText(word, partly)).join(' ') },
     ),
     ...(ports.length === 0 ? [] : [{ field: 'ports', text: ports.map(portText).join(', ') }]),
-    ...Object.entries(environment).map(([key, value]) => ({ field: 'environment', key, text: valueText(value) })),
-    ...mounts.map((mount) => ({ field: 'mounts', key: mount.target, text: mountText(mount) })),
+    ...Object.entries(environment).map(([key, value]) => ({
+      field: 'environment',
+      key,
+      text: valueText(value, partly),
+    })),
+    ...mounts.map((mount) => ({ field: 'mounts', key: mount.target, text: mountText(mount, partly) })),
     ...Object.entries(rest).flatMap(([field, value]) =>
       value === undefined ? [] : { field, text: canonicalJson(value) },
     ),
@@ -145,10 +164,10 @@ export function portText({ address, host, container, count = 1, protocol }: Port
   return `${address === undefined ? '' : `${address}:`}${host === undefined ? 'any' : range(host)}:${range(container)}${protocol === 'udp' ? '/udp' : ''}`;
 }
 
-function mountText(mount: ContainerMount): string {
+function mountText(mount: ContainerMount, partly: PartlyPrivate): string {
   if (mount.type === 'tmpfs')
     return mount.sizeBytes === undefined ? 'tmpfs' : `tmpfs of ${String(mount.sizeBytes)} bytes`;
-  if (mount.type === 'text') return `file with ${valueText(mount.content)}`;
+  if (mount.type === 'text') return `file with ${valueText(mount.content, partly)}`;
   const source =
     mount.type === 'files'
       ? `copied files (${shortDigest(mount.source)})`

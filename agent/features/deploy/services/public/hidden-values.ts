@@ -1,5 +1,5 @@
 /** What a caller sees of a definition. Pure. */
-import { findPasswords, optionOf, replaceSpans } from '#agent/lib/secrets/passwords.ts';
+import { findInArguments, findPasswords, merged, optionOf, replaceSpans } from '#agent/lib/secrets/passwords.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { ContainerSpec, ContainerValue } from '#agent/platform/workloads/container-spec.ts';
 import type { ServiceSpec } from './spec.ts';
@@ -7,7 +7,8 @@ import type { ServiceSpec } from './spec.ts';
 export const HIDDEN = '(hidden)';
 
 /**
- * A viewer sees no value of a variable, and a user none that looks like a password. Whoever may deploy gets the exact
+ * A viewer sees no value of a variable and no argument of a command, and a user none that looks like a password.
+ * Whoever may deploy gets the exact
  * definition, because they may change it and send it back.
  */
 export function specFor({ role, deviceMethods = [], isOwnRead }: Principal, spec: ServiceSpec): ServiceSpec {
@@ -16,7 +17,7 @@ export function specFor({ role, deviceMethods = [], isOwnRead }: Principal, spec
   return { ...spec, ...withHiddenValues(spec, role === 'viewer' ? 'all' : 'passwords') };
 }
 
-/** Returns the definition with `HIDDEN` for the chosen values of its variables, and for passwords in its commands. */
+/** Returns the definition with `HIDDEN` for the chosen values of its variables and words of its commands. */
 export function withHiddenValues(spec: Partial<ServiceSpec>, which: 'all' | 'passwords'): Partial<ServiceSpec> {
   const { command, healthCommand, env, nodeEnv, containers } = spec;
   const known = passwordsInVariables(spec);
@@ -24,8 +25,17 @@ export function withHiddenValues(spec: Partial<ServiceSpec>, which: 'all' | 'pas
     typeof value === 'string' ? replaceSpans(value, findPasswords(name, value, known), () => HIDDEN) : value;
   const ofVariable = <Value extends ContainerValue>(value: Value, name: string): Value | string =>
     which === 'all' && typeof value === 'string' ? HIDDEN : hide(value, name);
-  const ofWords = <Value extends ContainerValue>(words: readonly Value[]): (Value | string)[] =>
-    words.map((word, index) => hide(word, optionOf(words[index - 1])));
+  const ofWords = <Value extends ContainerValue>(words: readonly Value[]): (Value | string)[] => {
+    const inCommand = findInArguments(words.map((word) => (typeof word === 'string' ? word : '')));
+    return words.map((word, index) => {
+      if (typeof word !== 'string') return word;
+      if (which === 'all') return HIDDEN;
+      const spans = [...findPasswords(optionOf(words[index - 1]), word, known), ...(inCommand[index] ?? [])];
+      return replaceSpans(word, merged(word, spans), () => HIDDEN);
+    });
+  };
+  // Only outside a container is the first word certain to be a program.
+  const ofProgram = (words: readonly string[]): string[] => [...words.slice(0, 1), ...ofWords(words).slice(1)];
   const ofContainer = (container: ContainerSpec): ContainerSpec => {
     const { entrypoint, command: words, environment, healthCheck, mounts } = container;
     return {
@@ -43,8 +53,8 @@ export function withHiddenValues(spec: Partial<ServiceSpec>, which: 'all' | 'pas
   };
   return {
     ...spec,
-    ...(command && { command: ofWords(command) }),
-    ...(healthCommand && { healthCommand: ofWords(healthCommand) }),
+    ...(command && { command: ofProgram(command) }),
+    ...(healthCommand && { healthCommand: ofProgram(healthCommand) }),
     ...(env && { env: mapValues(env, ofVariable) }),
     ...(nodeEnv && { nodeEnv: mapValues(nodeEnv, (variables) => mapValues(variables, ofVariable)) }),
     ...(containers && { containers: mapValues(containers, ofContainer) }),

@@ -1,4 +1,5 @@
 /** Makes the passwords in a source's Compose files and mounted files as private as those in `.env`. Pure. */
+import { join } from 'node:path/posix';
 import type { AppSource } from '#agent/features/deploy/services/public/source.ts';
 import { entriesOf, type Field, itemsOf, textOf } from '#agent/lib/compose/field.ts';
 import { extractPasswords } from '#agent/lib/compose/inline-passwords.ts';
@@ -10,6 +11,11 @@ import { privateText } from './read-source.ts';
 import { isWithin, SourceTree } from './source-tree.ts';
 import type { App } from './translation/app.ts';
 import { pendingDigest } from './translation/mounts.ts';
+
+/** Matches the configuration files in a mounted folder. Code and translations mention passwords without having any. */
+const CONFIGURATION =
+  /(?:\.(?:ya?ml|toml|ini|conf|cfg|cnf|env|properties|pem|key)|(?:config|settings|secrets|credentials)[^/]*\.(?:json|xml)|htpasswd)$/i;
+const NO_CONFIGURATION = /(?:^|\/)(?:node_modules|vendor|locales?|i18n|lang|translations)\//;
 
 /** Returns the source with a variable in place of each password, and their names. Undefined if it has none. */
 export function withPrivatePasswords(
@@ -37,8 +43,9 @@ export function withPrivatePasswords(
 }
 
 /**
- * Finds the copied files that should be private: single files with a password, and environment files in a mounted
- * folder. `exposed` has those that are writable, are not plain text, or do not fit beside the other private values.
+ * Finds the copied files that should be private: single files with a password, and in a mounted folder environment
+ * files and configuration files with a password.
+ * `exposed` has those that are writable, are not plain text, or do not fit beside the other private values.
  */
 export function filesWithPasswords(
   tree: SourceTree,
@@ -56,7 +63,12 @@ export function filesWithPasswords(
   const paths = app.uploads.flatMap(({ path }) => {
     const file = tree.read(path);
     if (file.kind === 'text') return hasPassword(file.text) ? [path] : [];
-    return [...project.environmentFiles].filter((each) => isWithin(path, each));
+    const configurations = tree
+      .bundle(path)
+      .filter((each) => CONFIGURATION.test(each.path) && !NO_CONFIGURATION.test(each.path))
+      .map((each) => join(path, each.path))
+      .filter((each) => !project.composeFiles.includes(each) && hasPassword(tree.plainTextAt(each)?.text ?? ''));
+    return [...[...project.environmentFiles].filter((each) => isWithin(path, each)), ...configurations];
   });
   const files = [...new Set(paths)]
     .filter((path) => writable.includes(path) || tree.privateFileAt(path) === undefined)

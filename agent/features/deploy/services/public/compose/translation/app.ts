@@ -30,6 +30,8 @@ export interface App {
   /** The name in the mesh of each renamed volume, keyed by its name in the Compose file. */
   readonly renamed: ReadonlyMap<string, string>;
   readonly privateValues: ReadonlyMap<string, string>;
+  /** The keys of the private values of which the Compose file has a part. */
+  readonly partlyPrivate: ReadonlySet<string>;
   readonly builds: readonly Build[];
   /** The builds of services that run no container. They are built only if another build needs their image. */
   readonly baseBuilds: readonly Build[];
@@ -135,6 +137,7 @@ export function appOf(
       folders: mounts.folders,
       renamed: mounts.renamed,
       privateValues: draft.privateValues,
+      partlyPrivate: draft.partlyPrivate,
       builds,
       baseBuilds,
       alwaysPulled,

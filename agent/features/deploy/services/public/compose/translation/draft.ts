@@ -2,8 +2,9 @@
 import { PRIVATE_VALUES } from '#agent/features/deploy/services/public/containers.ts';
 import type { ContainerValue } from '#agent/platform/workloads/container-spec.ts';
 import { child, entriesOf, type Field, type Findings, isOmitted, itemsOf, textOf } from '#agent/lib/compose/field.ts';
+import { WHOLE_VALUE_PREFIX } from '#agent/lib/compose/inline-passwords.ts';
 import type { Project } from '#agent/lib/compose/project.ts';
-import { isPasswordName } from '#agent/lib/secrets/passwords.ts';
+import { findPasswords, isPasswordName } from '#agent/lib/secrets/passwords.ts';
 import type { Host } from '#agent/lib/compose/sources.ts';
 
 /** Matches a value that may be a password whatever its variable is called. */
@@ -15,6 +16,8 @@ export class Draft {
   readonly findings: Findings;
   /** Values that only the app's nodes may read. */
   readonly privateValues = new Map<string, string>();
+  /** The keys of the private values of which the Compose file has a part. */
+  readonly partlyPrivate = new Set<string>();
   /** The names of the secrets that the mesh must already have, by the variable that refers to each. */
   readonly secrets = new Map<string, string>();
   readonly #used = new WeakSet<Field>();
@@ -51,7 +54,10 @@ export class Draft {
    * names the value inside that secret.
    */
   valueOf(field: Field, label: string): ContainerValue {
-    return field.isPrivate === true && textOf(field) !== '' ? this.conceal(textOf(field), label) : textOf(field);
+    if (field.isPrivate !== true || textOf(field) === '') return textOf(field);
+    const reference = this.conceal(textOf(field), label);
+    if (field.hasPublicText === true) this.partlyPrivate.add(reference.key);
+    return reference;
   }
 
   /**
@@ -59,8 +65,12 @@ export class Draft {
    * name. Logs then mask the password by itself.
    */
   concealVariables(): void {
-    for (const name of [...this.project.variables].sort()) {
-      const password = this.project.lookup(name) ?? '';
+    const variables = [...this.project.variables].sort().flatMap((name) => {
+      const value = this.project.lookup(name) ?? '';
+      if (!name.startsWith(WHOLE_VALUE_PREFIX) || isPasswordName(name)) return { name, password: value };
+      return findPasswords(name, value).map((span) => ({ name: `${name}_PASSWORD`, password: value.slice(...span) }));
+    });
+    for (const { name, password } of variables) {
       const uses = [...this.privateValues]
         .filter(([, value]) => password !== '' && value.includes(password))
         .map(([key, value]) => ({ label: key.replace(/#\d+$/, ''), value }));
@@ -74,7 +84,7 @@ export class Draft {
     }
   }
 
-  conceal(value: string, label: string): ContainerValue {
+  conceal(value: string, label: string): { readonly secret: string; readonly key: string } {
     let key = label;
     for (let count = 2; (this.privateValues.get(key) ?? value) !== value; count++) key = `${label}#${String(count)}`;
     this.privateValues.set(key, value);
