@@ -1,6 +1,4 @@
 /** Runs a `call` step, which calls an API method, and finds out whether the work that the method did has failed. */
-import { followDeployment } from '#agent/features/deploy/services/public/follow-deployment.ts';
-import type { DeploymentView } from '#agent/features/deploy/services/public/deployment.ts';
 import type { Listing } from '#agent/features/storage/objects/contract.ts';
 import { isFolderMarker } from '#agent/features/storage/objects/public/file-attributes.ts';
 import type { CallOptions } from '#agent/platform/contract/contract.ts';
@@ -11,6 +9,7 @@ import { callable } from './methods.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './public/limits.ts';
 import type { Outcome } from './public/schemas.ts';
 import { followRequest } from './run-request.ts';
+import { failureOfStartedWork } from './started-work.ts';
 import { outcomeOf } from './stored-values.ts';
 
 /** The methods that stream the output of a command, and end with its exit code. */
@@ -33,10 +32,11 @@ interface CommandItem {
 /** The output of a streaming method is its last item. */
 export async function runCall(
   platform: Platform,
-  { activity, isOutputUsed }: AttemptRequest,
+  attempt: AttemptRequest,
   principal: Principal,
   stop: AbortSignal,
 ): Promise<Outcome> {
+  const { activity, isOutputUsed } = attempt;
   const { call = '', with: input = {} } = activity;
   const api = platform.as(principal).api as UntypedApi;
   const signal = AbortSignal.any([stop, platform.signal]);
@@ -50,16 +50,17 @@ export async function runCall(
     for await (const item of api.stream(call, input, { signal })) output = item;
     stop.throwIfAborted();
   }
-  if (call === 'services.deploy') {
-    const work = { output: { note: () => undefined }, signal };
-    const { deployment } = await followDeployment(platform.api, output as DeploymentView, work, { until: 'postponed' });
-    if (deployment.error !== null) return { error: deployment.error.message };
-  }
-  // A change to a service may return a high-risk request, as for a service with a grant. The change is made only once
+  const failure = await failureOfStartedWork(output, {
+    platform: platform.as(principal),
+    request: attempt,
+    stop,
+    signal,
+  });
+  if (failure !== undefined) return { error: failure };
+  // A sentence or a change to a service may return a high-risk request, as for a service with a grant. The change is made only once
   // that request is approved.
-  const request = call.startsWith('services.')
-    ? (output as { readonly request?: unknown } | null | undefined)?.request
-    : undefined;
+  const mayAwaitApproval = call.startsWith('services.') || call === 'language.run';
+  const request = mayAwaitApproval ? (output as { readonly request?: unknown } | null | undefined)?.request : undefined;
   const { error } =
     typeof request === 'string' ? await followRequest(platform, { request, skipped: [] }, stop) : { error: undefined };
   return error === undefined ? outcomeOf(platform.api, output, isOutputUsed) : { error };
