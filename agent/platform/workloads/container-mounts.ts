@@ -16,6 +16,10 @@ export const SUBPATHS = '/run/robonet-subpaths';
 
 export const bundlePath = (digest: string): string => join('bundles', digest.slice('sha256:'.length));
 
+/** Where a container's mount of type `files` has its copy. It is not in /run, which is small and noexec. */
+export const copyPathOf = (service: string, container: string, index: number): string =>
+  join(CONTAINER_DATA, '.files', service, `${container}.${String(index)}`);
+
 /**
  * Host paths that get a placeholder if they are missing. Docker would create a folder there, on which the node's own
  * programs then fail. Debian 13 has no /etc/timezone.
@@ -121,8 +125,7 @@ export function mountsOf(
         };
       }
       case 'files': {
-        // /run is small and noexec.
-        const copy = join(CONTAINER_DATA, '.files', service.name, `${name}.${String(index)}`);
+        const copy = copyPathOf(service.name, name, index);
         return {
           option: bind(copy, 'nosuid', 'nodev'),
           steps: [`copy_bundle ${bundlePath(mount.source)} ${copy}`],

@@ -112,6 +112,7 @@ export const peer: Examples = {
     isListing: false,
   })),
   'backups.watch-here': onApps(watch, toHolder),
+  'backups.changed-files-here': { app: 'absent' },
   'backups.measure-here': onApps(async (scene, app) => ({ ...(await watched(scene, app)), isPlan: true }), toHolder),
   'backups.blob-here': privateBlob,
 };

@@ -91,6 +91,14 @@ export const contract = {
       input: watched.extend({ isPlan: z.boolean() }),
       output: z.object({ bytes: z.number(), isLowerBound: z.boolean() }),
     },
+    'backups.changed-files-here': {
+      summary: 'The single mounted files that an app has changed on this node.',
+      access: 'work',
+      touches: 'unprotected',
+      risk: 'read',
+      input: z.object({ app: z.string().max(100) }),
+      output: z.array(z.string()),
+    },
     'backups.watch-here': {
       summary: 'Look for changes in host paths or local volumes of this node, take a snapshot, or pause their app.',
       access: 'work',

@@ -345,6 +345,8 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       }),
       'backups.measure-here': async (files) =>
         (await import('./contents/contents-service.ts')).measureHere(platform, files),
+      'backups.changed-files-here': async ({ app }) =>
+        (await import('./contents/mounted-files.ts')).changedFilesHere(platform, app),
       'backups.watch-here': async (request) => (await import('./live/watch-service.ts')).watchHere(platform, request),
       'backups.run-here': async ({ path, drill, dryRun }) => {
         const run = await scheduler.runNow(path, drill, dryRun);

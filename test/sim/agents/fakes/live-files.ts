@@ -10,6 +10,8 @@ export class FakeLiveFiles {
   readonly busy = new Set<string>();
   /** The services of each pause so far. */
   readonly pauses: (readonly string[])[] = [];
+  /** What every single mounted file holds. Undefined if no container has one. */
+  mountedFile: string | undefined;
   isPaused = false;
   #writes = 0;
 
@@ -35,6 +37,7 @@ export class FakeLiveFiles {
           const bytes = this.sizes.get(path) ?? content.length;
           return { fingerprint, bytes, isCutOff: false, changed: isBusy ? ['db'] : [] };
         }),
+      digestOf: async () => this.mountedFile && hash('sha256', this.mountedFile),
       snapshot: async () => undefined,
       pause: async (services, msMax) => {
         const { promise: ended, resolve } = Promise.withResolvers<void>();

@@ -1,8 +1,10 @@
 /** Which host paths a backup holds, and how it copies those that keep changing. */
 import assert from 'node:assert/strict';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { contentsAction } from '#agent/features/maintenance/backups/page/contents-form.ts';
 import { App } from '../app.ts';
 import { archiveOf } from '../fakes/volume-archives.ts';
+import { SHARED_FOLDER } from '../os/files.ts';
 import { sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
 import { press } from '../page.ts';
@@ -14,14 +16,14 @@ const SCHEDULE = `${BACK_UP} --on a --every 1d`;
 const LARGE = 51e9;
 
 /** One node, with an app that writes to /srv/media and reads /srv/music. */
-async function withHostPaths(world: World) {
+async function withHostPaths(world: World, more = '') {
   const owner = await Owner.setUp(world, 1, 0);
   const [machine] = world.machines;
   const app = new App(0);
   const compose = app.nextCompose.bind(app);
   app.nextCompose = (behaviour) =>
-    compose(behaviour).replace("'files:/data'", "$&, /srv/media:/media, '/srv/music:/music:ro'");
-  for (const path of ['/srv/media', '/srv/music'])
+    compose(behaviour).replace("'files:/data'", `$&, /srv/media:/media, '/srv/music:/music:ro'${more}`);
+  for (const path of ['/srv/media', '/srv/music', '/run/media/usb', '/var/log/app', '/var', '/run/dbus'])
     machine.workloads.hostFolders.set(path, await archiveOf(new Map([['film', 'kept']])));
   assert(await owner.deploy(app));
   return machine;
@@ -56,6 +58,31 @@ export const scenarios: Record<string, Scenario> = {
     assert.deepEqual([await holds(world, '/srv/media'), await holds(world, '/srv/music')], [true, false]);
     assert(!(await warns(world)));
     assert.deepEqual(liveFiles.pauses, []);
+    await printed(world, 'app down app1 --yes');
+    assert.match(await printed(world, 'backup run'), /not in the backup: the definition and any host paths of app1/);
+  },
+
+  async "backup contents: a host path in the system's folders is included, undecided or without data"(world) {
+    await withHostPaths(world, ', /run/media/usb:/usb, /var/log/app:/log, /var:/host, /run/dbus:/run/dbus');
+    const report = await printed(world, SCHEDULE, 2);
+    assert.match(report, /lacks \/var of app1, which is a folder of the system/);
+    assert.match(report, /not in the backup: \/run\/dbus of app1, which holds no data/);
+    await choose(world, { contents4: 'exclude /var' });
+    assert.match(await printed(world, 'backup run'), /is complete[^]*\/var of app1 \(excluded\)/);
+    assert.deepEqual([await holds(world, '/run/media/usb'), await holds(world, '/var/log/app')], [true, true]);
+  },
+
+  async 'backup contents: a mounted file that the app has changed keeps the backup from being complete'(world) {
+    mkdirSync(`${SHARED_FOLDER}/app1`, { recursive: true });
+    writeFileSync(`${SHARED_FOLDER}/app1/state.json`, 'old');
+    const { liveFiles } = await withHostPaths(world, ', ./state.json:/state.json');
+    liveFiles.mountedFile = 'old';
+    assert.match(await printed(world, SCHEDULE), /is complete/);
+    liveFiles.mountedFile = 'new';
+    assert.match(await printed(world, 'backup run', 2), /lacks \/state.json of app1, a mounted file that the app has/);
+    assert(await warns(world));
+    await choose(world, { contents2: 'exclude /state.json' });
+    assert.match(await printed(world, 'backup run'), /is complete[^]*\/state.json of app1 \(excluded\)/);
   },
 
   async 'backup contents: a large host path waits for the owner, who decides on the page'(world) {

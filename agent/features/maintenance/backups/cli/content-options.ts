@@ -23,7 +23,7 @@ export function includeOf(invocation: Invocation): Include | undefined {
 /** Returns the paths that `--exclude` names, normalized and sorted. Undefined if the option is not given. */
 export function excludesOf(invocation: Invocation): string[] | undefined {
   const typed = invocation.texts('exclude');
-  const paths = typed.filter((path) => path !== 'none').map((path) => posix.normalize(path).replace(/\/$/, ''));
+  const paths = typed.filter((path) => path !== 'none').map((path) => withoutSlash(posix.normalize(path)));
   const wrong = paths.find((path) => path.split('/').length < (path.startsWith('/') ? 2 : 3) || path.startsWith('.'));
   if (wrong !== undefined)
     throw new Fault(

@@ -1,7 +1,7 @@
 /** Lists the apps' host paths and pulled images with their sizes, and applies the owner's choice to them. */
-import { dataPathsOf, writtenPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
+import { dataPathsOf, otherWrittenPathsOf, writtenPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
 import { isLinkFailure } from '#agent/platform/calls/resume.ts';
-import type { Api, ApiContext, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import type { Api, ApiContext, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -15,6 +15,7 @@ import {
   type Contents,
   type HostPathView,
   isLarge,
+  NONE,
   stateOfImages,
   stateOfPath,
   withoutSlash,
@@ -23,6 +24,7 @@ import { patternsWithin } from '../model/exclusions.ts';
 import { SERVICE_DEFINITIONS } from '../model/keys.ts';
 import { kindsOf } from '../state/kinds.ts';
 import { blobName, hostPathOf, SERVICE } from '../state/manifest.ts';
+import { changedFilesOf } from './mounted-files.ts';
 
 /** How long a person waits for the size of a host path. */
 const PLAN_SCAN_MS = 10 * SECOND;
@@ -38,7 +40,17 @@ export async function contentsOf(platform: Platform, request: Request, context: 
   const hasApps = platform.node.store.local.list(SERVICE_DEFINITIONS, { limit: 1 }).entries.length > 0;
   if (services === undefined || !hasApps) return { hostPaths: [], images: { state, count: 0, bytes: 0 } };
   const items = await services.state.list(platform.platformOf(services.feature), ['host-paths']);
-  const paths = (await api.call('services.definitions', {})).flatMap(({ name: app, spec }) =>
+  const definitions = await api.call('services.definitions', {});
+  const unheld = await unheldPathsOf(platform, definitions, context.signal);
+  // To do without a mount of /var is no decision on the data in /var/lib/db.
+  const isOfUnheld = (excluded: string): boolean =>
+    unheld.some(({ path, state }) => path === excluded && state === 'system');
+  const choice = { include: request.include, excludes: request.excludes.filter((each) => !isOfUnheld(each)) };
+  const decided = (view: HostPathView): HostPathView => {
+    const isDeclined = view.state === 'system' && request.include.includes(NONE);
+    return isDeclined || request.excludes.includes(view.path) ? { ...view, state: 'excluded' } : view;
+  };
+  const paths = definitions.flatMap(({ name: app, spec }) =>
     dataPathsOf(spec).map((typed) => ({
       app,
       path: withoutSlash(typed),
@@ -51,7 +63,7 @@ export async function contentsOf(platform: Platform, request: Request, context: 
     const [aid = ''] = blob?.on ?? [];
     const member = members.get(aid);
     const facts = { path, isWritable, isOnOneNode: blob !== undefined, isRemote: isRemote(member) };
-    const known = stateOfPath({ ...facts, isHeld: request.held.includes(blob?.id ?? '') }, request);
+    const known = stateOfPath({ ...facts, isHeld: request.held.includes(blob?.id ?? '') }, choice);
     const view = { id: blob?.id ?? null, app, path, node: member?.name ?? null };
     const isShown = request.isPlan && known !== 'read-only';
     if (blob === undefined || (known !== undefined && !isShown))
@@ -74,9 +86,29 @@ export async function contentsOf(platform: Platform, request: Request, context: 
     ({ digest, isPushed }) => !isPushed && needed.has(`image ${digest}`),
   );
   return {
-    hostPaths: await Promise.all(paths.map(viewOf)),
+    hostPaths: [...(await Promise.all(paths.map(viewOf))), ...unheld.map(decided)],
     images: { state, count: pulled.length, bytes: pulled.reduce((sum, { bytes }) => sum + bytes, 0) },
   };
+}
+
+/** Returns what the apps may write to on their nodes, but no backup can hold. */
+async function unheldPathsOf(
+  platform: Platform,
+  definitions: OutputOf<Api['services.definitions']>,
+  signal: AbortSignal,
+): Promise<HostPathView[]> {
+  const hostPaths = definitions.flatMap(({ name: app, spec }) =>
+    otherWrittenPathsOf(spec).map(({ path, kind }) => ({
+      ...NO_SIZE,
+      id: null,
+      app,
+      path: withoutSlash(path),
+      node: null,
+      state: kind,
+    })),
+  );
+  const files = await Promise.all(definitions.map((each) => changedFilesOf(platform, each, signal)));
+  return [...hostPaths, ...files.flat()];
 }
 
 async function measure(platform: Platform, files: Watched, isPlan: boolean, context: ApiContext): Promise<Size> {

@@ -1,10 +1,13 @@
 /** Applies the owner's choice of host paths and images to the state that a run has listed. Pure. */
-import { type Contents, type Include, omissionOf } from '../model/contents.ts';
+import { type Contents, type HostPathView, type Include, omissionOf } from '../model/contents.ts';
 import { blobName, hostPathOf, keyOf, type SavedItem, SERVICE } from '../state/manifest.ts';
 
+const isDispensable = ({ state }: HostPathView): boolean => state === 'excluded' || state === 'runtime';
+
 /**
- * Returns the items without the host paths that are not included. An excluded path does not make its app partly backed
- * up, so it is in `excluded` instead. Unless `images` is named, a pulled image is copied only if an app runs it.
+ * Returns the items without the host paths that are not included. A path that is excluded or holds no data does not make
+ * its app partly backed up, so it is in `excluded` instead.
+ * Unless `images` is named, a pulled image is copied only if an app runs it.
  */
 export function select(
   items: readonly SavedItem[],
@@ -22,7 +25,7 @@ export function select(
     const isOfPath = (text: string): boolean => own.some(({ path }) => text.startsWith(`${path} of ${item.name}`));
     const omitted = [
       ...item.omitted.filter((text) => !isOfPath(text)),
-      ...own.flatMap((view) => (view.state === 'excluded' ? [] : (omissionOf(view) ?? []))),
+      ...own.flatMap((view) => (isDispensable(view) ? [] : (omissionOf(view) ?? []))),
       ...unknown.map(({ id }) => `${hostPathOf(blobName(SERVICE, id)) ?? id} of ${item.name}, which is new`),
     ];
     return { ...item, blobs, omitted };
@@ -34,6 +37,6 @@ export function select(
       if (item.kind === SERVICE) return ofService(item);
       return isUnused(item) && !words.includes('images') ? { ...item, blobs: [], isOnDemand: true } : item;
     }),
-    excluded: hostPaths.flatMap((view) => (view.state === 'excluded' ? (omissionOf(view) ?? []) : [])),
+    excluded: hostPaths.flatMap((view) => (isDispensable(view) ? (omissionOf(view) ?? []) : [])),
   };
 }

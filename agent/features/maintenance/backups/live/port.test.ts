@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { hash } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,6 +19,12 @@ function folder() {
   const scan = (options = {}) => LIVE_FILES.linux({}).scan(path, { excludes: ['cache', '**/*.log'], ...options });
   return { path, sh, scan };
 }
+
+test.runIf(process.platform === 'linux')('only a file has a digest', async () => {
+  const { path } = folder();
+  const digests = ['db', 'cache', 'absent'].map((name) => LIVE_FILES.linux({}).digestOf(join(path, name)));
+  expect(await Promise.all(digests)).toEqual([hash('sha256', '1234'), undefined, undefined]);
+});
 
 describe.runIf(process.platform === 'linux')('a scan', () => {
   test.each([

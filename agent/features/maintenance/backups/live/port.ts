@@ -37,6 +37,8 @@ export interface FileSnapshot {
 
 export interface LiveFiles {
   scan(path: string, options: ScanOptions): Promise<Scan>;
+  /** Returns the SHA-256 of a file in hexadecimal, or undefined if there is no such file. */
+  digestOf(path: string): Promise<string | undefined>;
   /** Takes one snapshot of all paths. Undefined unless they lie wholly in one btrfs subvolume. */
   snapshot(paths: readonly string[]): Promise<FileSnapshot | undefined>;
   pause(services: readonly string[], msMax: number): Promise<Pause>;
@@ -59,7 +61,7 @@ const run = (...words: readonly string[]): Promise<string> => runAsRoot({ script
 
 export const LIVE_FILES: Port<LiveFiles> = {
   name: 'the files of a backup',
-  deadlines: { scan: 6 * HOUR, snapshot: HOUR, pause: MINUTE },
+  deadlines: { scan: 6 * HOUR, digestOf: HOUR, snapshot: HOUR, pause: MINUTE },
   linux: ({ runDirectory }) => {
     const ownPrefix = `${SNAPSHOT_PREFIX}${randomUUID()}-`;
     return {
@@ -76,6 +78,7 @@ export const LIVE_FILES: Port<LiveFiles> = {
         const [fingerprint = '', bytes, end, ...changed] = printed.split('\n').slice(0, -1);
         return { fingerprint, bytes: Number(bytes), isCutOff: end === 'cut', changed };
       },
+      digestOf: async (path) => /^[\da-f]{64}/.exec(await run('digest', path))?.[0],
       async snapshot(paths) {
         // Without a snapshot the files are read in place, which the run checks.
         const printed = await run('snapshot', ownPrefix + randomUUID(), ...paths).catch(() => '');

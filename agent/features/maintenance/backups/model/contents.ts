@@ -16,17 +16,19 @@ export const include = z
   .describe('what is backed up beside the defaults: `host-paths`, `images` or a host path; `none` ends the defaults');
 export type Include = z.infer<typeof include>;
 
+const UNDECIDED_STATES = ['lacking', 'remote', 'large', 'unmeasured', 'spread', 'system', 'changed'] as const;
+
 export const hostPathView = z.object({
   id: z.string().nullable().describe('of its blob in `backups.state`; null unless it is on exactly one node'),
   app: z.string(),
-  path: z.string(),
+  path: z.string().describe('if `changed` or `unchecked`, that of a single mounted file in its container'),
   node: z.string().nullable(),
   state: z
-    .enum(['included', 'excluded', 'declined', 'read-only', 'lacking', 'remote', 'large', 'unmeasured', 'spread'])
+    .enum(['included', 'excluded', 'declined', 'read-only', 'runtime', 'unchecked', ...UNDECIDED_STATES])
     .describe('from `lacking` on, the owner has yet to decide'),
   bytes: z.number().nullable().describe('null if it was not measured'),
   isLowerBound: z.boolean().describe('counting was stopped'),
-  error: z.string().optional().describe('why it could not be measured'),
+  error: z.string().optional().describe('why it could not be measured or compared'),
 });
 export type HostPathView = z.infer<typeof hostPathView>;
 type State = HostPathView['state'];
@@ -109,21 +111,25 @@ export function sizeText({ bytes, isLowerBound }: HostPathView): string {
 export function omissionOf(view: HostPathView): string | undefined {
   const { path, app, node, state, error } = view;
   const subject = `${path} of ${app}`;
+  const change = error === undefined ? 'the app has changed' : `could not be compared (${error})`;
   return {
     included: undefined,
     excluded: `${subject} (excluded)`,
     declined: `${subject} (add --include ${path})`,
     'read-only': `${subject}, which it only reads${node === null ? '' : ` (add --include ${path})`}`,
+    runtime: `${subject}, which holds no data`,
+    unchecked: `any change of the mounted file ${subject} on ${node ?? ''}, which is offline`,
     lacking: `${subject}, which the schedule does not include`,
     remote: `${subject}, which is on the remote device ${node ?? ''}`,
     large: `${subject}, which has ${sizeText(view)}`,
     unmeasured: `${subject}, whose size is unknown: ${error ?? ''}`,
     spread: `${subject}, which is not on exactly one node`,
+    system: `${subject}, which is a folder of the system (mount only the folder with the app's data)`,
+    changed: `${subject}, a mounted file that ${change} and that a restart resets (mount its folder instead)`,
   }[state];
 }
 
-export const isUndecided = ({ state }: HostPathView): boolean =>
-  ['lacking', 'remote', 'large', 'unmeasured', 'spread'].includes(state);
+export const isUndecided = ({ state }: HostPathView): boolean => UNDECIDED_STATES.some((each) => each === state);
 
 export const isLarge = (bytes: number): boolean => bytes > LIMITS.unaskedBytesMax;
 

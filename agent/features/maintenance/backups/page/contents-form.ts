@@ -3,7 +3,7 @@ import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Field, Values } from '#agent/platform/contract/panel.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { type Contents, type HostPathView, isUndecided, sizeText } from '../model/contents.ts';
+import { type Contents, type HostPathView, isUndecided, omissionOf, sizeText } from '../model/contents.ts';
 import { ANY_NODE } from '../model/keys.ts';
 import type { Destination } from '../model/schemas.ts';
 import { scheduleBackup } from '../public/changes.ts';
@@ -22,7 +22,7 @@ function pathField(view: HostPathView, index: number): Field {
     ...(id === null ? [] : [{ value: isIncluded ? UNCHANGED : `include ${path}`, label: 'Back it up' }]),
     { value: isLeftOut ? UNCHANGED : `exclude ${path}`, label: 'Leave it out' },
   ];
-  const where = node === null ? 'It is not on exactly one node, so it cannot be backed up' : `On ${node}`;
+  const where = id === null ? `A backup cannot hold ${omissionOf(view) ?? path}` : `On ${node ?? ''}`;
   const hint = `${where}${bytes === null ? '' : `, ${sizeText(view)}`}.`;
   // Saving the form gives such a schedule the defaults, so it has no choice to decide later.
   if (state === 'lacking') return { name: PREFIX + index, label: `${path} of ${app}`, hint, choices: choices.slice(1) };
@@ -70,7 +70,8 @@ export function contentsAction(
     async form() {
       const request = { include: includeOfSchedule(schedule), excludes: earlier, held: lastGood?.hostPaths };
       const { hostPaths, images } = await api.call('backups.contents', { ...request, isPlan: true });
-      return [...hostPaths.map(pathField), ...imageFields(images)];
+      const withData = hostPaths.filter(({ state }) => state !== 'runtime');
+      return [...withData.map(pathField), ...imageFields(images)];
     },
     after: () => ({ message: 'The choice is saved. This page shows the result of the next run.' }),
   });

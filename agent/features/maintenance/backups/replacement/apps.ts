@@ -13,7 +13,7 @@ import { restoreFromBackup } from './restore.ts';
  * Matches paths on a disk that the former system mounted. If such a folder is missing, a restore would fill the SD card
  * instead.
  */
-const ON_OTHER_DISK = /^\/(?:mnt|media)\//;
+const ON_OTHER_DISK = /^\/(?:mnt|media|run\/media)\//;
 
 export async function returnApp(context: Context, planned: PlannedApp): Promise<unknown> {
   const { input, platform } = context;

@@ -17,7 +17,7 @@ import type { RunResult } from './run-backup.ts';
 import { hostPathIdsOf, type SavedItem, SERVICE } from '../state/manifest.ts';
 import type { StateResult } from './state-backup.ts';
 import type { VolumeResult } from './volume-backup.ts';
-import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import { namesSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import { TORN_ADVICE } from '../reports/gaps.ts';
 
 export interface WholeRun {
@@ -68,7 +68,7 @@ export async function reportRun(
   const { path } = folder;
   const omitted = [...(state?.omitted ?? ['apps, secrets and settings (run `robonet update`)'])];
   const offline = volumes?.offline ?? [];
-  omitted.push(...offline.map(missedText));
+  omitted.push(...offline.map(missedText), ...omissionsOfRemovedApps(volumes, state));
   const { report, generation, policy, ...rest } = result;
   const failure =
     failureOf(result, quoteWord(place.path)) ??
@@ -200,6 +200,16 @@ export async function reportRun(
   // Nor does a gap, which `status` reports. Each repetition would pause the app again.
   const isGood = failure === undefined && !hasLost && (isScheduled || gaps.length === 0);
   return { document, path, lines, notes, findings, isGood, unrecorded };
+}
+
+/** Names the apps that were removed while their volumes stayed, because the new generation has only those volumes. */
+function omissionsOfRemovedApps(volumes: VolumeResult | undefined, state: StateResult | undefined): string[] {
+  const owners = new Set(volumes?.names.map((name) => serviceOfSet(name.split('/')[0] ?? '')));
+  const isDeployed = (app: string): boolean =>
+    state?.items.some(({ kind, name }) => kind === SERVICE && name === app) ?? true;
+  return [...owners]
+    .filter((app) => !isDeployed(app))
+    .map((app) => `the definition and any host paths of ${app}, which is no longer deployed`);
 }
 
 function failureOf({ report, carried, damagedGenerations }: RunResult, path: string): Failure | undefined {

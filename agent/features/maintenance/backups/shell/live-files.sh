@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Usage: scan PATH EXCLUDED SINCE SECONDS_MAX PRECEDES_COPY OWN_PREFIX, snapshot NAME PATH..., or remove FOLDER
+# Usage: scan PATH EXCLUDED SINCE SECONDS_MAX PRECEDES_COPY OWN_PREFIX, digest FILE, snapshot NAME PATH..., or remove FOLDER
 export LC_ALL=C
 SUBVOLUME_INODE=256
 PREFIX=.robonet-snapshot-
@@ -33,6 +33,10 @@ scan() {
   remove_leftovers "$path" "$6"
   # A write to a mapped page changes the file's times only if the page is clean, so the sync must follow the scan.
   sync -f "$path" 2>/dev/null || true
+}
+
+digest() {
+  [ ! -f "$1" ] || sha256sum <"$1"
 }
 
 # Sets `top` to the top of the btrfs subvolume that has the path, or fails.
