@@ -10,7 +10,7 @@ import { scheduledRunSteps, singleRunSteps } from './operations/backup-steps.ts'
 import { browseHere } from './browse/browse-service.ts';
 import { listFiles } from './browse/browse.ts';
 import { ChunkSeries, verifyContent } from './format/chunk-series.ts';
-import { excludesOf, partsOf } from './cli/content-options.ts';
+import { excludesOf, includeOf } from './cli/content-options.ts';
 import { whyUnmounted } from './target/disk.ts';
 import { Inventory } from './format/inventory.ts';
 import { BACKUP_LIMITS as LIMITS } from './model/limits.ts';
@@ -245,7 +245,7 @@ describe('a run', () => {
 
 describe('what the owner types', () => {
   test.each([
-    [partsOf, ['image'], "does not know 'image'"],
+    [includeOf, ['image'], "does not know 'image'"],
     [excludesOf, ['wiki/data'], 'is not inside a volume'],
     [excludesOf, ['../a/b/c'], 'is not inside a volume'],
     [excludesOf, [`wiki/data/${'a'.repeat(200)}`], 'at most 32 paths'],
