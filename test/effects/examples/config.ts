@@ -9,6 +9,7 @@ export const api: Examples = {
 };
 
 export const peer: Examples = {
+  'members.lend-keys': { key: 'services/trusted/definitions/vault', revision: 0 },
   'config.absent-boards': {},
   'config.describe': {},
   'config.former-identity': {},

@@ -71,5 +71,4 @@ export const api: Examples = {
 export const peer: Examples = {
   'members.own-holdings': {},
   'members.has-called': { operation: '1', device: 'c' },
-  'members.lend-keys': { key: 'services/trusted/definitions/vault', revision: 0 },
 };

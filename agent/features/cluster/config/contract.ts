@@ -81,6 +81,14 @@ export const contract = {
     },
   },
   rpc: {
+    'members.lend-keys': {
+      summary: 'The keys with which a remote device decrypts a value of the store, if it may read that value.',
+      access: 'member',
+      forRemote: true,
+      touches: 'unprotected',
+      input: z.object({ key: z.string().max(512), revision: z.int(), caller: z.string().max(100).optional() }),
+      output: z.object({ keys: z.instanceof(Uint8Array) }),
+    },
     'config.describe': {
       summary: 'The settings in effect here.',
       access: 'read',

@@ -5,7 +5,8 @@ import { commands } from './commands.ts';
 
 export const config: Feature = {
   name: 'config',
-  requires: ['approvals', 'changes', 'members', 'status', 'tasks'],
+  requires: ['approvals', 'changes', 'members', 'operations', 'status', 'tasks'],
+  borrowedNames: ['members.lend-keys'],
   commands: () => commands,
   requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),

@@ -10,6 +10,8 @@ import { entriesAt, latestVersion } from './history.ts';
 import { HistoryStore } from './history-store.ts';
 import { CONFIG_LIMITS } from './public/limits.ts';
 import { configProblems } from './problems.ts';
+import { catchUp } from '#agent/platform/remote/borrowed-keys.ts';
+import { lendKeys } from './lend-keys.ts';
 import { Reconciler } from './reconciler.ts';
 import { conflictText, summarize, viewChange, viewSettings } from './views.ts';
 
@@ -88,6 +90,10 @@ export function start(platform: Platform): Service<'config'> {
         }),
     },
     rpc: {
+      'members.lend-keys': async ({ revision, ...request }, { from }) => {
+        await catchUp(platform, revision);
+        return { keys: await lendKeys(platform, from, request) };
+      },
       'config.describe': ({ key }) => describe(platform, reconciler, key),
       'config.local': () => liveSettings.local,
       'config.sync': async ({ version }) => {

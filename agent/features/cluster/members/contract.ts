@@ -31,14 +31,6 @@ export const contract = {
     REMOTE_UNENCRYPTED: 'remote devices can read the commands and apps of other nodes, until the update is finalized',
   },
   rpc: {
-    'members.lend-keys': {
-      summary: 'The keys with which a remote device decrypts a value of the store, if it may read that value.',
-      access: 'member',
-      forRemote: true,
-      touches: 'unprotected',
-      input: z.object({ key: z.string().max(512), revision: z.int(), caller: z.string().max(100).optional() }),
-      output: z.object({ keys: z.instanceof(Uint8Array) }),
-    },
     'members.has-called': {
       summary: "Whether this node has called a remote device in an operation's name.",
       access: 'read',

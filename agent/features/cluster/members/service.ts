@@ -10,8 +10,7 @@ import { inviteRemote, remoteProblems, setRemote } from './remote-devices.ts';
 import { revertAdmissions } from './undo.ts';
 import { holdingsOfNode } from './public/node-losses.ts';
 import { lossesOf, touchesOf } from './rights.ts';
-import { borrowInAdvance, catchUp } from '#agent/platform/remote/borrowed-keys.ts';
-import { lendKeys } from './lend-keys.ts';
+import { borrowInAdvance } from '#agent/platform/remote/borrowed-keys.ts';
 import { dependantItems } from '#agent/platform/inventory/item.ts';
 
 export async function start(platform: Platform): Promise<Service<'members'>> {
@@ -48,10 +47,6 @@ export async function start(platform: Platform): Promise<Service<'members'>> {
     },
     rpc: {
       'members.own-holdings': async () => ({ holdings: await workloads.holdings(members.self().aid) }),
-      'members.lend-keys': async ({ revision, ...request }, { from }) => {
-        await catchUp(platform, revision);
-        return { keys: await lendKeys(platform, from, request) };
-      },
       'members.has-called': ({ operation, device }) => platform.authority.hasCalled(operation, device),
     },
     api: {

@@ -6,7 +6,18 @@ import { commands } from './commands.ts';
 
 export const workflows: Feature = {
   name: 'workflows',
-  requires: ['actions', 'alerts', 'approvals', 'changes', 'objects', 'pools', 'queries', 'secrets', 'tasks'],
+  requires: [
+    'actions',
+    'alerts',
+    'approvals',
+    'changes',
+    'objects',
+    'pools',
+    'queries',
+    'secrets',
+    'services',
+    'tasks',
+  ],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   changes: () => import('./changes.ts'),
