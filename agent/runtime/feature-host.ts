@@ -39,7 +39,13 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { findDeclaration } from './declarations.ts';
 import { CallRecorder } from './call-recorder.ts';
 import { collectInventory, withDependants } from './inventory.ts';
-import { START_SLOW_MS, StartFailures, withinStartLimit } from './start-failures.ts';
+import {
+  INVENTORY_START_MS_MAX,
+  INVENTORY_START_POLL_MS,
+  START_SLOW_MS,
+  StartFailures,
+  withinStartLimit,
+} from './start-failures.ts';
 import { type Stop, stopAll } from './stop-all.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { PolicyContext } from '#agent/platform/contract/effects.ts';
@@ -398,6 +404,9 @@ export class FeatureHost {
   }
 
   async #inventory(edits: readonly NodeEdit[], holder?: Holder): Promise<readonly Item[]> {
+    // The plan that asks may itself have started a feature, which it must not then call unknown.
+    const deadline = systemClock.mono() + INVENTORY_START_MS_MAX;
+    while (this.#isStartPending() && systemClock.mono() < deadline) await systemClock.sleep(INVENTORY_START_POLL_MS);
     const sources = {
       features: this.#environment.features,
       running: this.#running,
@@ -408,12 +417,18 @@ export class FeatureHost {
     return collectInventory(sources, this.#outlook(edits, holder));
   }
 
+  #isStartPending(): boolean {
+    const failed = [...this.#failures.features()];
+    return this.#stillStarting().some(({ name }) => !failed.includes(name));
+  }
+
+  /** A feature without background work starts only to answer a call, so nothing of it depends on a node yet. */
+  #stillStarting(): readonly Feature[] {
+    return [...this.#starting.keys()].filter((each) => each.background !== undefined && !this.#running.has(each));
+  }
+
   #unavailable(): readonly string[] {
-    // A feature without background work starts only to answer a call, so nothing of it depends on a node yet.
-    const starting = [...this.#starting.keys()].filter(
-      (each) => each.background !== undefined && !this.#running.has(each),
-    );
-    return [...new Set([...starting.map(({ name }) => name), ...this.#failures.features()])];
+    return [...new Set([...this.#stillStarting().map(({ name }) => name), ...this.#failures.features()])];
   }
 
   #watch(feature: Feature): void {

@@ -7,6 +7,9 @@ import type { Millis } from '#core/time/time.ts';
 
 /** The longest time that the agent waits for a feature to start before it continues without it. */
 export const START_SLOW_MS = 30_000;
+/** How long an inventory waits for the features that are starting. */
+export const INVENTORY_START_MS_MAX = 1_500;
+export const INVENTORY_START_POLL_MS = 20;
 const RETRY_MS_MIN = 1000;
 const RETRY_MS_MAX = 60_000;
 
