@@ -122,25 +122,15 @@ test('the next step waits for a change that continues, and a saved plan cannot',
   expect(storageFault(reading)).toContain('must be the last step');
 });
 
-const web = (state, ...replicas) => [
-  {
-    name: 'web',
-    version: 'new',
-    state,
-    unplaced: null,
-    spec: { replicas: 1 },
-    replicas: replicas.map(([version, state]) => ({ version, state, detail: null })),
-  },
-];
+const deployed = (fields) => ({
+  'services.deployment': { name: 'web', id: '1', version: 'new', progress: [], request: null, error: null, ...fields },
+});
 
 test.each([
-  ['restart web', { 'services.list': web('degraded', ['old', 'failing']) }, 'running'],
-  ['restart web', { 'services.list': web('healthy', ['new', 'healthy']) }, 'done'],
-  [
-    'restart web',
-    { 'services.list': web('degraded', ['new', 'failing']) },
-    { failure: expect.stringContaining('web is degraded') },
-  ],
+  ['restart web', deployed({ phase: 'rolling-out', isPostponed: true }), 'running'],
+  ['restart web', deployed({ phase: 'done' }), 'done'],
+  ['restart web', deployed({ phase: 'failed', error: { message: 'web is degraded' } }), { failure: 'web is degraded' }],
+  ['restart web', deployed({ phase: 'done', version: 'other' }), { failure: 'another command changed web' }],
   ['drain nas', { 'drain-view': { stage: 'tasks' } }, 'running'],
   ['drain nas', { 'drain-view': { stage: 'done' } }, 'done'],
   [

@@ -252,7 +252,7 @@ export const scenarios: Record<string, Scenario> = {
     const retirement = await planOf('node retire c');
     assert.match(retirement, /The retirement waits until you act: service cam cannot move/);
     assert.doesNotMatch(retirement, /Stops: cam/);
-    assert.match(retirement, /backup run \S+ --on c --off/);
+    assert.match(retirement, /reported as critical, until you end its schedule/);
 
     assert.doesNotMatch(await outputOf('app stop pin --yes'), /healthy/);
     assert.match(await planOf('app restart pin'), /^Nothing restarts[^]*would leave pin stopped/);

@@ -2,7 +2,6 @@
 import { type Consequence, isPermanent, type NodeChange } from '#agent/platform/health/consequence.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
-import { quoteWord } from '#core/terminal/quoting.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Destination } from '../model/schemas.ts';
 import { isRemoteAddress } from '../storage/address.ts';
@@ -41,9 +40,9 @@ export function backupConsequences(backups: Backups, node: NodeView, change: Nod
 }
 
 /** A schedule outlasts its node, because a replacement of that node takes it over. */
-function scheduleAdvice({ host, path, schedule }: Destination, node: NodeView): string {
+function scheduleAdvice({ host, schedule }: Destination, node: NodeView): string {
   if (schedule === null || host !== node.name) return '';
-  return ` \`status\` reports this one as critical until you run \`robonet backup run ${quoteWord(path)} --on ${host} --off\`.`;
+  return ' This one is then reported as critical, until you end its schedule.';
 }
 
 /** Says that a good backup is out of reach, before its next run is overdue. `host` is the node that has its disk. */
