@@ -741,7 +741,7 @@ test('an app that was stored with its password is named, and its next deployment
 
 const SHOWING_VARIABLES = ['services', 'workflows', 'approvals', 'status', 'logs', 'operations', 'sentinel', 'tasks'];
 
-test("a viewer sees no variable's value or argument in a definition, and a user no password", async () => {
+test("a viewer sees no variable's value or argument in a definition, and nor does a user", async () => {
   const environment = { DB_PASSWORD: 'plain-quince1', TZ: 'Europe/Oslo' };
   const containers = {
     web: {
@@ -776,7 +776,8 @@ test("a viewer sees no variable's value or argument in a definition, and a user 
   };
   expect(await methodsShowing('viewer', /quince1|Oslo/)).toEqual([]);
   expect((await methodsShowing('user', /quince1/)).filter((name) => !name.startsWith('workflows.'))).toEqual([]);
-  expect(await methodsShowing('user', /Oslo/)).toContain('services.list');
+  expect((await methodsShowing('user', /Oslo/)).filter((name) => name.startsWith('services.'))).toEqual([]);
+  expect(await methodsShowing('admin', /Oslo/)).toContain('services.list');
 
   const planWith = (DB_PASSWORD) => {
     const spec = { containers: { web: { ...containers.web, environment: { DB_PASSWORD } } }, replicas: 0 };

@@ -7,14 +7,13 @@ import type { ServiceSpec } from './spec.ts';
 export const HIDDEN = '(hidden)';
 
 /**
- * A viewer sees no value of a variable and no argument of a command, and a user none that looks like a password.
- * Whoever may deploy gets the exact
- * definition, because they may change it and send it back.
+ * Viewers and users see no value of a variable and no argument of a command, because not every password can be
+ * recognised. Whoever may deploy gets the exact definition, because they may change it and send it back.
  */
 export function specFor({ role, deviceMethods = [], isOwnRead }: Principal, spec: ServiceSpec): ServiceSpec {
   if (isOwnRead === true) return spec;
   if (role === 'admin' || role === 'local' || deviceMethods.includes('services.deploy')) return spec;
-  return { ...spec, ...withHiddenValues(spec, role === 'viewer' ? 'all' : 'passwords') };
+  return { ...spec, ...withHiddenValues(spec, 'all') };
 }
 
 /** Returns the definition with `HIDDEN` for the chosen values of its variables and words of its commands. */
