@@ -97,7 +97,9 @@ function deliveryOf(
   const topmostMissing = (path: string): string => (exists(dirname(path)) ? path : topmostMissing(dirname(path)));
   const wasWatched = (path: string): boolean => isWithin(watched.path, path) && watched.skips?.(path, false) !== true;
   const gone = [...initial.keys()].filter((path) => !now.has(path) && wasWatched(path) && !exists(path));
-  const removed = [...new Set(gone.map(topmostMissing))].map((path) => relative(root, path));
+  // A file that has taken a folder's place holds nothing to delete.
+  const isInFolder = (path: string): boolean => !now.has(dirname(path));
+  const removed = [...new Set(gone.map(topmostMissing))].filter(isInFolder).map((path) => relative(root, path));
   if (!exists(root) || saved.length + removed.length === 0) return undefined;
   const kept = new Set<string>(['']);
   for (const path of [...saved.map((each) => relative(root, each)), ...removed])

@@ -62,6 +62,13 @@ test.each([
   ['everything with initial_sync', 'image: a', 'path: site, initial_sync: true, ignore: [b]', {}, 'a old/c'],
   ['saved files', 'image: a', 'path: site', { 'site/a': 'new', 'site/new/d': '' }, 'a new/d'],
   ['deletions', 'image: a', 'path: site', { 'site/b': null, 'site/old': null }, '.wh.b .wh.old'],
+  [
+    'a file in place of a folder',
+    'image: a',
+    'path: site',
+    { 'site/old/c': null, 'site/old': null, 'site/./old': '' },
+    'old',
+  ],
   ['a single file', 'image: a', 'path: site/a', { 'site/a': 'new', 'site/b': 'new' }, 'a'],
   ['what the build does not use', 'build: .', 'path: site', { 'site/a': 'new', 'site/b': 'new' }, 'a'],
   ['nothing that a mount delivers', "image: a, volumes: ['./site:/www:ro']", 'path: site', { 'site/a': 'new' }, ''],
