@@ -229,7 +229,7 @@ it('runs a later step only after a workflow has succeeded, and reports the failu
   const [ended] = await Array.fromAsync(client.stream('workflows.watch', { run: id, endOnly: true }));
   expect(ended).toMatchObject({
     state: 'failed',
-    steps: [{ state: 'succeeded' }, { note: expect.stringContaining('of sweep failed') }],
+    steps: [{ state: 'failed', note: expect.stringContaining('of sweep failed') }, { note: 'call did not succeed' }],
   });
   expect((await robonet(['schedule'])).out).toContain(`${name!} ("run the sweep workflow every night at 2") on `);
   expect((await robonet(['do', '--yes', `remove the schedule ${name!}`])).out).toContain(`${name!} is removed`);
