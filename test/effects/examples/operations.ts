@@ -15,7 +15,7 @@ async function waiting(scene) {
   return { id, node: 'b' };
 }
 
-/** Its first step fails, because it names no valid key. */
+/** Starts an operation whose first step fails, because the request names no valid key. */
 async function stopped(scene) {
   const request = await unsigned(scene);
   request.input.operator.key = scene.fresh('invalid');

@@ -24,9 +24,9 @@ export interface Origin {
 
 /** The image that has a name now. */
 export interface LatestBuild {
-  /** Its index. Undefined if that cannot be read. */
+  /** The image's index. Undefined if the index cannot be read. */
   readonly index: unknown;
-  /** Its digest, and those of the images that are built with it. */
+  /** The digests of the image, and of the images that are built with it. */
   readonly digests: readonly string[];
 }
 

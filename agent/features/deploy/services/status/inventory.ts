@@ -86,7 +86,7 @@ async function differenceOf(parts: Parts, outlook: Outlook): Promise<readonly It
   ];
 }
 
-/** Of the nodes whose setting `tasks` changes, returns those that refuse work now. No node announces that setting. */
+/** Returns the nodes whose setting `tasks` changes and that refuse work now. No node announces that setting. */
 async function refusingAmong({ nodes }: Parts, { edits }: Outlook): Promise<ReadonlySet<string>> {
   const reports = nodes.reports();
   const answers = [...edits]
