@@ -1,5 +1,6 @@
 /** A Compose file as a tree in which every value keeps its position and origin. */
 import { type FileProblem, type Position, PROBLEMS_SHOWN } from '#core/node/user-files/problem.ts';
+import type { WarningKind } from './warnings.ts';
 
 export type Scalar = string | number | boolean | null;
 export type Json = Scalar | readonly Json[] | { readonly [key: string]: Json };
@@ -30,13 +31,14 @@ export class FieldError extends Error {
   }
 }
 
-/**
- * Collects the errors and warnings about a Compose project. Errors prevent a deployment, and warnings name what will
- * differ from Docker.
- */
+export interface Warning extends FileProblem {
+  readonly kind: WarningKind;
+}
+
+/** Collects the errors and warnings about a Compose project. Errors prevent a deployment. */
 export class Findings {
   readonly errors: FileProblem[] = [];
-  readonly warnings: FileProblem[] = [];
+  readonly warnings: Warning[] = [];
   /** The characters that variables have added to the project's values so far. */
   substitutedCharacters = 0;
   /** The kind, file, line and text of each finding, so that none is listed twice. */
@@ -48,11 +50,12 @@ export class Findings {
   }
 
   error(at: Position, text: string): void {
-    this.#addOnce('errors', at, text);
+    if (this.#isNew('error', at, text)) this.errors.push({ ...at, text });
   }
 
-  warn(at: Position, text: string): void {
-    this.#addOnce('warnings', at, text);
+  /** `kind` is a key of `WARNINGS`, so that no warning lacks a class. */
+  warn(kind: WarningKind, at: Position, text: string): void {
+    if (this.#isNew(kind, at, text)) this.warnings.push({ ...at, text, kind });
   }
 
   /**
@@ -69,10 +72,11 @@ export class Findings {
     }
   }
 
-  #addOnce(kind: 'errors' | 'warnings', at: Position, text: string): void {
+  #isNew(kind: string, at: Position, text: string): boolean {
     const key = [kind, at.file, at.line, text].join('\n');
-    if (!this.#listed.has(key)) this[kind].push({ ...at, text });
+    const isNew = !this.#listed.has(key);
     this.#listed.add(key);
+    return isNew;
   }
 }
 

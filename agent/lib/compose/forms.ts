@@ -149,6 +149,7 @@ export function pairs(absent: '' | null): Form {
     const { spelling } = entry;
     if (spelling !== undefined && spelling.typed !== spelling.text)
       scope.findings.warn(
+        'convertedNumber',
         entry.at,
         `${name}: ${spelling.typed} becomes ${spelling.text}, as in Docker; put it in quotes to keep it`,
       );

@@ -31,6 +31,7 @@ export function substitute(template: string, lookup: Lookup, at: Position, findi
       const value = lookup(name);
       if (value === undefined)
         findings.warn(
+          'unsetVariable',
           at,
           `the variable ${name} is not set, so it is empty; set it in .env, or write $$ for a dollar sign`,
         );

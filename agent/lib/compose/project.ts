@@ -78,6 +78,7 @@ function load(
   const unused = OVERRIDE_NAMES.map((each) => join(directory, each)).find((path) => host.kindOf(path) === 'file');
   if (unused !== undefined && paths.length === 1)
     findings.warn(
+      'unnamedOverride',
       startOf(unused),
       'this override is not applied, because a file was named; name both, or their folder',
     );

@@ -80,7 +80,12 @@ export function expandMount(field: Field, findings: Findings): Json {
     else if (option === 'nocopy') mount['volume'] = { nocopy: true };
     else if (/^[zZ]$/.test(option)) bind['selinux'] = option;
     else if (/^r?(?:private|shared|slave)$/.test(option)) bind['propagation'] = option;
-    else findings.warn(field.at, `the mount option '${option}' has no effect, as in Docker on Linux; remove it`);
+    else
+      findings.warn(
+        'unknownMountOption',
+        field.at,
+        `the mount option '${option}' has no effect, as in Docker on Linux; remove it`,
+      );
   }
   return Object.keys(bind).length > 0 ? { ...mount, bind } : mount;
 }
@@ -118,6 +123,7 @@ export function splitCommand(field: Field, findings: Findings): readonly string[
       word = undefined;
     } else if (';&|<>'.includes(character)) {
       findings.warn(
+        'commandWithoutShell',
         field.at,
         `the command ends at '${character}', as in Docker, because no shell runs it; write sh -c '…' to keep the rest`,
       );

@@ -46,7 +46,7 @@ export function readRestricted(edit: RestrictedEdit, source: AppSource, read: (s
     return composeFiles.includes(file) && !hasVariable ? text : WITHHELD;
   };
   for (const error of after.findings.errors) findings.error(error, shownText(error));
-  for (const warning of after.findings.warnings) findings.warn(warning, shownText(warning));
+  for (const warning of after.findings.warnings) findings.warn(warning.kind, warning, shownText(warning));
 
   for (const file of edit.privateFiles.map((path) => tree.absolute(path))) {
     const allowed = usesOf(before, file);

@@ -89,14 +89,22 @@ export function appOf(
   }
   const models = child(model, 'models');
   if (models !== undefined)
-    findings.warn(models.at, 'models is not applied: it needs Docker; run the model as a service with an image');
+    findings.warn(
+      'models',
+      models.at,
+      'models is not applied: it needs Docker; run the model as a service with an image',
+    );
   for (const [volume, { field }] of settings.volumes)
     if (!mounts.volumes.has(volume))
       findings.error(field.at, `the app has no volume ${volume}; choose from: ${[...mounts.volumes].join(', ')}`);
   // Only a warning, because the volume may belong to a profile that is off.
   for (const [volume, { at }] of settings.renamed)
     if (!mounts.renamed.has(volume))
-      findings.warn(at, `no container mounts a volume ${volume}, so this is not applied; write \`NEW_NAME: OLD_NAME\``);
+      findings.warn(
+        'unusedRename',
+        at,
+        `no container mounts a volume ${volume}, so this is not applied; write \`NEW_NAME: OLD_NAME\``,
+      );
   if (services.length === 0)
     findings.error(model.at, 'no service is enabled; add one under `services:`, or choose a profile with --profile');
   if ((settings.fields.replicas ?? 1) > 1 && mounts.volumes.size > 0)
@@ -153,6 +161,7 @@ function runs(draft: Draft, service: Field): boolean {
   if (child(service, 'deploy', 'mode')?.value === 'replicated') draft.take(service, 'deploy', 'mode');
   if (count !== undefined && Number(count.value) > 1)
     draft.findings.warn(
+      'scale',
       count.at,
       'one container of this service runs; to run the whole app on several nodes, set `replicas` under x-robonet',
     );

@@ -36,18 +36,22 @@ const ADVICE = new Map([
 export function balenaMountsOf(draft: Draft, service: Field): (readonly [Field, ContainerMount])[] {
   const labels = entriesOf(child(service, 'labels')).filter(([label]) => PREFIX.test(label));
   if (labels.length > 0 && child(service, 'restart') === undefined)
-    draft.findings.warn(service.at, 'unlike on balena, a container that exits stays down; add `restart: always`');
+    draft.findings.warn(
+      'balenaRestart',
+      service.at,
+      'unlike on balena, a container that exits stays down; add `restart: always`',
+    );
   return labels.flatMap(([label, field]) => {
     draft.take(field);
     const name = label.replace(PREFIX, '');
     const mounts = MOUNTS.get(name);
     if (/^(?:0|false|off)$/i.test(textOf(field))) return [];
     if (mounts !== undefined && /^(?:1|true|on)$/i.test(textOf(field))) {
-      if (name === 'features.dbus') draft.findings.warn(field.at, OTHER_BUS);
+      if (name === 'features.dbus') draft.findings.warn('balenaBus', field.at, OTHER_BUS);
       return mounts.map((mount) => [field, mount] as const);
     }
     const advice = mounts === undefined ? (ADVICE.get(name) ?? 'it has no equivalent') : "set it to '1'";
-    draft.findings.warn(field.at, `the label ${label} is not applied: ${advice}`);
+    draft.findings.warn('balenaLabel', field.at, `the label ${label} is not applied: ${advice}`);
     return [];
   });
 }

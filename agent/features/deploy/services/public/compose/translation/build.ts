@@ -73,7 +73,8 @@ export function buildOf(draft: Draft, name: string, service: Field): Build | und
     contexts.some(([, value]) => !['/', IMAGE_PREFIX, SERVICE_PREFIX].some((prefix) => value.startsWith(prefix)));
   const obstacle = isRemote ? 'a remote context' : UNSUPPORTED.find((key) => draft.take(build, key));
   const advice = `a build with ${obstacle ?? ''} is not supported; build it yourself, run \`robonet image push IMAGE\`, and name it under \`image\``;
-  if (obstacle !== undefined) draft.findings[named === '' ? 'error' : 'warn'](build.at, advice);
+  if (obstacle !== undefined && named === '') draft.findings.error(build.at, advice);
+  else if (obstacle !== undefined) draft.findings.warn('unsupportedBuild', build.at, advice);
   const isPulled = named !== '' && /^(?:always|missing)$/.test(textOf(child(service, 'pull_policy')));
   if (obstacle !== undefined || isPulled) return void draft.take(service, 'build');
   return {

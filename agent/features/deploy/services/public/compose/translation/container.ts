@@ -118,7 +118,7 @@ export function containerOf(
   set('stop_grace_period', 'stopTimeoutMs', (source) => {
     const wanted = millisecondsOf(source) ?? 0;
     if (wanted > SERVICE_LIMITS.stopTimeoutMsMax)
-      findings.warn(source.at, 'the container is killed after at most 10m; shorten stop_grace_period');
+      findings.warn('stopTimeout', source.at, 'the container is killed after at most 10m; shorten stop_grace_period');
     return Math.min(wanted, SERVICE_LIMITS.stopTimeoutMsMax);
   });
   set('command', 'command', words);
@@ -138,7 +138,11 @@ export function containerOf(
   } else {
     const ports = draft.take(service, 'ports');
     if (ports !== undefined)
-      findings.warn(ports.at, 'ports have no effect with this network_mode, as in Docker; remove them');
+      findings.warn(
+        'portsWithoutNetwork',
+        ports.at,
+        'ports have no effect with this network_mode, as in Docker; remove them',
+      );
   }
   set('extra_hosts', 'extraHosts', (source) => extraHostsOf(draft, source));
   set('depends_on', 'dependsOn', (source) => {
@@ -177,7 +181,8 @@ function extraHostsOf({ findings }: Draft, source: Field): Record<string, string
   const hosts = new Map<string, string>();
   for (const item of itemsOf(source)) {
     const [host = '', address = ''] = textOf(item).split('=');
-    if (hosts.has(host)) findings.warn(item.at, `only one address of ${host} is applied; remove the others`);
+    if (hosts.has(host))
+      findings.warn('extraHost', item.at, `only one address of ${host} is applied; remove the others`);
     else hosts.set(host, address);
   }
   return Object.fromEntries(hosts);
@@ -206,6 +211,7 @@ function securityOf(draft: Draft, service: Field): Partial<ContainerSpec> {
     else if ((option === 'seccomp' || option === 'apparmor') && value === 'unconfined') unconfined.push(option);
     else if (option !== 'label' || value !== 'disable')
       draft.findings.warn(
+        'securityOption',
         item.at,
         'this security option is not applied, and the default profile is; use `unconfined` if it is too strict',
       );
@@ -244,16 +250,18 @@ function warnOfDifferences({ findings }: Draft, service: Field): void {
   for (const value of values)
     if (DOCKER_ADDRESS.test(textOf(value)) && !OWN_RANGE.test(textOf(value)))
       findings.warn(
+        'dockerAddress',
         value.at,
         "if this address means Docker's network, use 10.89.0.0/16 for containers, or host-gateway under extra_hosts for the node",
       );
   const readOnly = child(service, 'read_only');
   if (readOnly?.value === true)
-    findings.warn(readOnly.at, 'unlike in Docker, /tmp, /var/tmp and /run stay writable, in memory');
+    findings.warn('readOnly', readOnly.at, 'unlike in Docker, /tmp, /var/tmp and /run stay writable, in memory');
   const added = child(service, 'cap_add');
   const isRoot = /^(?:0|root)?(?::|$)/.test(textOf(child(service, 'user')));
   if (added !== undefined && !isRoot)
     findings.warn(
+      'capabilities',
       added.at,
       'unlike in Docker, a user other than root gets these capabilities too; remove those that it must not have',
     );

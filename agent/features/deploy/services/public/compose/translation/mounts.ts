@@ -165,6 +165,7 @@ export class Mounts {
       );
     if (external !== undefined)
       draft.findings.warn(
+        'externalVolumeEmpty',
         external.at,
         `Docker's volume is not used, and the app's own ${key} starts empty; bring the data with \`--from-docker\` or \`robonet volume import\``,
       );
@@ -182,6 +183,7 @@ export class Mounts {
     if (source.isRelative !== true) {
       if (basename(path) === 'docker.sock')
         findings.warn(
+          'dockerSocket',
           item.at,
           "roboNet runs no Docker daemon, so this container cannot see or control the mesh's apps; remove the mount unless the node also runs Docker",
         );
@@ -197,6 +199,7 @@ export class Mounts {
     if (kind === 'file') {
       if (access.readOnly !== true)
         findings.warn(
+          'writableFileCopied',
           item.at,
           `${shown} is copied, and changes by the container are not kept; add :ro, or mount its folder to keep them`,
         );
@@ -211,6 +214,7 @@ export class Mounts {
       return { type: 'files', source: this.#upload(path, item), ...access };
     if (enclosing !== undefined)
       findings.warn(
+        'nestedVolume',
         item.at,
         `${shown} has a volume apart from ${relative(project.directory, enclosing) || '.'}, so that mount does not show its changes`,
       );
@@ -219,6 +223,7 @@ export class Mounts {
     this.folders.set(volume, root);
     if (EXCHANGE_FOLDER.test(basename(path)) && !this.#settings.volumes.has(volume))
       findings.warn(
+        'exchangeFolder',
         item.at,
         `${shown} becomes a volume, so the app does not see files that you put into the folder, nor write to it; to share a folder, mount its absolute path on a node`,
       );
@@ -227,6 +232,7 @@ export class Mounts {
       (!this.#written.has(path) || /[^/.]\.(?:conf|cfg|ini|json|toml|xml|ya?ml|sh|sql)$/.test(path))
     )
       findings.warn(
+        'missingPath',
         item.at,
         `${shown} does not exist, so the container gets an empty folder, as in Docker; create it first`,
       );
@@ -268,7 +274,7 @@ export class Mounts {
     const [uid, gid] = ['uid', 'gid'].map((key) => {
       const id = options.get(key) ?? '0';
       if (/^\d+$/.test(id)) return Number(id);
-      this.#draft.findings.warn(item.at, `the tmpfs option ${key} is not applied; give a number`);
+      this.#draft.findings.warn('tmpfsOption', item.at, `the tmpfs option ${key} is not applied; give a number`);
       return 0;
     });
     const others = [...options.keys()].filter(
@@ -278,6 +284,7 @@ export class Mounts {
     );
     if (others.length > 0)
       this.#draft.findings.warn(
+        'tmpfsOption',
         item.at,
         `the tmpfs options ${others.join(', ')} are not applied; use only size in bytes, mode, uid and gid`,
       );
@@ -345,6 +352,7 @@ export class Mounts {
     const exposed = [...this.#draft.project.environmentFiles].find((file) => file.startsWith(`${path}/`));
     if (exposed !== undefined)
       this.#draft.findings.warn(
+        'environmentFileInVolume',
         at,
         `this folder contains ${basename(exposed)}, which is copied into a volume without encryption; mount only what the app needs`,
       );

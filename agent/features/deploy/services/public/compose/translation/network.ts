@@ -67,7 +67,11 @@ export function portsOf(draft: Draft, items: readonly Field[]): readonly Port[] 
     if (protocol !== 'tcp' && protocol !== 'udp')
       throw new FieldError(item.at, `${protocol} ports cannot be published; use network_mode: host`);
     if (range.count > 1)
-      draft.findings.warn(item.at, `only port ${String(range.first)} of the range is used; name one port`);
+      draft.findings.warn(
+        'firstPortOfRange',
+        item.at,
+        `only port ${String(range.first)} of the range is used; name one port`,
+      );
     const container = Number(draft.take(item, 'target')?.value);
     return {
       host: range.first || undefined,
@@ -107,6 +111,7 @@ export function checkNetworks(draft: Draft): void {
       );
     if (external !== undefined)
       draft.findings.warn(
+        'externalNetwork',
         external.at,
         `on the network ${name}, apps reach only each other's published ports; list the ports that they need under \`ports\``,
       );
@@ -120,6 +125,7 @@ export function checkNetworks(draft: Draft): void {
       .find((other) => !entriesOf(field).some(([network]) => child(other.field, network) !== undefined));
     if (field !== undefined && apart !== undefined)
       return draft.findings.warn(
+        'joinedNetworks',
         field.at,
         `an app has one network, so ${name} and ${apart.name} can reach each other; deploy them as two apps to separate them`,
       );

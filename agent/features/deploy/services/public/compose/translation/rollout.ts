@@ -11,7 +11,11 @@ export function rolloutOf(draft: Draft, services: readonly Field[], settings: Se
   const shared = (...keys: readonly string[]): Field | undefined => {
     const [first, ...others] = services.flatMap((service) => draft.take(service, 'deploy', ...keys) ?? []);
     for (const { at } of others.filter((other) => textOf(other) !== textOf(first)))
-      draft.findings.warn(at, `the services of an app share deploy.${keys.join('.')}, so only the first is applied`);
+      draft.findings.warn(
+        'sharedRollout',
+        at,
+        `the services of an app share deploy.${keys.join('.')}, so only the first is applied`,
+      );
     return first;
   };
   const hasMode = (service: Field): boolean => child(service, 'deploy', 'mode')?.value === 'global';

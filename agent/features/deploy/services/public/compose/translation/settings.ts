@@ -84,7 +84,7 @@ export const millisecondsOf = (field: Field | undefined): number | undefined =>
 export function readSettings(model: Field, findings: Findings): Settings {
   for (const [key, { at }] of entriesOf(model)) {
     const isMisspelt = key !== 'x-robonet' && editDistance(key.toLowerCase(), 'x-robonet') <= 1;
-    if (isMisspelt) findings.warn(at, `${key} is ignored; did you mean x-robonet?`);
+    if (isMisspelt) findings.warn('misspeltSettings', at, `${key} is ignored; did you mean x-robonet?`);
   }
   const empty = { at: model.at, value: null };
   const field =

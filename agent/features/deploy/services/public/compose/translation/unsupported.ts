@@ -55,6 +55,6 @@ export function reportUnused(draft: Draft, parent: Field): void {
     reported.add(key);
     const { at } = child(parent, ...key.split('.')) ?? field;
     if (severity === 'error') draft.findings.error(at, `${key} is not supported: ${advice}`);
-    else draft.findings.warn(at, `${key} is not applied: ${advice}`);
+    else draft.findings.warn('ignoredKey', at, `${key} is not applied: ${advice}`);
   }
 }
