@@ -1,6 +1,6 @@
 /** Runs the cases on the real gate, as root on a machine without an agent, and those that only Linux can show. */
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { subscribe } from 'node:diagnostics_channel';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -177,15 +177,22 @@ const linuxCases: Record<string, (service: string) => Promise<void>> = {
     gates.open(service);
   },
 
-  async 'a commit that ends by deleting a journal, as in SQLite, waits after the deletion'(service) {
+  async 'a commit of SQLite waits once, after its journal has ended'(service) {
     const gates = await holding(subject, service);
-    const commit = `${FSYNC.replace('file', 'file-journal')} && ${FSYNC} && unlink('file-journal')`;
-    const pending = job(service, commit);
-    for (let syncs = 0; syncs < 2; syncs += 1)
-      gates.release(service, await until(subject, () => gates.state(service).waiting));
-    await until(subject, () => !existsSync(`${volumeOf(service)}/file-journal`));
-    await staysBlocked(subject, pending);
-    await expectHeld(gates, service, pending);
+    const syncJournal = call('fdatasync', 'fileno(J)');
+    const begin = `open(J, '+>', 'file-journal') && syswrite(J, pack('x20 N N', 512, 4096)) && ${syncJournal}`;
+    const prepare = `${begin} && opendir(D, '.') && ${call('fsync', 'fileno(D)')} && ${syncJournal} && ${FSYNC}`;
+    for (const end of [`unlink('file-journal')`, `truncate(J, 0) && ${syncJournal}`]) {
+      const pending = job(service, `${prepare} && ${end}`);
+      await until(subject, () => gates.state(service).waiting);
+      assert.equal(statSync(`${volumeOf(service)}/file-journal`, { throwIfNoEntry: false })?.size ?? 0, 0);
+      await staysBlocked(subject, pending);
+      await expectHeld(gates, service, pending);
+    }
+    // Another program's journal, and a folder's sync after the commit, confirm something.
+    await expectHeld(gates, service, job(service, FSYNC.replace('file', 'file-journal')));
+    const syncFolder = `unlink('file-journal') && opendir(D, '.') && ${call('fsync', 'fileno(D)')}`;
+    await expectHeld(gates, service, job(service, `${begin} && ${syncFolder}`));
     gates.open(service);
   },
 

@@ -94,10 +94,10 @@ export const VOLUME_LIMITS = {
   /** The lasting time between the syncs of one app that can wait for a standby. Faster syncs leave it incomplete. */
   syncIntervalMs: 800,
   /** The number of syncs in a row that can wait for a standby after a quiet time. */
-  syncBurst: 16,
+  syncBurst: 10,
   /** The same as `syncIntervalMs` for a copy from or to an SD card, unless its replication window is longer. */
   cardSyncIntervalMs: 30 * SECOND,
-  /** The number of syncs by which an app may exceed `cardSyncIntervalMs` after a quiet time. */
+  /** The number of syncs by which an app may exceed `cardSyncIntervalMs` after a quiet minute. */
   cardSyncBurst: 60,
   /** How long a standby must be steady, and the app's syncs within their budget, before it becomes complete again. */
   rejoinQuietMs: MINUTE,

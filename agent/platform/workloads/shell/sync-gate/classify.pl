@@ -59,11 +59,15 @@ for my $name (keys %CALLS) {
   }
 }
 
-# Whether the call can be nothing but a sync, unlike `io_submit`, which can also make a gap.
-sub is_sync_call {
+sub name_of {
   my ($number, $architecture) = unpack('x16 L L', $_[0]);
-  return $NAMES{"$architecture $number"} =~ /sync/;
+  return $NAMES{"$architecture $number"} // '';
 }
+
+# Whether the call can be nothing but a sync, unlike `io_submit`, which can also make a gap.
+sub is_sync_call { return name_of($_[0]) =~ /sync/ }
+
+sub is_file_sync { return name_of($_[0]) =~ /^f(?:data)?sync$/ }
 
 # Takes a struct seccomp_notif. Returns `sync`, `other`, or the cause of a gap (calls.ts).
 sub classify {

@@ -1,5 +1,7 @@
-# By default SQLite ends a commit by deleting its journal, and does not sync that. A filter can hold a call only before it
-# takes effect. So the listener traces a thread that syncs a database after its journal, and stops it after the deletion.
+# SQLite syncs four times for a commit with a rollback journal. A copy from any of those syncs would have the journal, and
+# roll the commit back, so they need not wait. By default the commit ends when the journal is deleted, which SQLite does
+# not sync, and a filter can hold a call only before it takes effect. So the listener traces the thread from its sync of
+# the database, and stops it after the deletion.
 my ($PTRACE_DETACH, $PTRACE_SYSCALL, $PTRACE_SEIZE, $PTRACE_INTERRUPT, $PTRACE_LISTEN) = (17, 24, 0x4206, 0x4207, 0x4208);
 my ($PTRACE_GET_SYSCALL_INFO, $PTRACE_O_TRACESYSGOOD, $PTRACE_EVENT_STOP) = (0x420e, 0x1, 128);
 my ($SIGTRAP, $SIGCHLD) = (5, 17);
@@ -23,16 +25,55 @@ sub watch_threads {
   return $events;
 }
 
-# Takes a sync that waits. Where tracing is forbidden, or a debugger is attached, the thread is left alone.
-sub follow_if_committing {
+# Opens only a regular file, because opening a device or a pipe has effects of its own.
+sub read_start {
+  my ($path, $length) = @_;
+  my ($O_PATH, $O_NONBLOCK, $O_RDONLY) = (0x200000, 0x800, 0);
+  sysopen(my $reference, $path, $O_PATH) or return '';
+  -f $reference or return '';
+  sysopen(my $file, '/proc/self/fd/' . fileno($reference), $O_RDONLY | $O_NONBLOCK) or return '';
+  sysread($file, my $bytes, $length) or return '';
+  return $bytes;
+}
+
+# SQLite writes the magic number only after its first sync. A commit that keeps the file empties it, or zeroes the header.
+sub is_open_journal {
+  my $header = read_start($_[0], 28);
+  return 0 if length $header < 28;
+  my ($magic, @sizes) = unpack('H16 x12 N N', $header);
+  my $has_sector_and_page_size = 2 == grep { $_ >= 512 && $_ <= 65536 && !($_ & ($_ - 1)) } @sizes;
+  return $has_sector_and_page_size && $magic =~ /^(?:0+|d9d505f920a163d7)$/;
+}
+
+# Returns what a sync is within a commit of SQLite: `preparing` for the journal and its folder, `database`, or nothing.
+sub commit_step {
   my ($filter, $notification) = @_;
   my ($thread, $descriptor) = unpack('x8 L x20 L', $notification);
-  my $path = readlink("/proc/$thread/fd/$descriptor") // return;
-  return $filter->{journals}{$1} = 1 if $path =~ /^(.*)-journal$/s;
-  return unless delete $filter->{journals}{$path};
-  return $followed{$thread}{steps} = 0 if $followed{$thread};
-  return unless trace($PTRACE_SEIZE, $thread, $PTRACE_O_TRACESYSGOOD) && trace($PTRACE_INTERRUPT, $thread);
-  $followed{$thread} = { thread => $thread, service => $filter->{service}, steps => 0 };
+  my $link = "/proc/$thread/fd/$descriptor";
+  my $database = delete $filter->{committing}{$thread};
+  my $path = is_file_sync($notification) && readlink($link) or return '';
+  if ($path =~ /-journal$/ && is_open_journal($link)) {
+    $filter->{committing}{$thread} = $path =~ s/-journal$//r;
+    return 'preparing';
+  }
+  return '' unless defined $database;
+  return 'database' if $path eq $database;
+  return '' unless $path eq ($database =~ s{/[^/]*$}{}r);
+  # With `synchronous=normal`, SQLite does not sync the journal again.
+  $filter->{committing}{$thread} = $database;
+  return is_open_journal("/proc/$thread/root$database-journal") ? 'preparing' : '';
+}
+
+# Returns false where tracing is forbidden, or a debugger is attached.
+sub follow {
+  my ($service, $notification) = @_;
+  my $thread = unpack('x8 L', $notification);
+  unless ($followed{$thread}) {
+    return 0 unless trace($PTRACE_SEIZE, $thread, $PTRACE_O_TRACESYSGOOD) && trace($PTRACE_INTERRUPT, $thread);
+    $followed{$thread} = { thread => $thread, service => $service };
+  }
+  $followed{$thread}{steps} = 0;
+  return 1;
 }
 
 sub stop_following {

@@ -12,6 +12,8 @@ my ($POLLIN, $MSG_PEEK, $MSG_DONTWAIT) = (0x1, 0x2, 0x40);
 my ($SLOT_BYTES, $SLOTS) = (80, 4096);
 my ($IDLE_SECONDS, $EXIT_UNUSED) = (60, 3);
 my $UNTIL_OPEN = 9**9**9;
+# More syncs than this between two reports exceed every budget, so an open gate counts the rest without examining them.
+my $EXAMINED_SYNCS_MAX = 20;
 
 sub uptime { return (split(' ', read_file('/proc/uptime')))[0] }
 
@@ -83,33 +85,27 @@ sub release {
   }
 }
 
-# Returns whether the call waits.
 sub wait_if_held {
   my ($service, $call) = @_;
-  my $is_held = is_held($service);
-  if ($is_held) {
-    push @{ $waiting{$service} }, $call;
-    report($service);
-  } else {
-    answer($call);
-  }
-  return $is_held;
+  return answer($call) unless is_held($service);
+  push @{ $waiting{$service} }, $call;
+  report($service);
 }
 
 sub handle_call {
   my ($filter, $slot, $notification) = @_;
   my $service = $filter->{service};
   my $call = { filter => $filter, slot => $slot, id => substr($notification, 0, 8), ticket => $UNTIL_OPEN };
-  # The thread, the call and its first argument. An import repeats one sync, which an open gate only needs to count.
-  my $origin = join('', unpack('x8 a4 x4 a8 x8 a8', $notification));
-  if ($origin eq $filter->{last_sync} && !is_held($service)) {
+  if (($new_syncs{$service} // 0) > $EXAMINED_SYNCS_MAX && is_sync_call($notification) && !is_held($service)) {
     $new_syncs{$service} += 1;
     return answer($call);
   }
   my $kind = classify($notification, $filter->{mounts});
   return answer($call) if $kind eq 'other';
   if ($kind eq 'sync') {
-    $filter->{last_sync} = $origin if is_sync_call($notification);
+    my $step = commit_step($filter, $notification);
+    my $waits_later = $step eq 'preparing' || $step eq 'database' && is_held($service) && follow($service, $notification);
+    return answer($call) if $waits_later;
     $new_syncs{$service} += 1;
     $call->{ticket} = ++$serial;
   } elsif (is_pending($filter, $call->{id})) {
@@ -118,7 +114,7 @@ sub handle_call {
   } else {
     return answer($call);
   }
-  follow_if_committing($filter, $notification) if wait_if_held($service, $call) && $kind eq 'sync';
+  wait_if_held($service, $call);
 }
 
 sub handle_commit {
@@ -180,7 +176,7 @@ sub receive_filter {
   my ($service, $container) = $state =~ /"metadata":\s*"([\w-]+) ([\w.-]*)"/ or return forget_connection($connection);
   # From Linux 6.6 on, the listener then runs at once on the caller's processor.
   syscall($SYS{ioctl}, $descriptor, $NOTIF_SET_FLAGS, $SYNC_WAKE_UP);
-  $filters{$descriptor} = { %$connection, handle => $handle, service => $service, container => $container, mounts => {}, last_sync => '' };
+  $filters{$descriptor} = { %$connection, handle => $handle, service => $service, container => $container, mounts => {} };
 }
 
 # Its last process has ended.
