@@ -74,7 +74,8 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     const group = service.group as ContainerGroup;
     const folder = this.#folderOf(name);
     await this.#removals.get(name);
-    if (folder.exists) await (keepsVolumes(folder.readPlan(), volumes) ? this.stopChanged(service) : this.stop(name));
+    if (folder.exists)
+      await (keepsVolumes(folder.readPlan(), volumes) ? this.stopChanged(service) : this.stop(name, true));
     const previous = folder.exists ? folder.readPlan() : undefined;
     const plan = planOf(service, group, previous);
     const hasMemoryController = systemdHasController('memory');
@@ -126,8 +127,9 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     throw new Error(failure);
   }
 
-  async stop(service: string): Promise<void> {
+  async stop(service: string, keepsContainers = false): Promise<void> {
     const folder = this.#folderOf(service);
+    if (keepsContainers && folder.exists) await this.#preventRemoval(service);
     await stopUnits([unitOf(service)]);
     await stopUnits(folder.readPlan().containers.map(({ name }) => containerUnit(service, name)));
     // The unit's own run of the script may have been killed.
@@ -304,6 +306,18 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
         !isPermanent && previous.version === next.version && folder.read(`${name}.exit`) === 'exited 0';
       return hasCompleted || !hasEnded(unit) ? name : [];
     });
+  }
+
+  /**
+   * Replaces the script that the service's unit runs when it stops. If the stop is interrupted, `waiting` makes the
+   * next start write that script again.
+   */
+  async #preventRemoval(service: string): Promise<void> {
+    const folder = this.#folderOf(service);
+    await stopUnits([starterUnit(service)]);
+    await awaitStarts(folder.readPlan().containers.map(({ name }) => containerUnit(service, name)));
+    folder.writeText('waiting', 'its containers are stopping');
+    folder.writeText('start', networkScript(service, 'suspend_service'));
   }
 
   async #canStopPartly(service: string): Promise<boolean> {

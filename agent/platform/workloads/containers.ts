@@ -147,6 +147,6 @@ export interface ContainerEngine {
   followNameServers(): Promise<void>;
   /** Blocks sandboxed commands from the unpublished ports of services whose firewall lacks that rule. */
   upgradeFirewalls(): Promise<void>;
-  /** Removes the containers that a reboot has kept, except those of `services`. */
+  /** Removes the containers that a reboot or a stop has kept, except those of `services`. */
   removeLeftovers(services: readonly string[]): Promise<void>;
 }

@@ -50,8 +50,8 @@ export class WorkloadRegistry implements Workloads {
       this.#supervised[state === undefined ? 'delete' : 'add'](name);
       return state;
     },
-    stop: async (name) => {
-      await this.#manager.stop(name);
+    stop: async (name, keepsContainers) => {
+      await this.#manager.stop(name, keepsContainers);
       this.#supervised.delete(name);
       this.#principals.delete(name);
     },

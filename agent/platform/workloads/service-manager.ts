@@ -83,7 +83,8 @@ const podman = (): Promise<typeof Podman> => import('./podman.ts');
 function linuxServiceManager(drivers: Drivers): ServiceManager {
   // Each change of a service waits for the one before, also if that has passed its deadline.
   const changes = new KeyedLock();
-  const stop = async (name: string): Promise<void> => (await drivers.of(name)).stop(name);
+  const stop = async (name: string, keepsContainers?: boolean): Promise<void> =>
+    (await drivers.of(name)).stop(name, keepsContainers);
   const stopPart = (name: string, work: (driver: ContainerDriver) => Promise<void>): Promise<void> =>
     changes.run(name, () => (drivers.hasContainers(name) ? drivers.containers().then(work) : stop(name)));
   return {
@@ -99,7 +100,7 @@ function linuxServiceManager(drivers: Drivers): ServiceManager {
         const driver = await (spec.group === undefined ? drivers.commands() : drivers.containers());
         await driver.start(spec);
       }),
-    stop: (name) => changes.run(name, () => stop(name)),
+    stop: (name, keepsContainers) => changes.run(name, () => stop(name, keepsContainers)),
     stopChanged: (next) => stopPart(next.name, (driver) => driver.stopChanged(next)),
     stopFailing: (name) => stopPart(name, (driver) => driver.stopFailing(name)),
     stopContainers: (name, containers) => stopPart(name, (driver) => driver.stopContainers(name, containers)),

@@ -130,8 +130,11 @@ export interface Driver {
   start(spec: ServiceWorkload): Promise<void>;
   /** Returns the service's state, or undefined if it is not supervised on this node. */
   inspect(name: string): Promise<ProcessState | undefined>;
-  /** Stops the service, and resolves when its processes are gone. */
-  stop(name: string): Promise<void>;
+  /**
+   * Stops the service, and resolves when its processes are gone. With `keepsContainers`, the next start resumes its
+   * containers with their own files, unless `removeLeftovers` has removed them.
+   */
+  stop(name: string, keepsContainers?: boolean): Promise<void>;
   /** Returns the names of all supervised services, including those that an earlier agent started. */
   adopt(): Promise<readonly string[]>;
   /** The program's output, and causes of an exit that only the supervisor knows. */

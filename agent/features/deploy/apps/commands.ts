@@ -252,7 +252,7 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'stop',
-    summary: 'stop an app; it stays listed, with its definition and data',
+    summary: 'stop an app; it keeps its containers, logs and data',
     arguments: [app],
     options: [onOneNode, ...deployOptions],
     examples: [

@@ -268,8 +268,11 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       async *'services.logs'(query, { principal, signal }) {
         const named = query.node === undefined ? undefined : [members.find(query.node)];
         if (named === undefined) records.find(query.name);
-        const sources = (): ReturnType<typeof members.list> =>
-          named ?? records.placementOf(query.name).replicas.flatMap(({ node }) => nodes.find(node) ?? []);
+        const sources = (): ReturnType<typeof members.list> => {
+          const running = records.placementOf(query.name).replicas.map(({ node }) => node);
+          const all = new Set([...running, ...records.stoppedNodesOf(query.name)]);
+          return named ?? [...all].flatMap((node) => nodes.find(node) ?? []);
+        };
         yield* readLogs(platform.as(principal).streams, query, sources, signal);
       },
     },

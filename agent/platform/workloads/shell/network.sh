@@ -168,6 +168,13 @@ remove_network() {
   podman network rm --force "$1"
 }
 
+# Ends what runs for a stopped service. Its containers and their network stay, as they do through a reboot.
+suspend_service() {
+  rm -f "$DNS_FOLDER/robonet-$SERVICE".*.peers
+  reload_dns
+  nft "delete table $TABLE" || true
+} >/dev/null 2>&1
+
 # Removes everything but the volumes. The network goes after the containers, so that an interrupted run can be repeated.
 remove_service() {
   podman ps --all --format='{{.Names}}' | grep "^robonet-$SERVICE\\." |

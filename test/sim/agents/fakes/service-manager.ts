@@ -23,6 +23,8 @@ export class FakeServiceManager<Running extends Program> {
   readonly services = new Map<string, FakeService<Running>>();
   /** Digests. They outlive a boot. */
   readonly images = new Set<string>();
+  /** The services whose containers a stop has kept. They outlive a boot. */
+  readonly kept = new Set<string>();
   isInstalled = true;
   isSystemStopping = false;
   freeBytes = 20 * 1024 ** 3;
@@ -59,7 +61,11 @@ export class FakeServiceManager<Running extends Program> {
       isSystemStopping: () => call('isSystemStopping', 5, () => this.isSystemStopping),
       start: (workload) => call('start', 100, () => this.#start(workload)),
       inspect: (name) => call('inspect', 1, () => this.#inspect(name)),
-      stop: (name) => call('stop', this.services.has(name) ? 500 : 10, () => this.end(name, 'stopped')),
+      stop: (name, keepsContainers) =>
+        call('stop', this.services.has(name) ? 500 : 10, () => {
+          if (this.services.has(name)) this.kept[keepsContainers === true ? 'add' : 'delete'](name);
+          this.end(name, 'stopped');
+        }),
       stopChanged: (next) =>
         call('stopChanged', 500, () =>
           this.#stopPart(next.name, next.group && this.services.get(next.name)?.changedBy(next)),
@@ -131,7 +137,9 @@ export class FakeServiceManager<Running extends Program> {
       setPeers: () => Promise.resolve(),
       followNameServers: () => Promise.resolve(),
       upgradeFirewalls: () => Promise.resolve(),
-      removeLeftovers: () => Promise.resolve(),
+      removeLeftovers: async (names) => {
+        for (const name of this.kept) if (!names.includes(name)) this.kept.delete(name);
+      },
       close: () => Promise.resolve(),
     };
   }

@@ -150,7 +150,7 @@ export class Layouts {
   #appOf(name: string, spec: ServiceSpec): App {
     const online = this.#relevant(this.#platform.members.online());
     const expectedBytes = Math.max(LIMITS.unmeasuredMemoryBytes, reservedBytesOf(spec));
-    const { replicas, arrival, memoryBytes = expectedBytes } = this.#records.placementOf(name);
+    const { replicas, arrival, lastNodes = [], memoryBytes = expectedBytes } = this.#records.placementOf(name);
     return {
       name,
       memoryBytes: spec.replicas === 0 ? 0 : Math.max(LIMITS.memoryBytesMin, memoryBytes),
@@ -160,7 +160,7 @@ export class Layouts {
       awaitingDevice: idsOf(online.filter((node) => this.#nodes.awaitsDevice(node, name, spec))),
       // Until the scheduler has seen the last move, the list may name a node that the owner has just chosen.
       crashedOn: replicas[0]?.node === this.#volumes.holderOf(name, spec)?.node ? (arrival?.crashedOn ?? []) : [],
-      dataOn: idsOf(online).filter((node) => this.#records.hasFolder(node, name)),
+      dataOn: idsOf(online).filter((node) => lastNodes.includes(node) || this.#records.hasFolder(node, name)),
       wantsVolumes: hasVolumes(spec),
       isGlobal: isGlobal(spec),
     };

@@ -45,7 +45,7 @@ export interface App {
   readonly awaitingDevice?: readonly string[];
   /** The nodes on which the app has crashed after a move of its volumes (arrival.ts). */
   readonly crashedOn?: readonly string[];
-  /** The nodes that have data of the app outside a volume. */
+  /** The nodes that have data of the app outside a volume, such as its stopped containers. */
   readonly dataOn: readonly string[];
   readonly wantsVolumes: boolean;
   /** True for a global app, whose replicas never move. */

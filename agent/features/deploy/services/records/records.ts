@@ -85,6 +85,8 @@ export const placement = z.object({
    */
   pinned: z.record(z.string(), z.string()).optional(),
   stoppedOn: names.optional(),
+  /** The nodes that ran the service when it was scaled to 0. They keep its containers and its log until it runs again. */
+  lastNodes: names.optional(),
   /** The definitions of the versions that run, and of the last two healthy versions. */
   versions: z.record(z.string(), storedSpec),
   authors: z.record(z.string(), authorSchema).default({}),
@@ -228,6 +230,20 @@ export class Records {
 
   isGlobal(name: string): boolean {
     return isGlobal(this.definitions.local.get(name)?.value.spec);
+  }
+
+  /** Returns the nodes on which the owner has stopped the service. */
+  stoppedNodesOf(name: string): readonly string[] {
+    const { stoppedOn = [], lastNodes = [] } = this.placementOf(name);
+    return [...new Set([...stoppedOn, ...lastNodes])];
+  }
+
+  /** Whether a node keeps the containers of a service that does not run there, so that a start resumes them. */
+  keepsContainers(name: string, node: string): boolean {
+    const spec = this.definitions.local.get(name)?.value.spec;
+    if (spec?.containers === undefined) return false;
+    // The leader may not have recorded the nodes yet.
+    return spec.replicas === 0 || this.stoppedNodesOf(name).includes(node);
   }
 
   /** The replicas of a global service on which the present attempt at that version has failed. */

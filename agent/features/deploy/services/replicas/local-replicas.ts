@@ -6,6 +6,7 @@ import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { resolverOf } from '#agent/platform/workloads/container-arguments.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ignoreFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { secretValuesOf } from '../public/containers.ts';
 import { SPEC_FORMAT } from '../public/spec.ts';
@@ -55,6 +56,7 @@ export class LocalReplicas {
    */
   #saved: z.infer<typeof savedState> = { mesh: null, revision: 0, assignments: [] };
   readonly #stoppedForDisk = new Set<string>();
+  #lastResidents: readonly string[] = [];
   #isReady = false;
   /** Whether the store was current when the replicas were resumed. */
   #wasCurrent = false;
@@ -116,9 +118,7 @@ export class LocalReplicas {
         if (!this.#replicas.has(name)) await this.#supervisor.stop(name);
     const engine = this.#parts.platform.workloads.containers;
     if (engine.isInstalled() && !signal.aborted) {
-      await engine.removeLeftovers(
-        this.report().replicas.flatMap(({ name, state }) => (state === 'stopping' ? [] : name)),
-      );
+      await this.#removeLeftovers();
       await engine.upgradeFirewalls();
     }
   }
@@ -148,6 +148,29 @@ export class LocalReplicas {
       void this.#replicas.get(name)?.expectRestart(Promise.resolve());
     }
     this.#save(mesh?.id ?? null, revision);
+    this.#followDepartures();
+  }
+
+  /** Returns the services whose containers belong on this node: its replicas, and those that were stopped here. */
+  #residents(): readonly string[] {
+    const { platform, records } = this.#parts;
+    const { aid } = platform.members.self();
+    const stopped = records.all().flatMap(({ key }) => (records.keepsContainers(key, aid) ? key : []));
+    return [...this.#replicas.keys(), ...stopped];
+  }
+
+  async #removeLeftovers(): Promise<void> {
+    await this.#parts.platform.workloads.containers.removeLeftovers(this.#residents());
+  }
+
+  /** Removes the containers that a stop has kept, once their service is removed or runs on another node. */
+  #followDepartures(): void {
+    const { health, workloads } = this.#parts.platform;
+    const residents = this.#residents();
+    const hasDeparture = this.#lastResidents.some((name) => !residents.includes(name));
+    this.#lastResidents = residents;
+    if (hasDeparture && this.#isReady && workloads.containers.isInstalled())
+      health.loop('removing the containers of apps that have left').runUntilDone(() => this.#removeLeftovers());
   }
 
   /**
@@ -191,6 +214,10 @@ export class LocalReplicas {
     const current = this.#replicas.get(name)?.assignment;
     // After an agent restart, the redactor does not know the secrets of an adopted replica yet.
     if (current !== undefined && after === undefined) await this.#readSecrets(current);
+    const stopped = current === undefined ? this.#parts.records.definitions.local.get(name)?.value : undefined;
+    // A node that may not read the secrets has not run the service with them.
+    if (stopped !== undefined && after === undefined)
+      await this.#readSecrets({ name, spec: stopped.spec }).catch(ignoreFault);
     return (await this.savedLogs.read(name, lines, after, container)).map((line) => ({
       ...line,
       text: this.#parts.platform.redactor.mask(line.text),
@@ -357,7 +384,7 @@ export class LocalReplicas {
     if (why !== null) throw new Error(`this version may not run on this node: ${why}`);
   }
 
-  async #readSecrets({ name, spec }: Assignment): Promise<Record<string, string>> {
+  async #readSecrets({ name, spec }: Pick<Assignment, 'name' | 'spec'>): Promise<Record<string, string>> {
     const values: Record<string, string> = {};
     for (const [variable, secret] of Object.entries(spec.secrets))
       values[variable] = await this.#secrets.read(secret, `service ${name}`, { allowStale: true });

@@ -58,7 +58,7 @@ export function supervisorOf(parts: Parts): Supervisor {
     const specs = [spec, records.placementOf(name).versions[running?.version ?? ''] ?? spec];
     const users = new Set(specs.flatMap((each) => containersUsing(effectiveContainers(each), changed)));
     const concernsAll = Object.keys(spec.containers ?? {}).every((container) => users.has(container));
-    await (concernsAll ? services.stop(name) : services.stopContainers(name, [...users]));
+    await (concernsAll ? services.stop(name, true) : services.stopContainers(name, [...users]));
     devices.release(name, changed);
   };
   return {
@@ -93,7 +93,7 @@ export function supervisorOf(parts: Parts): Supervisor {
     stop: async (name) => {
       await publisher.drain(name);
       peers.observe(name, undefined);
-      await services.stop(name);
+      await services.stop(name, records.keepsContainers(name, platform.members.self().aid));
     },
     exec: (assignment, secrets, command, timeoutMs) =>
       services.exec(workloadOf(withVariables(assignment), secrets), command, timeoutMs),

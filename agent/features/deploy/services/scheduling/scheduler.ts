@@ -33,6 +33,7 @@ import { Postponements, type Verdicts, withoutPostponedUpdate } from './postpone
 import { mayBeAway } from '#agent/platform/peers/absence.ts';
 import { containerChanges } from '../replicas/container-changes.ts';
 import type { ServiceSpec } from '../public/spec.ts';
+import { nextLastNodes } from '../placement/last-nodes.ts';
 import { nextArrival } from '../placement/arrival.ts';
 
 const REASON_CHARACTERS_MAX = 500;
@@ -200,6 +201,9 @@ export class Scheduler {
     const arrival = hasVolumes ? nextArrival(before.arrival, observed[0], planned) : undefined;
     if (arrival === undefined) delete next.arrival;
     else next.arrival = arrival;
+    const lastNodes = nextLastNodes(before, hosts, spec);
+    if (lastNodes.length === 0) delete next.lastNodes;
+    else next.lastNodes = lastNodes;
     if (!isDeepStrictEqual(next, before)) await this.#write(entry, before, next);
     return {};
   }

@@ -599,14 +599,16 @@ export class Holder {
   /** Stops the service in order, and then ends the fence, which also kills a start that was under way. `work` runs on the disk queue. */
   async #whileStopped<Result>(work: () => Promise<Result>, keepsFence = false): Promise<Result> {
     const set = this.#set;
+    const { services } = set.parts.platform.workloads;
+    const keepsContainers = set.parts.plans.get(set.service)?.use === 'stopped';
     this.#isStopped = true;
     try {
-      await set.parts.platform.workloads.services.stop(set.workload);
+      await services.stop(set.workload, keepsContainers);
       return await set.disk.runExclusive(async () => {
         if (keepsFence) return work();
         set.isClosed = true;
         if (set.hasSystemd && isReplicated(set.record)) await set.fence.revoke();
-        else await set.parts.platform.workloads.services.stop(set.workload);
+        else await services.stop(set.workload, keepsContainers);
         this.#mayHaveFence = false;
         return work();
       });
