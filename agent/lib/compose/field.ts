@@ -18,6 +18,8 @@ export interface Field {
   readonly hasPublicText?: boolean | undefined;
   /** True for a path that was given relative to the Compose file. */
   readonly isRelative?: boolean | undefined;
+  /** For the `environment` of a secret or config: the value of that variable in the project that declares it. */
+  readonly variableValue?: string | undefined;
   /** True if the model omits this field when its value is empty, zero or false. */
   readonly isOptional?: boolean;
 }

@@ -48,13 +48,17 @@ export function merge(base: Field | undefined, override: Field, path: string): F
   );
 }
 
-/** Removes the entries that `!reset` marks, and duplicate list items, from a merged field. */
-export function settle(field: Field, path = ''): Field {
-  if (path.startsWith('x-')) return field;
+/**
+ * Removes the entries that `!reset` marks, and duplicate list items, from a merged field. The result has no tags, because
+ * a tag applies only to its own position in its own file.
+ */
+export function settle(merged: Field, path = ''): Field {
+  const field = { ...merged, tag: undefined };
   if (isMapping(field.value))
     return mapEntries(field, (entry, key) =>
       entry.tag === 'reset' ? undefined : settle(entry, path === '' ? key : `${path}/${key}`),
     );
+  if (path.startsWith('x-')) return field;
   const identity = IDENTITIES.get(path.slice(path.lastIndexOf('/') + 1));
   if (!isList(field.value) || identity === undefined) return field;
   return { ...field, value: [...new Map(field.value.map((item, index) => [identity(item) || index, item])).values()] };

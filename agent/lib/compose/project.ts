@@ -102,8 +102,7 @@ function load(
       ? profiles
       : (context.lookup('COMPOSE_PROFILES') ?? '').split(',').map((profile) => profile.trim());
   // References to what could not be read would only add misleading errors.
-  const model =
-    findings.errors.length > 0 ? merged : resolve(context, merged, { name, directory, profiles: enabled, services });
+  const model = findings.errors.length > 0 ? merged : resolve(context, merged, { name, profiles: enabled, services });
   return {
     model: withBalenaDefaults(host, model),
     directory,

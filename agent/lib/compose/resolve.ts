@@ -16,7 +16,6 @@ import { type Context, readEnvironmentText, RESOURCES } from './sources.ts';
 
 interface Project {
   readonly name: string;
-  readonly directory: string;
   readonly profiles: readonly string[];
   /**
    * The services that the user named. If there are any, only they and their dependencies are enabled, whatever their
@@ -33,7 +32,7 @@ export function resolve(context: Context, root: Field, project: Project): Field 
     const isInProfile =
       profiles.length === 0 || project.profiles.some((profile) => profile === '*' || profiles.includes(profile));
     const isEnabled = project.services.length > 0 ? chosen.has(name) : isInProfile;
-    return isEnabled ? withLabels(context, withEnvironment(context, complete(context, service, project))) : undefined;
+    return isEnabled ? withLabels(context, withEnvironment(context, complete(context, service))) : undefined;
   });
   checkServices(context, services, declared);
   const resources = RESOURCES.map((kind): [string, Field] => {
@@ -77,17 +76,15 @@ function withDependencies({ findings }: Context, declared: Field, names: readonl
   return chosen;
 }
 
-function complete({ lookup }: Context, service: Field, { directory }: Project): Field {
+function complete({ lookup }: Context, service: Field): Field {
   const [build, deploy, hosts, scale] = ['build', 'deploy', 'extra_hosts', 'scale'].map((key) => child(service, key));
   const hasNetwork =
     entriesOf(child(service, 'networks')).length > 0 ||
     ['network_mode', 'provider'].some((key) => child(service, key) !== undefined);
   const completeBuild = (given: Field): Field => {
     const args = child(given, 'args');
-    const filled = withDefaults(given, {
-      context: directory,
-      ...(child(given, 'dockerfile_inline') === undefined && { dockerfile: 'Dockerfile' }),
-    });
+    const hasText = child(given, 'dockerfile_inline') !== undefined;
+    const filled = hasText ? given : withDefaults(given, { dockerfile: 'Dockerfile' });
     const inherit = (value: Field, name: string): Field | undefined =>
       value.value !== null ? value : lookup(name) === undefined ? undefined : derived(value, lookup(name));
     return withEntries(filled, [['args', args && mapEntries(args, inherit)]]);
@@ -134,9 +131,7 @@ function dependenciesOf(service: Field): Field {
 
 function withEnvironment(context: Context, service: Field): Field {
   const { host, findings, lookup, environmentFiles } = context;
-  const given = mapEntries(child(service, 'environment') ?? derived(service, {}), (entry, name) =>
-    entry.value === null ? { ...derived(entry, lookup(name)), isPrivate: true } : entry,
-  );
+  const given = child(service, 'environment') ?? derived(service, {});
   const variables = new Map<string, Field>();
   const outer = (name: string): string | undefined =>
     lookup(name) ?? (child(given, name)?.value == null ? undefined : textOf(child(given, name)));

@@ -37,6 +37,7 @@ import {
   texts,
   pipe,
 } from './forms.ts';
+import { DEPENDENCY_DEFAULTS } from './project-defaults.ts';
 import { cleanPath, expandDevice, expandMount, expandPorts, splitCommand } from './short-forms.ts';
 
 const defaults = (form: Form, values: Readonly<Record<string, Json>>): Form =>
@@ -186,6 +187,15 @@ const watch = defaults(
 );
 const throttles = list(record({ path: text, rate: bytes }));
 
+const dependency = record({
+  condition: oneOf('service_started', 'service_healthy', 'service_completed_successfully'),
+  restart: flag,
+  required: kept(flag),
+});
+/** A list of names states the defaults, so it overrides an earlier file's condition. A mapping changes only its keys. */
+const dependencies: Form = (field, scope, key) =>
+  named(isList(field.value) ? defaults(dependency, DEPENDENCY_DEFAULTS) : dependency)(field, scope, key);
+
 const service = record({
   ...all(
     text,
@@ -217,19 +227,7 @@ const service = record({
   secrets: list(
     pipe(fileReference, (field) => withDefaults(field, { target: `/run/secrets/${textOf(child(field, 'source'))}` })),
   ),
-  depends_on: named(
-    defaults(
-      record({
-        condition: oneOf('service_started', 'service_healthy', 'service_completed_successfully'),
-        restart: flag,
-        required: kept(flag),
-      }),
-      {
-        condition: 'service_started',
-        required: true,
-      },
-    ),
-  ),
+  depends_on: dependencies,
   deploy,
   devices: list(short(expandDevice, record(all(text, 'source target permissions')))),
   dns: pipe(oneOrMore(text), (field) => ({ ...field, value: itemsOf(field).filter(({ value }) => value !== '') })),
@@ -281,20 +279,6 @@ function shared(forms: Readonly<Record<string, Form>>): Form {
   });
 }
 
-/** Resolves the `device` of a volume that binds a local folder as a path. */
-const localBind: Form = (field, scope, key) => {
-  const options = child(field, 'driver_opts');
-  const device = child(field, 'driver_opts', 'device');
-  if (
-    options === undefined ||
-    device === undefined ||
-    child(field, 'driver')?.value !== 'local' ||
-    child(options, 'o')?.value !== 'bind'
-  )
-    return field;
-  return withEntries(field, [['driver_opts', withEntries(options, [['device', path(device, scope, key)]])]]);
-};
-
 const pool = record({ ...all(text, 'subnet gateway ip_range'), aux_addresses: labels });
 const fileObject = { file: path, ...all(text, 'environment content template_driver') };
 
@@ -307,7 +291,7 @@ export const composeFile = record({
     ...all(kept(flag), 'enable_ipv4 enable_ipv6'),
     ipam: record({ driver: text, config: list(pool), options: labels }),
   }),
-  volumes: pipe(shared({}), dictionary(localBind)),
+  volumes: shared({}),
   secrets: shared(fileObject),
   configs: shared(fileObject),
   models: anything,

@@ -20,6 +20,7 @@ import {
 } from './field.ts';
 import { interpolate, type Lookup } from './interpolation.ts';
 import { merge, settle } from './merge.ts';
+import { withDependencyDefaults, withProjectDefaults } from './project-defaults.ts';
 import { composeFile } from './schema.ts';
 import { parseFields } from './yaml-fields.ts';
 
@@ -111,14 +112,16 @@ export function loadFiles(
   chain: readonly string[] = [],
 ): Field {
   const trees = files.map((file) => {
-    const root = decode(context, file, directory);
+    const root = include(context, decode(context, file, directory), chain);
     const services = child(root, 'services');
     const extended =
       services &&
-      mapEntries(services, (service, name) => extend(context, root, service, [`${root.at.file ?? ''} ${name}`]));
-    return include(context, withEntries(root, [['services', extended]]), chain);
+      mapEntries(services, (service, name) => extend(context, root, service, [`${file.at.file ?? ''} ${name}`]));
+    return withEntries(root, [['services', extended]]);
   });
-  return settle(trees.reduce((base, override) => merge(base, override, '')));
+  const merged = settle(trees.reduce((base, override) => merge(base, override, '')));
+  const { host, findings, lookup } = context;
+  return withProjectDefaults(merged, { directory, home: host.home, findings }, lookup);
 }
 
 function decode({ host, findings, lookup }: Context, file: Field, directory: string): Field {
@@ -150,12 +153,10 @@ function extend(context: Context, root: Field, service: Field, chain: readonly s
     throw new FieldError(reference.at, `extends: there is no service '${name}' in ${file || 'this file'}`);
   if (chain.includes(id))
     throw new FieldError(reference.at, `extends: ${name} extends itself; remove one of the references`);
-  const merged = merge(
-    extend(context, source, base, [...chain, id]),
-    withEntries(service, [['extends', undefined]]),
-    'services/service',
-  );
-  return { ...merged, at: service.at };
+  const inherited = settle(extend(context, source, base, [...chain, id]), 'services/service');
+  const own = withEntries(service, [['extends', undefined]]);
+  const merged = merge(file === '' ? inherited : withDependencyDefaults(inherited), own, 'services/service');
+  return { ...merged, at: service.at, tag: service.tag };
 }
 
 function include(context: Context, root: Field, chain: readonly string[]): Field {
@@ -175,10 +176,13 @@ function include(context: Context, root: Field, chain: readonly string[]): Field
       if (key !== 'services' && !RESOURCES.some((kind) => kind === key)) return undefined;
       return mapEntries(section, (each, name) => {
         const other = child(included, key, name);
-        return other !== undefined && JSON.stringify(toJson(other)) === JSON.stringify(toJson(each)) ? undefined : each;
+        const isNew = other === undefined || JSON.stringify(toJson(other)) === JSON.stringify(toJson(each));
+        // Of two included projects, the earlier one wins.
+        return isNew ? each : merge(each, other, `${key}/${name}`);
       });
     });
-    included = merge(included, imported, '');
+    for (const [key, section] of entriesOf(imported))
+      included = withEntries(included, [[key, withEntries(child(included, key) ?? section, entriesOf(section))]]);
   }
   return merge(included, withEntries(root, [['include', undefined]]), '');
 }

@@ -39,7 +39,9 @@ export function parseFields(text: string, file: string): Field {
       ? scalar(node)
       : {
           value: isSeq(node)
-            ? node.items.map((item) => convert(item, { ...positionOf(item), file }))
+            ? node.items
+                .map((item) => convert(item, { ...positionOf(item), file }))
+                .filter(({ tag }) => tag !== 'reset')
             : mapping(node.items),
         };
     const field: Field = {

@@ -124,6 +124,45 @@ describe('the model, as docker-compose 5.5 prints it', () => {
     expect(read(files, { profiles: ['debug'] }).model.services).toHaveProperty('tool');
   });
 
+  const healthy = `${web('depends_on: {db: {condition: service_healthy, required: false}}')}  db: {image: db}\n`;
+  test.each([
+    ['{db: {restart: true}}', { condition: 'service_healthy', required: false, restart: true }],
+    ['[db]', { condition: 'service_started', required: true }],
+    ['!override {db: {condition: service_healthy}}', { condition: 'service_healthy', required: true }],
+  ])('fills in defaults after it has merged depends_on: %s', (typed, db) => {
+    const overridden = { 'compose.yaml': healthy, 'compose.override.yaml': web(`depends_on: ${typed}`) };
+    expect(read(overridden).model.services.web.depends_on).toEqual({ db });
+    const extended = `${healthy}  other: {extends: web, depends_on: ${typed}}\n`;
+    expect(read(extended).model.services.other.depends_on).toEqual({ db });
+  });
+
+  test('completes an included project with its own folder and variables', () => {
+    const { model, app } = read({
+      'compose.yaml': 'include: [cam/c.yaml]\nservices: {web: {build: {}}, second: {extends: cam}}',
+      'cam/c.yaml': `services: {cam: {build: {args: {A: b}}, environment: [RATE], secrets: [key]}}
+secrets: {key: {environment: KEY}}`,
+      'cam/.env': 'RATE=30\nKEY=hunter1',
+    });
+    const contexts = ['web', 'cam', 'second'].map((name) => model.services[name].build.context);
+    expect(contexts).toEqual(['/opt/kim/My_Shop', '/opt/kim/My_Shop/cam', '/opt/kim/My_Shop/cam']);
+    expect(Object.fromEntries(app.privateValues)).toMatchObject({ RATE: '30', key: 'hunter1' });
+  });
+
+  test('prefers the first of two included projects', () => {
+    const files = { 'compose.yaml': 'include: [a.yaml, b.yaml]', 'a.yaml': web('user: a'), 'b.yaml': web('user: b') };
+    expect(read(files).model.services.web.user).toBe('a');
+  });
+
+  test('applies !reset and !override only where they are written', () => {
+    const { model } = read({
+      'compose.yaml': `${web('cap_add: [A]', 'user: a')}x-robonet: {on: pi, copies: 3}`,
+      'base.yaml': web('cap_add: !override [B]', 'user: !reset null'),
+      'compose.override.yaml': `${web('extends: {file: base.yaml, service: web}')}x-robonet: {on: !reset null}`,
+    });
+    expect(model.services.web).toMatchObject({ cap_add: ['A', 'B'], user: 'a' });
+    expect(model['x-robonet']).toEqual({ copies: 3 });
+  });
+
   test('prefers the shell to .env, and environment to env_file', () => {
     const files = {
       'compose.yaml': web('env_file: [a.env, {path: none, required: false}]', 'environment: [A=$A, B, C=own]'),
