@@ -3,6 +3,7 @@ import type {} from '#core/node/command-line/invocation.ts';
 
 declare module '#core/node/command-line/invocation.ts' {
   interface FlagOptions {
+    TTY: true;
     acceptLoss: true;
     acceptRisk: true;
     adopt: true;
@@ -21,6 +22,7 @@ declare module '#core/node/command-line/invocation.ts' {
     dates: true;
     delete: true;
     deleted: true;
+    deps: true;
     detach: true;
     dismiss: true;
     door: true;
@@ -87,6 +89,7 @@ declare module '#core/node/command-line/invocation.ts' {
     restart: true;
     restored: true;
     resume: true;
+    rm: true;
     rollback: true;
     rotate: true;
     self: true;
@@ -96,8 +99,10 @@ declare module '#core/node/command-line/invocation.ts' {
     source: true;
     staged: true;
     start: true;
+    stream: true;
     system: true;
     systemDisk: true;
+    timestamps: true;
     tls: true;
     trial: true;
     tty: true;
@@ -262,6 +267,7 @@ declare module '#core/node/command-line/invocation.ts' {
     speed: true;
     startPeriod: true;
     stopTimeout: true;
+    tail: true;
     temperature: true;
     tenMinutely: true;
     timeLimit: true;

@@ -18,7 +18,7 @@ const SECTIONS = new Map<string, Sections>([
     'app',
     {
       'Install and remove': ['up', 'install', 'search', 'catalog', 'config', 'down'],
-      Inspect: ['list', 'logs', 'history', 'export'],
+      Inspect: ['list', 'ps', 'stats', 'logs', 'history', 'export'],
       'Update and undo': ['update', 'rollback', 'pin', 'unpin'],
       'Start, stop and move': ['restart', 'stop', 'start', 'spread'],
       'Work inside a container': ['exec', 'run', 'cp'],

@@ -27,6 +27,8 @@ export interface ProjectOptions {
   readonly profiles?: readonly string[];
   /** Enables only these services and their dependencies. By default, all services that the profiles enable. */
   readonly services?: readonly string[];
+  /** Also enables these services and their dependencies, whatever their profiles. */
+  readonly onDemand?: readonly string[];
   readonly envFiles?: readonly string[];
 }
 
@@ -51,7 +53,16 @@ export function loadProject(host: Host, options: ProjectOptions, findings: Findi
 
 function load(
   host: Host,
-  { workingDirectory, files, environment, name: chosen, profiles = [], services = [], envFiles = [] }: ProjectOptions,
+  {
+    workingDirectory,
+    files,
+    environment,
+    name: chosen,
+    profiles = [],
+    services = [],
+    onDemand = [],
+    envFiles = [],
+  }: ProjectOptions,
   findings: Findings,
 ): Project {
   const absolute = (path: string): string => resolvePath(workingDirectory, path);
@@ -102,7 +113,8 @@ function load(
       ? profiles
       : (context.lookup('COMPOSE_PROFILES') ?? '').split(',').map((profile) => profile.trim());
   // References to what could not be read would only add misleading errors.
-  const model = findings.errors.length > 0 ? merged : resolve(context, merged, { name, profiles: enabled, services });
+  const model =
+    findings.errors.length > 0 ? merged : resolve(context, merged, { name, profiles: enabled, services, onDemand });
   return {
     model: withBalenaDefaults(host, model),
     directory,

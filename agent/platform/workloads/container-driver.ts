@@ -82,8 +82,11 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     const files = serviceFiles({ service, group, plan, folder: folder.path, hasMemoryController });
     const finished = previous === undefined ? [] : await this.#takeOver(service, previous);
     const missing = plan.containers.map((each) => each.name).filter((each) => !finished.includes(each));
-    const withheld = withheldContainers(specsOf(group), service.missingDevices, finished);
-    const startable = missing.filter((each) => !withheld.some(({ container }) => container === each));
+    const settled = [...finished, ...(service.unstarted ?? [])];
+    const withheld = withheldContainers(specsOf(group), service.missingDevices, settled);
+    const startable = missing.filter(
+      (each) => !settled.includes(each) && !withheld.some(({ container }) => container === each),
+    );
     folder.writeText('waiting', 'its containers are starting');
     folder.remove(['failure', 'peers.applied', ...missing.flatMap((each) => [`${each}.exit`, `${each}.error`])]);
     folder.install(files);
@@ -260,15 +263,18 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
 
   #runOnce(service: string, name: string, command: readonly string[], { user = '', terminal }: ExecOptions): Spawned {
     const folder = this.#folderOf(service);
-    const { version, volumes } = folder.readPlan();
+    const { version, volumes, unstarted = [] } = folder.readPlan();
     if (version === undefined)
       throw new Error(`an earlier release started ${service}; run \`robonet app restart ${service}\` first`);
-    if (folder.read(`${name}.hosts`) === undefined) throw new Error(`container ${name} has not been started yet`);
+    const isUnstarted = unstarted.includes(name);
+    if (!isUnstarted && folder.read(`${name}.hosts`) === undefined)
+      throw new Error(`container ${name} has not been started yet`);
     this.#oneOffs = (this.#oneOffs + 1) % ONE_OFF_HOSTS.count;
     const id = `_run-${randomBytes(4).toString('hex')}`;
     const container = podmanName(service, id);
     const hostNumber = String(ONE_OFF_HOSTS.first + this.#oneOffs);
-    const words = folder.script(`${name}.sh`, 'once', container, hostNumber, user, terminal?.term ?? '', ...command);
+    const action = isUnstarted ? 'alone' : 'once';
+    const words = folder.script(`${name}.sh`, action, container, hostNumber, user, terminal?.term ?? '', ...command);
     const unit = {
       name: containerUnit(service, id),
       description: `roboNet one-off container of service ${service}`,
@@ -283,7 +289,8 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
    * volumes are saved.
    */
   #requireStarted(service: string, name: string): void {
-    const { version, containers, withheld = [] } = this.#folderOf(service).readPlan();
+    const { version, containers, withheld = [], unstarted = [] } = this.#folderOf(service).readPlan();
+    if (unstarted.includes(name)) throw new Error(`container ${name} is stopped`);
     const device = withheld.find(({ container }) => container === name)?.device;
     if (device !== undefined) throw new Error(`container ${name} waits for the device ${device}`);
     if (version !== undefined && containers.find((each) => each.name === name)?.fingerprint === undefined)

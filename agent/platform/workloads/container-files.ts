@@ -28,7 +28,7 @@ export function serviceFiles(context: ServiceContext): readonly BundledFile[] {
 function startScript({ service: { name: service, isOffline }, group, plan, folder }: ServiceContext): string {
   const awaitSteps = (name: string): readonly string[] =>
     Object.entries(group.containers[name]?.spec.dependsOn ?? {}).flatMap(([other, condition]) => {
-      if (condition === 'started') return [];
+      if (condition === 'started' || plan.unstarted?.includes(other) === true) return [];
       if (condition === 'completed') return [`await_completed ${other}`];
       const { check } = plan.containers.find((each) => each.name === other) ?? {};
       if (check === undefined)

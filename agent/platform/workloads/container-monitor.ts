@@ -8,11 +8,11 @@ import type { ServiceFolder } from './container-folder.ts';
 import type { Plan, PlannedContainer } from './container-plan.ts';
 import { containerUnit } from './container-arguments.ts';
 import { hasEnded, isStopping, showUnits, starterUnit, type Unit } from './container-units.ts';
-import type { ContainerStatus } from './containers.ts';
+import type { ContainerFigures, ContainerStatus } from './containers.ts';
 import { listenersOf, socketCountsOf, whyUnreachable } from './listening.ts';
 import { DESCRIPTION_PREFIX, unitOf } from './systemd-driver.ts';
 import { PARTLY_STOPPED, type ProcessState } from './workloads.ts';
-import type { Exit } from './exit.ts';
+import { type Exit, exitCodeOf } from './exit.ts';
 import { usageOf } from './container-usage.ts';
 import { systemClock } from '../time/clock.ts';
 
@@ -49,6 +49,9 @@ interface Condition extends Pick<ContainerStatus, 'state'> {
 type Observed = PlannedContainer & Condition & { readonly unit: Unit };
 
 const isRunning = (pid: string): boolean => existsSync(`/proc/${pid}`);
+
+const uptimeOf = (unit: Unit): number =>
+  Number(process.hrtime.bigint() / 1_000n) / 1_000 - Number(unit['ActiveEnterTimestampMonotonic']) / 1_000;
 
 export class ContainerMonitor {
   /** The containers that somebody is restarting. */
@@ -99,8 +102,8 @@ export class ContainerMonitor {
    * Returns the service's current state, and starts the checks that are due. Undefined if the service's unit is gone.
    */
   async observe(): Promise<ProcessState | undefined> {
-    const service = this.#service;
-    const plan = this.#folder.readPlan();
+    const { unstarted = [], ...whole } = this.#folder.readPlan();
+    const plan = { ...whole, containers: whole.containers.filter(({ name }) => !unstarted.includes(name)) };
     const wereRestarting = new Set(this.restarting);
     const [parent = {}, starter = {}, ...units] = await this.#unitsOf(plan);
     if (parent['LoadState'] !== 'loaded') return undefined;
@@ -145,7 +148,8 @@ export class ContainerMonitor {
 
     const restarts = containers.reduce((total, each) => total + this.#restartsOf(each), 0);
     const ended = down[0] ?? containers.find((each) => this.#restartsOf(each) > 0);
-    const usages = containers.map(({ name }) => usageOf(containerUnit(service, name), this.#pidOf(name)));
+    const figures = Object.fromEntries(containers.map((each) => [each.name, this.#figuresOf(each)]));
+    const usages = Object.values(figures);
     const sum = (key: 'cpuSeconds' | 'memoryBytes'): number => usages.reduce((total, each) => total + each[key], 0);
     const pids = inState('running', 'healthy').map(({ name }) => ({ name, pid: this.#pidOf(name) }));
     const ofContainer = unready && `container ${unready.name} is ${unready.state}`;
@@ -157,6 +161,8 @@ export class ContainerMonitor {
       exit: ended && this.#exitOf(ended.name),
       usage: { cpuSeconds: sum('cpuSeconds'), memoryBytes: sum('memoryBytes') },
       containers: containers.map(({ name, state }) => ({ name, state })),
+      figures,
+      ...(unstarted.length > 0 && { unstarted }),
       ...(withheld.length > 0 && { withheld }),
       ...(restartsTogether(plan) && { restartsTogether: true }),
       ...(isStopping(parent) && { isStopping: true }),
@@ -219,8 +225,7 @@ export class ContainerMonitor {
       return { state: exit === undefined ? 'waiting' : exit === 'exited 0' ? 'completed' : 'failed' };
     }
     if (unit['SubState']?.startsWith('auto-restart') === true) return { state: 'restarting' };
-    const upMs =
-      Number(process.hrtime.bigint() / 1_000n) / 1_000 - Number(unit['ActiveEnterTimestampMonotonic']) / 1_000;
+    const upMs = uptimeOf(unit);
     if (unit['SubState'] !== 'running' || !this.isAlive(name)) return { state: 'starting' };
     const state = check === undefined ? 'running' : this.#checks.health(name, unit['MainPID'] ?? '', check);
     if (upMs < UPTIME_MS_MIN) {
@@ -254,6 +259,17 @@ export class ContainerMonitor {
    */
   #restartsOf({ name, unit }: Observed): number {
     return Math.max(0, Number(unit['NRestarts'] ?? 0) - Number(this.#folder.read(`${name}.restarts`) ?? 0));
+  }
+
+  #figuresOf(container: Observed): ContainerFigures {
+    const { name, unit } = container;
+    const hasExited = this.#folder.read(`${name}.exit`) !== undefined;
+    return {
+      ...usageOf(containerUnit(this.#service, name), this.#pidOf(name)),
+      restarts: this.#restartsOf(container),
+      uptimeMs: unit['SubState'] === 'running' && this.isAlive(name) ? Math.round(uptimeOf(unit)) : undefined,
+      exitCode: hasExited ? exitCodeOf(this.#exitOf(name)) : undefined,
+    };
   }
 
   #exitOf(name: string): Exit {

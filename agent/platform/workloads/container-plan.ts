@@ -44,6 +44,8 @@ export interface Plan {
   readonly containers: readonly PlannedContainer[];
   /** The containers that the last start left out. */
   readonly withheld?: readonly WithheldContainer[];
+  /** See `ServiceWorkload.unstarted`. */
+  readonly unstarted?: readonly string[] | undefined;
   readonly ports: readonly string[];
   readonly volumes?: AttachedVolumes | undefined;
 }
@@ -94,7 +96,8 @@ export function planOf(service: ServiceWorkload, group: ContainerGroup, previous
         spec.privileged === true || (spec.addCapabilities ?? []).some((each) => /NET_ADMIN|ALL/i.test(each)),
     };
   });
-  return { version: service.version, containers, ports: hostPortsOf(group).map(portLabel), volumes: service.volumes };
+  const { version, volumes, unstarted } = service;
+  return { version, containers, unstarted, ports: hostPortsOf(group).map(portLabel), volumes };
 }
 
 export function isKept({ name, fingerprint }: PlannedContainer, next: ServiceWorkload): boolean {

@@ -65,6 +65,18 @@ export interface ContainerStatus {
   readonly state: (typeof CONTAINER_STATES)[number];
 }
 
+/** What one container has used and done. Unlike its status, this changes at every inspection. */
+export interface ContainerFigures {
+  /** Since its last start. */
+  readonly cpuSeconds: number;
+  readonly memoryBytes: number;
+  readonly restarts: number;
+  /** Undefined unless it runs. */
+  readonly uptimeMs?: number | undefined;
+  /** Of its last exit. */
+  readonly exitCode?: number | undefined;
+}
+
 /** Another service, or one of its containers, as the containers of a service reach it. */
 export interface Peer {
   readonly names: readonly string[];

@@ -12,7 +12,15 @@ import type { GroupPlace } from '../sandbox/group-places.ts';
 import { SANDBOX_LIMITS } from '../sandbox/limits.ts';
 import { inProcessGroup } from '../sandbox/process-group.ts';
 import { type Confined, grantWords, memoryOf, PATH } from '../sandbox/sandbox.ts';
-import type { CommandResult, DataFolder, Driver, OutputLine, ProcessState, ServiceWorkload } from './workloads.ts';
+import type {
+  CommandResult,
+  DataFolder,
+  Driver,
+  LogQuery,
+  OutputLine,
+  ProcessState,
+  ServiceWorkload,
+} from './workloads.ts';
 import { dataFolders, PortOwners, resultOf, type RunAsRoot } from './probes.ts';
 import { cpuSeconds, residentBytes, sessionMembers } from './processes.ts';
 import type { Exit } from './exit.ts';
@@ -90,9 +98,11 @@ export class ProcessDriver implements Driver {
     return Promise.resolve([...this.#running.keys()]);
   }
 
-  logs(name: string, lines: number, after = '0'): Promise<readonly OutputLine[]> {
+  logs(name: string, { lines, after = '0', until = Infinity }: LogQuery): Promise<readonly OutputLine[]> {
     return Promise.resolve(
-      (this.#logs.get(name) ?? []).filter(({ cursor }) => Number(cursor) > Number(after)).slice(-lines),
+      (this.#logs.get(name) ?? [])
+        .filter(({ cursor, at }) => Number(cursor) > Number(after) && at <= until)
+        .slice(-lines),
     );
   }
 

@@ -11,7 +11,15 @@ import { attachedUnit } from '../sandbox/systemd-sandbox.ts';
 import { listUnits, systemdRun } from '../sandbox/systemd-run.ts';
 import { sandboxedUnit, writePasswd } from '../sandbox/systemd-unit.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
-import type { CommandResult, DataFolder, Driver, OutputLine, ProcessState, ServiceWorkload } from './workloads.ts';
+import type {
+  CommandResult,
+  DataFolder,
+  Driver,
+  LogQuery,
+  OutputLine,
+  ProcessState,
+  ServiceWorkload,
+} from './workloads.ts';
 import { containerUnit, podmanName } from './container-arguments.ts';
 import { ServiceFolder } from './container-folder.ts';
 import { CONTAINER_DATA } from './containers.ts';
@@ -141,13 +149,14 @@ export class SystemdDriver implements Driver {
     return (await listUnits(unitOf('*'))).map((unit) => unit.slice(UNIT_PREFIX.length, -'.service'.length));
   }
 
-  async logs(
-    name: string,
-    lines: number,
-    after: string | undefined,
-    container?: string,
-  ): Promise<readonly OutputLine[]> {
-    const range = [`--lines=${String(lines)}`, ...(after === undefined ? [] : [`--cursor=${after}`])];
+  async logs(name: string, { lines, after, container, since, until }: LogQuery): Promise<readonly OutputLine[]> {
+    // Only with --reverse does every version of journalctl take the last lines of a period.
+    const period = [
+      '--reverse',
+      ...(since === undefined ? [] : [`--since=@${String(Math.floor(since / SECOND))}`]),
+      ...(until === undefined ? [] : [`--until=@${String(Math.ceil(until / SECOND))}`]),
+    ];
+    const range = [`--lines=${String(lines)}`, ...(after === undefined ? period : [`--cursor=${after}`])];
     const own = [
       `_SYSTEMD_UNIT=${unitOf(name)}`,
       '+',
@@ -176,11 +185,8 @@ export class SystemdDriver implements Driver {
       '+',
       ...gaps,
     ]);
-    return text
-      .split('\n')
-      .filter(Boolean)
-      .map(parseEntry)
-      .filter(({ cursor }) => cursor !== after);
+    const entries = text.split('\n').filter(Boolean).map(parseEntry);
+    return after === undefined ? entries.reverse() : entries.filter(({ cursor }) => cursor !== after);
   }
 
   async exec(spec: ServiceWorkload, command: readonly string[], timeoutMs: number): Promise<CommandResult> {

@@ -144,8 +144,8 @@ test.runIf(process.getuid?.() === 0).each([undefined, { user: 'nobody' }])(
     ];
     const spec = { ...limits, name: 'db', version: 'v1', grant, environment: { WORD: 'kept' }, command };
     await driver.start(spec);
-    await expect.poll(() => driver.logs('db', 10), { timeout: 20_000 }).toHaveLength(2);
-    const [long, { text: port, version }] = await driver.logs('db', 10);
+    await expect.poll(() => driver.logs('db', { lines: 10 }), { timeout: 20_000 }).toHaveLength(2);
+    const [long, { text: port, version }] = await driver.logs('db', { lines: 10 });
     expect(long.text).toMatch(/^0{2000}… \(line too long\)$/);
     expect(version).toBe('v1');
     expect(await driver.inspect('db')).toMatchObject({ restarts: 1, exit: { kind: 'exited', code: 3 } });

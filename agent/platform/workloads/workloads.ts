@@ -1,6 +1,6 @@
 /** `platform.workloads`: starts what this node runs for the mesh, and lists it (docs/internals/workloads.md). */
 import type { Mechanism, MissingMechanism } from '../sandbox/strict/mechanism.ts';
-import type { ContainerEngine, ContainerGroup, ContainerStatus, Peer } from './containers.ts';
+import type { ContainerEngine, ContainerFigures, ContainerGroup, ContainerStatus, Peer } from './containers.ts';
 import type { Principal } from '../contract/principal.ts';
 import type { Spawned } from '../sandbox/execution.ts';
 import type { SandboxCommand } from '../sandbox/sandbox.ts';
@@ -48,6 +48,11 @@ export interface ServiceWorkload
    * them.
    */
   readonly missingDevices?: readonly string[] | undefined;
+  /**
+   * The containers that must not run, and that no other waits for. They have no fingerprint, so a start stops them.
+   * They keep their own files.
+   */
+  readonly unstarted?: readonly string[] | undefined;
   readonly peers?: readonly Peer[] | undefined;
   /** If true, the service's containers reach only each other, and their ports are not published. */
   readonly isOffline?: boolean | undefined;
@@ -77,6 +82,10 @@ export interface ProcessState {
   /** The CPU time since the last start, and the memory, of all the service's processes. */
   readonly usage?: { readonly cpuSeconds: number; readonly memoryBytes: number };
   readonly containers?: readonly ContainerStatus[];
+  /** By container. */
+  readonly figures?: Readonly<Record<string, ContainerFigures>>;
+  /** The `unstarted` of the last start. `containers` lacks them. Absent if there are none. */
+  readonly unstarted?: readonly string[];
   /**
    * The containers that wait for a missing hardware device. They do not make the service `unready`. Absent if there are
    * none.
@@ -112,6 +121,16 @@ export interface OutputLine {
   readonly container?: string;
 }
 
+/** Which lines of a log to read. If there are more than `lines`, the last ones count, or with `after` the first. */
+export interface LogQuery {
+  readonly lines: number;
+  /** The cursor of the last line that was read. */
+  readonly after?: string | undefined;
+  readonly container?: string | undefined;
+  readonly since?: number | undefined;
+  readonly until?: number | undefined;
+}
+
 export interface CommandResult {
   /** The exit code, or null if the command was stopped at its timeout. */
   readonly code: number | null;
@@ -138,7 +157,7 @@ export interface Driver {
   /** Returns the names of all supervised services, including those that an earlier agent started. */
   adopt(): Promise<readonly string[]>;
   /** The program's output, and causes of an exit that only the supervisor knows. */
-  logs(name: string, lines: number, after: string | undefined, container?: string): Promise<readonly OutputLine[]>;
+  logs(name: string, query: LogQuery): Promise<readonly OutputLine[]>;
   /** Runs another command with the user, folder, environment and confinement of a running service. */
   exec(spec: ServiceWorkload, command: readonly string[], timeoutMs: number): Promise<CommandResult>;
   /** False if a connection to this port on 127.0.0.1 would reach another program. */

@@ -57,6 +57,12 @@ export class Output {
     return this.json ? new Output({ write: () => true }, this.#stderr, options, {}) : this;
   }
 
+  /** Returns an output for a step of a command whose stdout belongs to another program. Its data goes to stderr. */
+  onStderr(): Output {
+    const options = { json: false, quiet: this.quiet, verbose: this.verbose, colour: false };
+    return this.json ? this.withoutDocuments() : new Output(this.#stderr, this.#stderr, options, {});
+  }
+
   /** Whether stdout is a terminal and `--json` is off. */
   get interactive(): boolean {
     return this.#stdout.isTTY === true && !this.json;

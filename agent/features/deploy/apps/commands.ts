@@ -1,5 +1,7 @@
 /** The app commands. Their handlers load only when they run. */
 import { nodeNames } from '#agent/cli/connection.ts';
+import { parseMoment } from '#agent/cli/moment.ts';
+import { parsed, type Parsed } from '#core/terminal/parsed.ts';
 import { agentSilent, noSuitableNode, notApproved, parseCount, reasonOption } from '#agent/cli/options.ts';
 import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
@@ -13,6 +15,14 @@ const files: ArgumentSpec = {
 const app: ArgumentSpec = {
   form: '[app]',
   text: "the app's name (default: the app of the Compose file in this folder)",
+};
+const containers: ArgumentSpec = {
+  form: '[container...]',
+  text: "only these containers; in the folder of the Compose file, you can leave out the app's name",
+};
+const appOfCommand: ArgumentSpec = {
+  form: '<app>',
+  text: 'the name of the app; leave it out in the folder of its Compose file',
 };
 const fileOptions: readonly OptionSpec[] = [
   { flags: '-f, --file <file>', text: 'the same as the argument (repeatable)', repeatable: true },
@@ -28,6 +38,7 @@ const fileOptions: readonly OptionSpec[] = [
 const execOptions = [
   { flags: '-i, --interactive', text: 'pass typed input to the command; a pipe or a file is always passed' },
   { flags: '-t, --tty', text: 'run it in a terminal' },
+  { flags: '-T, --no-TTY', text: 'the default', hidden: true },
   { flags: '-u, --user <user>', text: "as USER or USER:GROUP of the image (default: the container's)" },
   { flags: '--on <node>', text: "use the app's replica on this node", complete: nodeNames },
 ];
@@ -47,6 +58,9 @@ const deployExits: NonNullable<VerbSpec['exits']> = [
   notApproved,
   agentSilent,
 ];
+
+const parseTime = (text: string): Parsed<number> =>
+  /^\d{9,10}(?:\.\d+)?$/.test(text) ? parsed(Number(text) * 1_000) : parseMoment(text);
 
 const verbs: readonly VerbSpec[] = [
   {
@@ -112,23 +126,54 @@ const verbs: readonly VerbSpec[] = [
     run: async (invocation, context) => (await import('./app-command.ts')).list(invocation, context),
   },
   {
+    name: 'ps',
+    summary: "show an app's containers, with their uptime and restarts",
+    description: 'Outside the folder of a Compose file, the default is all apps.',
+    arguments: [app, containers],
+    options: [{ flags: '-a, --all', text: 'the default: stopped containers are listed too', hidden: true }],
+    examples: [['robonet app ps wiki', 'as `docker compose ps --all`']],
+    exits: [unknown, agentSilent],
+    run: async (invocation, context) => (await import('./ps-command.ts')).showContainers(invocation, context),
+  },
+  {
+    name: 'stats',
+    summary: 'show the CPU and memory that each container uses',
+    description: 'A CPU use of 100% is one core. Outside the folder of a Compose file, the default is all apps.',
+    arguments: [app, containers],
+    options: [{ flags: '--no-stream', text: 'print the table once, as without a terminal' }],
+    examples: [['robonet app stats wiki', 'renewed every 5 s, until Ctrl-C']],
+    exits: [unknown, agentSilent],
+    run: async (invocation, context) => (await import('./ps-command.ts')).showStats(invocation, context),
+  },
+  {
     name: 'logs',
-    summary: "print the output of an app's containers",
-    arguments: [app, { form: '[container]', text: 'only this container' }],
+    summary: "print the output of an app's containers, also of stopped ones",
+    arguments: [app, containers],
     options: [
       { flags: '-f, --follow', text: 'keep printing new lines' },
-      { flags: '--lines <number>', text: 'lines per node', parse: parseCount, default: 100 },
+      {
+        flags: '-n, --tail <lines>',
+        text: 'only this many last lines of each node, or `all` (default: 100, or all with --since)',
+        parse: (text) => (text === 'all' ? parsed(Infinity) : text === '0' ? parsed(0) : parseCount(text)),
+      },
+      { flags: '--lines <number>', text: 'the same as --tail', parse: parseCount, hidden: true },
+      { flags: '--since <time>', text: 'only from this time on, such as 10m or "2026-03-01 03:12"', parse: parseTime },
+      { flags: '--until <time>', text: 'only up to this time', parse: parseTime },
+      { flags: '-t, --timestamps', text: 'the default', hidden: true },
       { flags: '--on <node>', text: 'only this node, also if the app no longer runs there', complete: nodeNames },
     ],
-    examples: [['robonet app logs wiki db --follow', 'until Ctrl-C']],
-    exits: [[EXIT.partlyFailed, 'the log of a node cannot be read'], unknown, agentSilent],
-    run: async (invocation, context) => (await import('./app-command.ts')).showLogs(invocation, context),
+    examples: [
+      ['robonet app logs wiki db --follow', 'until Ctrl-C'],
+      ['robonet app logs wiki --since 2h', 'the last two hours'],
+    ],
+    exits: [[EXIT.partlyFailed, 'the log of a node cannot be read, or has too many lines'], unknown, agentSilent],
+    run: async (invocation, context) => (await import('./logs-command.ts')).showLogs(invocation, context),
   },
   {
     name: 'exec',
     summary: 'run a command in a container, and exit with its code',
     arguments: [
-      { form: '<app>', text: 'the name of the app' },
+      appOfCommand,
       {
         form: '<command...>',
         text: 'the container, unless the app has only one; then --, a program and its arguments',
@@ -151,13 +196,15 @@ const verbs: readonly VerbSpec[] = [
       ['robonet app exec wiki db -- psql -U wiki <dump.sql', 'restore a dump'],
     ],
     exits: [[EXIT.partlyFailed, 'with --all, it failed on some nodes'], unknown, agentSilent],
-    run: async (invocation, context) => (await import('./app-command.ts')).exec(invocation, context),
+    run: async (invocation, context) => (await import('./exec-command.ts')).exec(invocation, context),
   },
   {
     name: 'run',
     summary: 'run a command in a temporary copy of a container, and exit with its code',
+    description:
+      'The container may be a service of an inactive profile, which is then added to the app until the next `app up`. Stopped containers that it depends on are started.',
     arguments: [
-      { form: '<app>', text: 'the name of the app' },
+      appOfCommand,
       {
         form: '[command...]',
         text: "the container, unless the app has only one; then -- and what replaces the container's command",
@@ -165,13 +212,18 @@ const verbs: readonly VerbSpec[] = [
         mayBeginWithName: true,
       },
     ],
-    options: execOptions,
+    options: [
+      ...execOptions,
+      { flags: '--no-deps', text: 'do not start the containers that it depends on' },
+      { flags: '--rm', text: 'the default', hidden: true },
+      { flags: '--yes', text: 'do not ask for confirmation of what a service of an inactive profile needs' },
+    ],
     examples: [
       ['robonet app run wiki web -- manage migrate', "with web's variables, volumes and network"],
       ['robonet app run -it wiki web -- sh', 'also works while web keeps exiting'],
     ],
     exits: [unknown, agentSilent],
-    run: async (invocation, context) => (await import('./app-command.ts')).exec(invocation, context, true),
+    run: async (invocation, context) => (await import('./exec-command.ts')).exec(invocation, context, true),
   },
   {
     name: 'cp',
@@ -179,9 +231,9 @@ const verbs: readonly VerbSpec[] = [
     description:
       'As with cp -r, an existing folder receives the source under its name. The image needs no programs for it.',
     arguments: [
-      { form: '<app>', text: 'the name of the app' },
+      appOfCommand,
       { form: '<from>', text: 'CONTAINER:PATH, or a path on this computer' },
-      { form: '<to>', text: 'a path on this computer if <from> is in a container, and otherwise CONTAINER:PATH' },
+      { form: '[to]', text: 'a path on this computer if <from> is in a container, and otherwise CONTAINER:PATH' },
     ],
     options: [
       { flags: '--on <node>', text: "use the app's replica on this node", complete: nodeNames },
@@ -201,8 +253,8 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'restart',
-    summary: 'restart an app, or one of its containers',
-    arguments: [app, { form: '[container]', text: 'only this container' }],
+    summary: 'restart an app, or some of its containers',
+    arguments: [app, containers],
     options: [onOneNode, ...deployOptions],
     examples: [
       ['robonet app restart sensor --on shed', 'on one node of a global app'],
@@ -216,7 +268,7 @@ const verbs: readonly VerbSpec[] = [
     summary: "update an app to newer container images, or to its catalogue's newest version",
     description:
       'The tags in the Compose file stay the same. If you have changed the file, use `robonet app up`. To update on a schedule, use `robonet auto-update app`. `robonet app rollback` undoes an update.',
-    arguments: [app],
+    arguments: [app, containers],
     options: deployOptions,
     examples: [['robonet app update wiki --dry-run', 'only show the newer digests']],
     exits: [unknown, ...deployExits],
@@ -252,11 +304,12 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'stop',
-    summary: 'stop an app; it keeps its containers, logs and data',
-    arguments: [app],
+    summary: 'stop an app or some of its containers; they keep their files, logs and data',
+    arguments: [app, containers],
     options: [onOneNode, ...deployOptions],
     examples: [
       ['robonet app stop sensor --on shed', 'on one node of a global app'],
+      ['robonet app stop wiki web', 'the database keeps running'],
       ['robonet app stop wiki', 'until `robonet app start wiki`'],
     ],
     exits: [unconfirmedStop, unknown, notApproved, agentSilent],
@@ -264,8 +317,8 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'start',
-    summary: 'start a stopped app, and wait until it is healthy',
-    arguments: [app],
+    summary: 'start a stopped app or container, and wait until it is healthy',
+    arguments: [app, containers],
     options: [onOneNode, ...deployOptions],
     examples: [
       ['robonet app start sensor --on shed', 'on one node of a global app'],

@@ -44,7 +44,8 @@ interface Order {
 }
 
 export async function copy(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const [name, from = '', to = ''] = invocation.arguments;
+  const [from = '', to = ''] = invocation.arguments.slice(-2);
+  const name = invocation.arguments.at(-3);
   const isDownload = IN_CONTAINER.test(from);
   if (isDownload === IN_CONTAINER.test(to))
     throw new Fault(ERROR_CODE.invalidCommandLine, 'one path must be CONTAINER:PATH, and the other on this computer', {

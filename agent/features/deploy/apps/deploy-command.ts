@@ -4,12 +4,14 @@ import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { restartContainers } from '#agent/features/deploy/services/public/replica-changes.ts';
 import { composeRequest, optionsOf } from '#agent/features/deploy/services/public/compose/load.ts';
 import { type CommandRequest, runDeployment } from '#agent/features/deploy/services/public/deploy.ts';
+import { stoppedContainers } from '#agent/features/deploy/services/public/stopped-containers.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
 import type { WatchSession } from '#agent/features/deploy/services/public/compose/synced-files.ts';
-import { checkContainer, findApp } from './find-app.ts';
+import { findApp, findContainers } from './find-app.ts';
 import { changeOnNode, restartOnNode } from './node-command.ts';
 
 export async function up(
@@ -41,8 +43,8 @@ export async function change(
 ): Promise<number | undefined> {
   if (kind !== 'update' && invocation.text('on') !== undefined) return changeOnNode(kind, invocation, context);
   const client = clientFor(invocation);
-  const { name } = await findApp(client, invocation.argument(0), context);
-  return runDeployment({ name, target: { kind } }, invocation, context);
+  const { app, containers } = await findContainers(client, invocation, context);
+  return runDeployment({ name: app.name, target: { kind, containers } }, invocation, context);
 }
 
 export async function rollBack(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
@@ -60,11 +62,16 @@ export async function rollBack(invocation: Invocation, context: VerbContext): Pr
 export async function restart(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   if (invocation.text('on') !== undefined) return restartOnNode(invocation, context);
   const client = clientFor(invocation);
-  const app = await findApp(client, invocation.argument(0), context);
-  const container = invocation.argument(1);
-  checkContainer(app, container);
-  if (container === undefined)
-    return runDeployment({ name: app.name, target: { kind: 'restart' } }, invocation, context);
-  const input = { name: app.name, containers: [container], isDetached: invocation.flag('detach') };
+  const { app, containers: named } = await findContainers(client, invocation, context);
+  const { name } = app;
+  if (named === undefined) return runDeployment({ name, target: { kind: 'restart' } }, invocation, context);
+  // As under Docker Compose, restarting a stopped container starts it.
+  const stopped = stoppedContainers(app.spec).filter((each) => named.includes(each));
+  const containers = named.filter((each) => !stopped.includes(each));
+  if (stopped.length > 0) {
+    const exit = await runDeployment({ name, target: { kind: 'start', containers: stopped } }, invocation, context);
+    if (exit !== EXIT.ok || containers.length === 0) return exit;
+  }
+  const input = { name, containers, isDetached: invocation.flag('detach') };
   return runChange(restartContainers, input, invocation, context, { document: 'app-status' });
 }

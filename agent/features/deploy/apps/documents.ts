@@ -1,6 +1,12 @@
 /** What the app commands print with `--json`. */
 import * as z from 'zod';
-import { nodeLogLine, serviceView, spreadMove, versionView } from '#agent/features/deploy/services/public/schemas.ts';
+import {
+  containerStatus,
+  nodeLogLine,
+  serviceView,
+  spreadMove,
+  versionView,
+} from '#agent/features/deploy/services/public/schemas.ts';
 import { documentOf } from '#agent/platform/documents/shared.ts';
 
 const section = z.record(z.string(), z.record(z.string(), z.unknown()));
@@ -22,6 +28,20 @@ export const documents = {
     '`app history`',
   ),
   'app-list': documentOf('app-list', { apps: z.array(serviceView) }).describe('`app list`'),
+  'app-containers': documentOf('app-containers', {
+    containers: z
+      .array(
+        containerStatus.extend({
+          app: z.string(),
+          node: z.string().nullable(),
+          state: z.string().describe("as in `app-list`; also stopped, pending, away, or its replica's state"),
+          image: z.string(),
+          ports: z.array(z.string()).readonly(),
+          memoryLimitBytes: z.number().optional(),
+        }),
+      )
+      .readonly(),
+  }).describe('`app ps`, `app stats`'),
   'app-spread': documentOf('app-spread', { moves: z.array(spreadMove) }).describe('`app spread`'),
   'app-log': documentOf('app-log', nodeLogLine.shape).describe('`app logs`, one for each line'),
   'app-exec': documentOf('app-exec', {

@@ -1,5 +1,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -32,6 +34,54 @@ export async function findApp(
 }
 
 export const containerNames = ({ spec }: ServiceView): readonly string[] => Object.keys(spec.containers ?? {});
+
+interface Subject {
+  readonly app: ServiceView;
+  /** The arguments that follow the app's name, or all of them if it was left out. */
+  readonly words: readonly string[];
+}
+
+/** Finds the app that a command's arguments mean. In a project's folder, they may leave out its name. */
+export async function findSubject(
+  client: AgentClient,
+  given: readonly string[],
+  context: VerbContext,
+): Promise<Subject> {
+  const { project } = readApp({ workingDirectory: process.cwd(), files: [], environment: context.env });
+  const here = { name: appName(textOf(child(project?.model, 'name'))), services: project?.declaredServices ?? [] };
+  return subjectAmong(await listApps(client, context), given, here);
+}
+
+/** An app's name comes first, also if one of the app's own containers has the same name. */
+export function subjectAmong(
+  apps: readonly ServiceView[],
+  given: readonly string[],
+  here: { readonly name: string; readonly services: readonly string[] },
+): Subject {
+  const [first, ...words] = given;
+  if (first === undefined) return { app: appNamed(apps, here.name), words };
+  const named = apps.find(({ name }) => name === appName(first));
+  const local = apps.find(({ name }) => name === here.name);
+  const isContainer = here.services.includes(first) || (local !== undefined && containerNames(local).includes(first));
+  if (named === undefined && isContainer) return { app: appNamed(apps, here.name), words: given };
+  const isAmbiguous = isContainer && local !== undefined && named !== undefined && named !== local;
+  if (isAmbiguous && !containerNames(named).includes(words[0] ?? ''))
+    throw new Fault(ERROR_CODE.invalidCommandLine, `${first} is both an app and a container of ${local.name}`, {
+      next: `For the container, write \`${local.name} ${first}\`. For the app, run the command in another folder.`,
+    });
+  return { app: appNamed(apps, appName(first)), words };
+}
+
+/** Finds the app and the containers that a command's arguments name. */
+export async function findContainers(
+  client: AgentClient,
+  { arguments: given }: Invocation,
+  context: VerbContext,
+): Promise<{ readonly app: ServiceView; readonly containers: string[] | undefined }> {
+  const { app, words } = await findSubject(client, given, context);
+  for (const word of words) checkContainer(app, word);
+  return { app, containers: words.length === 0 ? undefined : [...new Set(words)] };
+}
 
 export function checkContainer(app: ServiceView, name: string | undefined): void {
   if (name !== undefined && !containerNames(app).includes(name))

@@ -11,7 +11,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { findMember } from '#agent/platform/peers/selection.ts';
-import { checkContainer, containerNames, findApp } from './find-app.ts';
+import { containerNames, findContainers } from './find-app.ts';
 
 const CHANGES = {
   pin: { isPinned: true },
@@ -35,7 +35,12 @@ export async function changeOnNode(
   context: VerbContext,
 ): Promise<number | undefined> {
   const client = clientFor(invocation);
-  const { name, spec } = await findApp(client, invocation.argument(0), context);
+  const { app, containers } = await findContainers(client, invocation, context);
+  const { name, spec } = app;
+  if (containers !== undefined)
+    throw new Fault(ERROR_CODE.invalidCommandLine, `on one node, only the whole of ${name} can be changed`, {
+      next: `Name ${name} instead of its container${kind === 'stop' || kind === 'start' ? ', or leave out --on' : ''}.`,
+    });
   const node = await namedNode(client, invocation, context);
   if (kind === 'start' && spec.replicas === 0)
     throw new Fault(ERROR_CODE.invalidCommandLine, `${name} is stopped on all nodes`, {
@@ -47,14 +52,12 @@ export async function changeOnNode(
 
 export async function restartOnNode(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const client = clientFor(invocation);
-  const app = await findApp(client, invocation.argument(0), context);
+  const { app, containers: only } = await findContainers(client, invocation, context);
   const { name } = app;
-  const only = invocation.argument(1);
-  checkContainer(app, only);
   const node = await namedNode(client, invocation, context);
   const states = app.replicas.find(({ aid }) => aid === node.aid)?.containers;
   const all = states?.flatMap((each) => (each.state === 'completed' ? [] : [each.name])) ?? containerNames(app);
-  const containers = only === undefined ? [...all] : [only];
+  const containers = only ?? [...all];
   const input = { name, containers, node: node.aid, isDetached: invocation.flag('detach') };
   return runChange(restartContainers, input, invocation, context, OPTIONS);
 }

@@ -166,7 +166,7 @@ export const vocabulary: Vocabulary = {
   frames: [
     frame({
       method: 'services.list',
-      commands: ['app list'],
+      commands: ['app list', 'app ps', 'app stats'],
       examples: [
         '(list|show [me]) [the|all|my] apps [on {node}]',
         '(what|which) apps are (running|deployed)',

@@ -58,7 +58,9 @@ const hostPaths = z.array(z.string().startsWith('/').max(500)).max(256).readonly
 const logQuery = {
   name: serviceName,
   container: containerName.optional(),
-  lines: z.int().min(1).max(LIMITS.logLinesMax).default(100),
+  lines: z.int().min(1).max(LIMITS.logHistoryLinesMax).default(100).describe('the last ones, on each node'),
+  since: z.number().min(0).optional(),
+  until: z.number().min(0).optional(),
 };
 
 const deploymentQuery = { name: serviceName, id: z.string().max(100).optional().describe('default: the latest') };

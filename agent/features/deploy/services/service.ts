@@ -314,8 +314,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       async *'services.fill-here'(input, { upload }) {
         yield await fillHostPath(platform, input, upload);
       },
-      async *'services.tail'({ name, lines, after, container }) {
-        yield* await local.logs(name, lines, after, container);
+      async *'services.tail'({ name, ...query }) {
+        yield* await local.logs(name, query);
       },
     },
     problems: () => [

@@ -52,7 +52,7 @@ export class PageSizeCrashes {
     const [, name, failure = ''] = /^service (\S+) is failing: (.*)/s.exec(eventText) ?? [];
     if (name === undefined) return;
     // If the log cannot be read, the exit decides alone.
-    const log = await workloads.services.logs(name, LOG_LINES, undefined).catch(() => []);
+    const log = await workloads.services.logs(name, { lines: LOG_LINES }).catch(() => []);
     const lines = log.map(({ text }) => text);
     const evidence = evidenceOf(failure, lines);
     if (evidence === undefined) this.#crashes.delete(name);

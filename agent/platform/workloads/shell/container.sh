@@ -123,6 +123,16 @@ on_once() {
   start --attach --interactive --detach-keys=
 }
 
+# As `once`, for a container that is not started, so that nothing else has prepared its mounts and names.
+on_alone() {
+  prepare_mounts >/dev/null
+  print_hosts >"$NAME.hosts"
+  : >>"$NAME.resolv"
+  write_resolv "$gateway"
+  trap 'release_mounts >/dev/null 2>&1 || true' EXIT
+  (on_once "$@")
+}
+
 create_one_off() {
   create --rm --interactive --log-driver=none --sdnotify=ignore --tty=false ${term:+--tty "--env=TERM=$term"} \
     ${user:+"--user=$user"} -- "$IMAGE" "$@"

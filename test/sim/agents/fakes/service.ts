@@ -40,8 +40,10 @@ export class FakeService<Running extends Program> {
         ? next.version === this.workload.version
         : !['waiting', 'failed'].includes(process.state());
     const kept = this.processes.filter(needsNoStart);
-    const names = next.group === undefined ? [''] : startOrder(specsOf(next.group));
-    const running = kept.map(({ name }) => name);
+    const { unstarted = [] } = next;
+    const all = next.group === undefined ? [''] : startOrder(specsOf(next.group));
+    const names = all.filter((name) => !unstarted.includes(name));
+    const running = [...kept.map(({ name }) => name), ...unstarted];
     this.#withheld =
       next.group === undefined ? [] : withheldContainers(specsOf(next.group), next.missingDevices, running);
     for (const process of kept) process.restarts = 0;
@@ -94,6 +96,13 @@ export class FakeService<Running extends Program> {
       },
       ...(this.workload.group && {
         containers: this.processes.map((each) => ({ name: each.name, state: each.state() })),
+        figures: Object.fromEntries(
+          this.processes.map(({ name, program, restarts }) => [
+            name,
+            { cpuSeconds: this.cpuSeconds / this.processes.length, memoryBytes: program ? MEMORY_BYTES : 0, restarts },
+          ]),
+        ),
+        ...(this.workload.unstarted && { unstarted: this.workload.unstarted }),
         ...(this.#withheld.length > 0 && { withheld: this.#withheld }),
         ...(awaitsOnlyUptime && { awaitsOnlyUptime }),
         notListening: inState('running', 'healthy')

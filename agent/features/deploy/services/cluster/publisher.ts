@@ -50,13 +50,22 @@ const WEB_PORTS = [HTTP_PORT, HTTPS_PORT].map((port) => describePort({ port, pro
 
 type Reported = Pick<
   NodeReport['replicas'][number],
-  'name' | 'version' | 'runningVersion' | 'state' | 'detail' | 'page' | 'isServing' | 'isUpdating' | 'withheld'
+  | 'name'
+  | 'version'
+  | 'runningVersion'
+  | 'state'
+  | 'detail'
+  | 'page'
+  | 'isServing'
+  | 'isUpdating'
+  | 'withheld'
+  | 'stopped'
 >;
 
 /** Returns a replica's report without its counters, which differ in every report and affect no publication. */
 function withoutCounters(replica: Reported): Reported {
-  const { name, version, runningVersion, state, detail, page, isServing, isUpdating, withheld } = replica;
-  return { name, version, runningVersion, state, detail, page, isServing, isUpdating, withheld };
+  const { name, version, runningVersion, state, detail, page, isServing, isUpdating, withheld, stopped } = replica;
+  return { name, version, runningVersion, state, detail, page, isServing, isUpdating, withheld, stopped };
 }
 
 export class Publisher {
@@ -290,6 +299,14 @@ export class Publisher {
         if (isUpdating) return { ...backend, state: 'pending', detail: 'being updated', isUpdating };
         if (withholdsFrontend(running, status?.withheld, status?.page?.port))
           return { ...backend, state: 'failing', detail: 'a device is missing' };
+        if (
+          withholdsFrontend(
+            running,
+            status?.stopped?.map((container) => ({ container })),
+            status?.page?.port,
+          )
+        )
+          return { ...backend, state: 'failing', detail: 'its container is stopped' };
         if (earlier?.containers !== undefined || status?.isServing === true)
           return { ...backend, state: 'healthy', detail: 'healthy' };
         const { state = 'starting', detail } = status ?? {};

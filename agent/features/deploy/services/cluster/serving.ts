@@ -59,7 +59,11 @@ export function frontendsWork(spec: ServiceSpec, running: ProcessState, http?: n
   return frontends.length > 0 && frontends.every(serves) && whyFrontendIsClosed(spec, running, http) === undefined;
 }
 
-/** Whether a container behind the service's name is waiting for a hardware device. */
-export function withholdsFrontend(spec: ServiceSpec, withheld: ProcessState['withheld'] = [], http?: number): boolean {
+/** Whether a container behind the service's name is among those that were left out. */
+export function withholdsFrontend(
+  spec: ServiceSpec,
+  withheld: readonly { readonly container: string }[] = [],
+  http?: number,
+): boolean {
   return withheld.some(({ container }) => frontendsOf(spec, http).includes(container));
 }

@@ -5,8 +5,12 @@ import { isSelected } from './nodes.ts';
 import type { Parts } from './parts.ts';
 
 /** Returns the first option of the definition that needs `SPEC_FORMAT`. */
-const newOptionOf = (spec: ServiceSpec): string | undefined =>
-  spec.failover === 'always' ? '`failover: always`' : undefined;
+function newOptionOf(spec: ServiceSpec): string | undefined {
+  if (spec.failover === 'always') return '`failover: always`';
+  if (spec.stopped !== undefined) return 'a stopped container';
+  if (spec.onDemand !== undefined) return 'a service of an inactive profile';
+  return undefined;
+}
 
 export async function requireReadable({ platform, nodes }: Parts, name: string, spec: ServiceSpec): Promise<void> {
   const option = newOptionOf(spec);

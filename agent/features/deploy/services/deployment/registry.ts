@@ -130,7 +130,8 @@ export class Registry {
       if (!dryRun) await this.#noteUnchanged(request, spec, revision, by);
       return { applied: { change: 'unchanged', diff, version, needsApproval: false, request: null }, spec, effects };
     }
-    const onlyScales = !isNewVersion && diffOf({ ...before, replicas: spec.replicas }, spec).length === 0;
+    const onlyScales =
+      !isNewVersion && diffOf({ ...before, replicas: spec.replicas, stopped: spec.stopped }, spec).length === 0;
     const exceedsManager = by.isManager === true && !onlyScales && !permissions.isOpenToManagers(name);
     const needsApproval =
       request.secretWrites !== undefined || needsGrant || exceedsManager || (delegated === undefined && isClosed);
@@ -210,6 +211,7 @@ export class Registry {
     const spec = {
       ...healthy,
       replicas: Math.min(failed.replicas, healthy.replicas || 1),
+      stopped: failed.stopped,
       publish: isNameWithdrawn ? undefined : healthy.publish,
     };
     const by = platform.authority.sign(platform.authority.ofAgent('services'), subjectOf(name, spec));

@@ -9,6 +9,7 @@ import { errors, refused } from '../public/errors.ts';
 import { HIDDEN } from '../public/hidden-values.ts';
 import type { AppSource } from '../public/source.ts';
 import type { ServiceSpec } from '../public/spec.ts';
+import { afterStart, afterStop } from '../public/stopped-containers.ts';
 import { rolledBack, versionOf } from '../public/versions.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -36,7 +37,10 @@ export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceS
       if (target.kind === 'compose') draft.images = target.images;
       if (target.kind === 'compose') draft.fromDocker = target.fromDocker;
       if (target.kind === 'compose') draft.namesLoopback = target.namesLoopback;
-      return composeSpec(draft, await sourceOf(draft, target), target.kind === 'compose' && target.pull === true);
+      const source = await sourceOf(draft, target);
+      const spec = await composeSpec(draft, source, target.kind === 'compose' && target.pull === true);
+      const isForRun = (target.kind === 'compose' ? source : target).onDemand !== undefined;
+      return isForRun ? (await import('./on-demand.ts')).withOnDemand(draft, present(), spec, source, target) : spec;
     }
     case 'spec': {
       const { spec, source } = target;
@@ -62,13 +66,22 @@ export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceS
         });
       return { ...present(), generation: parts.records.find(name).revision };
     case 'stop':
-      return { ...present(), replicas: 0 };
+      if (target.containers !== undefined) return afterStop(present(), known(draft, present(), target.containers));
+      return { ...present(), replicas: 0, stopped: undefined };
     case 'start': {
       planStartAfterFailure(draft);
       const specs = [...parts.records.historyOf(name).map(({ spec }) => spec), present()];
-      return { ...present(), replicas: specs.findLast((spec) => spec !== null && spec.replicas > 0)?.replicas ?? 1 };
+      const replicas = specs.findLast((spec) => spec !== null && spec.replicas > 0)?.replicas ?? 1;
+      if (target.containers === undefined) return { ...present(), replicas, stopped: undefined };
+      return afterStart(present(), known(draft, present(), target.containers), replicas);
     }
   }
+}
+
+function known({ name }: Draft, { containers = {} }: ServiceSpec, names: readonly string[]): readonly string[] {
+  const unknown = names.find((each) => !Object.hasOwn(containers, each));
+  if (unknown !== undefined) throw refused(`${name} has no container ${unknown}`, `See \`robonet app ps ${name}\`.`);
+  return names;
 }
 
 export async function sourceOf(draft: Draft, target: Target): Promise<AppSource> {
@@ -90,7 +103,8 @@ export async function sourceOf(draft: Draft, target: Target): Promise<AppSource>
       editedFiles,
       editedVariables: Object.keys(target.variables ?? {}),
     };
-  return editSource(source, target.files, target.variables);
+  const edited = editSource(source, target.files, target.variables);
+  return { ...edited, onDemand: target.onDemand };
 }
 
 /**
@@ -133,16 +147,28 @@ async function catalogVersion(draft: Draft, spec: ServiceSpec, isUnattended: boo
 async function updated(
   draft: Draft,
   present: ServiceSpec,
-  { pins, withCatalog = pins === undefined }: Extract<Target, { kind: 'update' }>,
+  {
+    pins,
+    containers: only,
+    withCatalog = pins === undefined && only === undefined,
+  }: Extract<Target, { kind: 'update' }>,
 ): Promise<ServiceSpec> {
   const { name, parts, acting, effects } = draft;
   const spec = withCatalog ? await catalogVersion(draft, present, pins !== undefined) : present;
   if (spec.containers === undefined) throw refused(`${name} has no images`, `Use \`robonet service update ${name}\`.`);
-  const containers = await planImages(draft, spec.containers, Object.keys(pins ?? spec.containers));
+  const refreshed = known(draft, spec, only ?? Object.keys(pins ?? spec.containers));
+  const containers = await planImages(draft, spec.containers, refreshed);
   for (const [container, { digest }] of Object.entries(pins ?? {}))
     if (containers[container]?.pin?.digest !== digest) throw movedTag(containers[container]?.image ?? container);
 
-  const wanted = { ...spec, containers };
+  // Only a version whose containers all run can be tried, and a schedule must not undo the owner's stop.
+  if (pins !== undefined && present.stopped !== undefined)
+    throw refused(
+      `${name} is not updated while its container ${present.stopped.join(', ')} is stopped`,
+      `Run \`robonet app start ${name}\`.`,
+    );
+  const isChanged = versionOf({ ...spec, containers }) !== versionOf(present);
+  const wanted = { ...spec, containers, stopped: isChanged ? undefined : present.stopped };
   const { failed } = parts.records.placementOf(name);
   const wasInterrupted = parts.records.wasInterrupted(name, versionOf(wanted));
   // A retry would stop the healthy version at every scheduled update.

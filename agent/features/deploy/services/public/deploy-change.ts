@@ -17,6 +17,7 @@ import { completeDeployment, viewOf } from './follow-deployment.ts';
 import { changeOrderOf, deploymentIdOf, mustOutlastRestart, signedDeployment } from './operations.ts';
 import { planOf } from './plan-texts.ts';
 import { describeRollout } from './describe-rollout.ts';
+import { awaitStoppedContainers } from './replica-changes.ts';
 import type { ServiceView } from './schemas.ts';
 import { unconfirmedStopText } from './stop.ts';
 
@@ -36,12 +37,15 @@ export const deployService = defineChange({
     const { api, input } = context;
     const { isDetached = false, leavesPostponed = false, ...request } = input;
     const { name } = request;
-    const before = request.target.kind === 'stop' && !isDetached ? await viewOf(api, name, context) : undefined;
+    const stopsSome = request.target.kind === 'stop' && plan.spec.replicas > 0;
+    const before =
+      request.target.kind === 'stop' && !stopsSome && !isDetached ? await viewOf(api, name, context) : undefined;
     const started = await start({ ...request, ifRevision: plan.revision }, plan, context);
     const { waiting, deployment } = await completeDeployment(api, started, context, {
       approve: (id) => context.approved(id, { method: 'services.deploy', input: { name } }),
-      until: isDetached ? 'committed' : leavesPostponed ? 'postponed' : undefined,
+      until: isDetached || stopsSome ? 'committed' : leavesPostponed ? 'postponed' : undefined,
     });
+    if (stopsSome && !isDetached) return awaitStoppedContainers(name, context);
     const view = waiting ?? (await viewOf(api, name, context));
     // A deployment is done as soon as its replicas are unassigned, when their containers may still write.
     const nodes = before?.replicas.map(({ aid }) => aid);

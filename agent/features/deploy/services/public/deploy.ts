@@ -54,7 +54,8 @@ export const APP_LAYOUT: Layout = {
     const lines = plan.lines.map(printable);
     const condition = needsApproval ? ` after approval of ${describePrivileges(spec, name)}` : '';
     const verb = ['stop', 'start', 'restart'].includes(request.target.kind) ? request.target.kind : 'deploy';
-    const step = idleRestartStep(request, plan) ?? `${verb} ${name}`;
+    const only = 'containers' in request.target ? request.target.containers : undefined;
+    const step = idleRestartStep(request, plan) ?? `${verb} ${only ? `${only.join(', ')} of ${name}` : name}`;
     const what = lines.length === 0 && !needsApproval ? `leave ${name} unchanged` : step + condition;
     printDifference(plan, request, context);
     context.output.line(...remarksOf(plan));
@@ -108,7 +109,9 @@ export function runDeployment(
     });
     const mayStillRun = message === '';
     exit = EXIT.tryAgain;
-    if (mayStillRun || view === undefined) return { message, skipped, ...(view && { result: view }) };
+    const hasStoppedSome = request.target.kind === 'stop' && plan.spec.replicas > 0;
+    if (hasStoppedSome && !mayStillRun) exit = EXIT.ok;
+    if (mayStillRun || hasStoppedSome || view === undefined) return { message, skipped, ...(view && { result: view }) };
     if (view.spec.volumes !== undefined && view.spec.replicas > 0) await reportVolumes(client, view.name, context);
     const isPostponed = leavesPostponed && view.replicas.some(({ postponed }) => postponed !== undefined);
     exit = reportRollout(view, context, (isDetached && plan.lines.length > 0) || isPostponed);

@@ -11,6 +11,8 @@ export const versionPrefix = z.string().regex(/^[\da-f]{4,32}$/, { error: 'expec
 const dockerVolume = z.strictObject({ container: containerName, target: text.min(1), path: text.min(1) });
 export type DockerVolume = Readonly<z.infer<typeof dockerVolume>>;
 
+const someContainers = z.array(containerName).max(64).optional().describe('only these; default: all');
+
 export const deployTarget = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('compose'),
@@ -26,6 +28,7 @@ export const deployTarget = z.discriminatedUnion('kind', [
       kind: z.literal('edit'),
       files: z.record(text.min(1), z.string().nullable()).optional(),
       variables: z.record(z.string().regex(/^[\w.-]+$/), text.nullable()).optional(),
+      onDemand: appSource.shape.onDemand,
     })
     .describe('the stored source with these changes; null removes an entry'),
   z.strictObject({
@@ -39,6 +42,7 @@ export const deployTarget = z.discriminatedUnion('kind', [
       .record(containerName, imagePin)
       .optional()
       .describe('only these containers; default: what all tags mean now'),
+    containers: someContainers,
     withCatalog: z.boolean().optional().describe("take the catalogue's version; default: unless there are `pins`"),
   }),
   z.strictObject({
@@ -47,7 +51,8 @@ export const deployTarget = z.discriminatedUnion('kind', [
     withData: z.boolean().optional().describe('the volumes return to the snapshot from when that version last ran'),
   }),
   z.strictObject({ kind: z.literal('place'), node: text.min(1) }).describe('run only on this node'),
-  z.strictObject({ kind: z.enum(['restart', 'stop', 'start']) }),
+  z.strictObject({ kind: z.literal('restart') }),
+  z.strictObject({ kind: z.enum(['stop', 'start']), containers: someContainers }),
 ]);
 export type Target = Immutable<z.infer<typeof deployTarget>>;
 

@@ -118,7 +118,16 @@ export function labelOf({ field, key }: FieldDiff): string {
 /** Formats one changed field, such as "replicas: 1 -> 3". */
 export function describeField(diff: FieldDiff): string {
   if (diff.field === 'generation') return 'restart: all replicas';
+  if (diff.field === 'stopped') return describeStops(diff);
+  if (diff.field === 'onDemand') return `only for \`app run\`: ${namesIn(diff.after).join(', ') || 'no container'}`;
   return `${labelOf(diff)}: ${diff.before ?? NONE} -> ${diff.after ?? NONE}`;
+}
+
+const namesIn = (text: string | null): readonly string[] => JSON.parse(text ?? '[]') as string[];
+
+function describeStops({ before, after }: FieldDiff): string {
+  const text = (names: readonly string[]): string => names.join(', ') || 'none';
+  return `stopped containers: ${text(namesIn(before))} -> ${text(namesIn(after))}`;
 }
 
 /** Formats the changed fields as lines, grouped under their containers. */

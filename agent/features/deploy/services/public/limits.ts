@@ -185,6 +185,8 @@ export const SERVICE_LIMITS = {
   startDiskBytes: 64 * MIB,
   /** The most log lines per replica in one request. */
   logLinesMax: 1_000,
+  /** The most lines that one node returns of a log's past. */
+  logHistoryLinesMax: 10_000,
   /** The shortest time between checks of the free space of a disk that apps write to. */
   diskCheckMs: 2 * SECOND,
   /** Time between checks of the devices that replicas use or wait for. */

@@ -91,6 +91,29 @@ export const restartContainers = defineChange({
   },
 });
 
+/**
+ * Waits until each reachable replica has stopped the containers that the definition names. The other containers may
+ * fail without them, which is no failure of the stop.
+ */
+export async function awaitStoppedContainers(name: string, context: Runner): Promise<Outcome<ServiceView>> {
+  const { api, signal } = context;
+  const startedAt = systemClock.mono();
+  let result = await viewOf(api, name, context);
+  const isAwaited = (): boolean => replicasToStop(result).some(({ state }) => state !== 'unreachable');
+  while (isAwaited() && systemClock.mono() - startedAt < patienceFor(result)) {
+    await systemClock.sleep(POLL_MS, { signal });
+    result = await viewOf(api, name, context);
+  }
+  const stopped = result.spec.stopped?.join(', ') ?? 'no container';
+  const nodes = replicasToStop(result).map(({ node }) => node);
+  if (nodes.length > 0)
+    return { message: '', skipped: [`${nodes.join(', ')} has not confirmed the stop of ${stopped}.`], result };
+  return { message: `Stopped in ${name}: ${stopped}. The other containers keep running.`, result };
+}
+
+const replicasToStop = ({ spec, replicas }: ServiceView): ServiceView['replicas'] =>
+  replicas.filter(({ stopped = [] }) => spec.stopped?.some((container) => !stopped.includes(container)));
+
 async function memberOf(api: ApiCaller, reference: string): Promise<NodeView> {
   return findMember((await api.call('status', {})).nodes, reference);
 }

@@ -4,6 +4,17 @@ import { CONTAINER_STATES } from '#agent/platform/workloads/containers.ts';
 import { serviceName, text, serviceSpec } from './spec.ts';
 import { WAIT_LIMITS_MS, type WaitReason } from '#agent/features/deploy/volumes/public/wait.ts';
 
+export const containerStatus = z.object({
+  name: z.string(),
+  state: z.enum(CONTAINER_STATES),
+  cpuPercent: z.number().optional().describe('100 is one core'),
+  memoryBytes: z.number().optional().describe('without the page cache'),
+  uptimeMs: z.number().optional().describe('while it runs'),
+  restarts: z.int().optional().describe('since the agent last started it'),
+  exitCode: z.int().optional().describe('of its last exit'),
+});
+export type ContainerView = z.infer<typeof containerStatus>;
+
 const replicaStatus = z.object({
   version: z.string(),
   runningVersion: z
@@ -53,10 +64,8 @@ const replicaStatus = z.object({
   recoveries: z.int().optional().describe('how often it failed and recovered in the last 24 hours'),
   cpuPercent: z.number().optional().describe('100 is one core'),
   memoryBytes: z.number().optional(),
-  containers: z
-    .array(z.object({ name: z.string(), state: z.enum(CONTAINER_STATES) }))
-    .readonly()
-    .optional(),
+  containers: z.array(containerStatus).readonly().optional().describe('all but those that are `stopped`'),
+  stopped: z.array(z.string()).readonly().optional().describe('the containers that it has stopped for the owner'),
   withheld: z
     .array(z.object({ container: z.string(), device: z.string() }))
     .readonly()

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { publishSpec } from '#agent/features/deploy/ingress/public/publish-spec.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
-import { containersSchema, containerValue } from '#agent/platform/workloads/container-spec.ts';
+import { containerName, containersSchema, containerValue } from '#agent/platform/workloads/container-spec.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { volumesSpec } from './volume-spec.ts';
@@ -79,6 +79,8 @@ export const serviceSpec = z.strictObject({
   updateMonitorMs: stageMs.optional().describe('how long an updated replica must stay healthy'),
   updateFailureAction: z.enum(['pause', 'rollback', 'continue']).optional().describe('for a global service'),
   updateMaxFailureRatio: z.number().min(0).max(1).optional().describe('of its nodes, on which an update may fail'),
+  stopped: z.array(containerName).readonly().optional().describe('the containers that the owner has stopped'),
+  onDemand: z.array(containerName).readonly().optional().describe('the containers that only `app run` starts'),
   generation: z.int().min(0).optional().describe('change it to restart the replicas'),
 });
 /** Rises with each value that an agent of the previous release cannot read; see `cluster/spec-format.ts`. */

@@ -8,6 +8,7 @@ import type { ReplicaStatus, ServiceView } from './schemas.ts';
  * scaled to 0, whereas the API calls it healthy.
  */
 export function stateWord({ state, spec, replicas }: ServiceView): string {
+  if (state === 'healthy' && spec.replicas > 0 && spec.stopped !== undefined) return 'partly stopped';
   if (spec.replicas > 0 || replicas.length > 0) return state;
   return spec.containers === undefined ? 'scaled to 0' : 'stopped';
 }

@@ -17,6 +17,8 @@ const POLICY_FIELDS = [
 export type Policy = Pick<ServiceSpec, (typeof POLICY_FIELDS)[number]>;
 const policyOf = (spec: Policy): Policy => Object.fromEntries(POLICY_FIELDS.map((field) => [field, spec[field]]));
 
+const UNVERSIONED = { replicas: undefined, publish: undefined, stopped: undefined } as const;
+
 export const isGlobal = (spec: ServiceSpec | null | undefined): boolean => spec?.mode === 'global';
 
 /** The host ports that a replica occupies. */
@@ -41,6 +43,7 @@ export function rolledBack(current: ServiceSpec, earlier: ServiceSpec): ServiceS
     ...earlier,
     ...policyOf(current),
     replicas,
+    stopped: undefined,
     publish: current.publish ?? (hasNothingToPublish ? earlier.publish : undefined),
     volumes: volumes === undefined ? earlier.volumes : { ...earlier.volumes, ...volumes },
   };
@@ -78,13 +81,12 @@ function privilegesOf({ grant, secrets, containers }: ServiceSpec): readonly str
 const versions = new WeakMap<ServiceSpec, string>();
 
 /**
- * Returns the digest that identifies a definition's version. It ignores the replica count, `publish` and the rollout
- * policy, so changing those restarts nothing.
+ * Returns the digest that identifies a definition's version. It ignores the replica count, `publish`, `stopped` and
+ * the rollout policy, so changing those restarts nothing.
  */
 export function versionOf(spec: ServiceSpec): string {
   const version =
-    versions.get(spec) ??
-    hash('sha256', canonicalJson({ ...spec, ...policyOf({}), replicas: undefined, publish: undefined })).slice(0, 32);
+    versions.get(spec) ?? hash('sha256', canonicalJson({ ...spec, ...policyOf({}), ...UNVERSIONED })).slice(0, 32);
   versions.set(spec, version);
   return version;
 }
@@ -93,4 +95,11 @@ export function versionOf(spec: ServiceSpec): string {
 export function reachesBeyondItself(name: string, spec: ServiceSpec): boolean {
   const usesOtherSecrets = Object.values(spec.secrets).some((secret) => !secret.startsWith(`app.${name}.`));
   return usesOtherSecrets || isPrivileged({ ...spec, secrets: {} });
+}
+
+/** Whether two definitions differ only in what `app run` has added to one of them. */
+export function onlyAddsOnDemand(one: ServiceSpec, other: ServiceSpec): boolean {
+  const permanentOf = ({ containers = {}, onDemand = [] }: ServiceSpec): string =>
+    canonicalJson(Object.fromEntries(Object.entries(containers).filter(([name]) => !onDemand.includes(name))));
+  return (one.onDemand ?? other.onDemand) !== undefined && permanentOf(one) === permanentOf(other);
 }

@@ -12,7 +12,7 @@ import { changeAction, dataFolder, type DataFolder } from '../public/schemas.ts'
 import { serviceName, type ServiceSpec } from '../public/spec.ts';
 import { errors } from '../public/errors.ts';
 import { type Change, rollbackVersion } from './history.ts';
-import { versionOf, isGlobal } from '../public/versions.ts';
+import { versionOf, isGlobal, onlyAddsOnDemand } from '../public/versions.ts';
 import { describeSnapshot } from '#agent/features/deploy/volumes/public/describe-snapshot.ts';
 
 export const KEYS = {
@@ -324,7 +324,7 @@ export class Records {
     };
     // A restart makes a new version. Unless it failed, the owner wants to undo the update before it.
     const differs = (other: ServiceSpec): boolean =>
-      versionOf({ ...other, generation: spec.generation }) !== versionOf(spec);
+      versionOf({ ...other, generation: spec.generation }) !== versionOf(spec) && !onlyAddsOnDemand(other, spec);
     const found =
       (placed.proven.includes(versionOf(spec)) ? among(earlier.filter(differs)) : undefined) ?? among(earlier);
     if (found !== undefined || previous === null) return found ?? null;

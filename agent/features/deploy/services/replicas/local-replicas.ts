@@ -5,6 +5,7 @@ import type { Holds } from '#agent/features/cluster/holds/contract.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { resolverOf } from '#agent/platform/workloads/container-arguments.ts';
+import type { LogQuery } from '#agent/platform/workloads/workloads.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ignoreFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -22,7 +23,7 @@ import { LabelRestarts } from './label-restarts.ts';
 import { Replica } from './replica.ts';
 import { absenceOf } from '../cluster/local-devices.ts';
 import { obstructingDevice } from './device-obstacle.ts';
-import type { CursorLine, ProcessState, Supervisor } from './supervisor.ts';
+import { type CursorLine, type ProcessState, type Supervisor, unstartedOf } from './supervisor.ts';
 import { Update } from './update.ts';
 import { PORT_HOLDS } from '#agent/platform/workloads/port-hold.ts';
 import { OUTSIDE_TRAFFIC } from '#agent/platform/workloads/outside-traffic.ts';
@@ -205,20 +206,15 @@ export class LocalReplicas {
     };
   }
 
-  async logs(
-    name: string,
-    lines: number,
-    after: string | undefined,
-    container: string | undefined,
-  ): Promise<readonly CursorLine[]> {
+  async logs(name: string, query: LogQuery): Promise<readonly CursorLine[]> {
     const current = this.#replicas.get(name)?.assignment;
     // After an agent restart, the redactor does not know the secrets of an adopted replica yet.
-    if (current !== undefined && after === undefined) await this.#readSecrets(current);
+    if (current !== undefined && query.after === undefined) await this.#readSecrets(current);
     const stopped = current === undefined ? this.#parts.records.definitions.local.get(name)?.value : undefined;
     // A node that may not read the secrets has not run the service with them.
-    if (stopped !== undefined && after === undefined)
+    if (stopped !== undefined && query.after === undefined)
       await this.#readSecrets({ name, spec: stopped.spec }).catch(ignoreFault);
-    return (await this.savedLogs.read(name, lines, after, container)).map((line) => ({
+    return (await this.savedLogs.read(name, query)).map((line) => ({
       ...line,
       text: this.#parts.platform.redactor.mask(line.text),
     }));
@@ -309,6 +305,7 @@ export class LocalReplicas {
         const { platform, records } = this.#parts;
         return this.#holds.check(platform.members.self().aid, interruptionByUpdate(records, name, version));
       },
+      unstartedOf: (each) => unstartedOf(this.#parts, each),
       assignmentOf: (version) => this.#assignmentOf(first.name, version),
       lacksMemory: () => lacksMemory(this.#parts.platform),
       wasFrozenInLast: (ms) => this.#parts.platform.machine.use(FENCES).wasFrozenSince(first.name, sinceBoot() - ms),

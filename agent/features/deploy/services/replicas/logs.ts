@@ -18,7 +18,7 @@ interface Source {
  */
 export async function* readLogs(
   streams: StreamClient,
-  { name, container, lines, follow }: ParsedInputOf<Api['services.logs']>,
+  { name, container, lines, follow, since, until }: ParsedInputOf<Api['services.logs']>,
   sources: () => readonly Source[],
   signal: AbortSignal,
 ): AsyncGenerator<NodeLogLine> {
@@ -26,8 +26,8 @@ export async function* readLogs(
   const failed = new Set<string>();
   const read = async ({ aid, name: node }: Source): Promise<NodeLogLine[]> => {
     const after = cursors.get(aid);
-    const query =
-      after === undefined ? { name, container, lines } : { name, container, lines: LIMITS.logLinesMax, after };
+    const range = after === undefined ? { lines, since, until } : { lines: LIMITS.logLinesMax, after };
+    const query = { name, container, ...range };
     const found: NodeLogLine[] = [];
     try {
       for await (const { cursor, ...line } of streams.open(aid, 'services.tail', query, {
@@ -35,7 +35,8 @@ export async function* readLogs(
         idleTimeoutMs: 20 * SECOND,
       })) {
         cursors.set(aid, cursor);
-        found.push({ ...line, node, isError: false });
+        const isInPeriod = line.at >= (since ?? 0) && line.at <= (until ?? Infinity);
+        if (isInPeriod) found.push({ ...line, node, isError: false });
       }
       failed.delete(aid);
     } catch (error) {
@@ -47,7 +48,7 @@ export async function* readLogs(
   };
   for (;;) {
     yield* (await Promise.all(sources().map(read))).flat().sort((a, b) => a.at - b.at);
-    if (!follow) return;
+    if (!follow || systemClock.wall() > (until ?? Infinity)) return;
     await systemClock.sleep(SECOND, { signal });
   }
 }

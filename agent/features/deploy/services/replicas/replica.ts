@@ -13,6 +13,7 @@ import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import { probe } from './probe.ts';
 import type { Assignment } from '../records/records.ts';
 import type { ProcessState, Supervisor } from './supervisor.ts';
+import { UsageMeter } from './usage-meter.ts';
 import type { Update } from './update.ts';
 import { assert } from '#core/errors/assert.ts';
 import { beginsToInterrupt, type Facts, isUndisturbed, nextStep, type StartPhase, type Step } from './next-step.ts';
@@ -40,6 +41,8 @@ interface Host {
   postponementOf?(assignment: Assignment): Promise<Postponement | null>;
   /** Another version as this node would run it. Undefined if the store no longer has it. */
   assignmentOf?(version: string): Assignment | undefined;
+  /** The containers that must not run. */
+  unstartedOf?(assignment: Assignment): readonly string[];
   lacksMemory?(): boolean;
   wasFrozenInLast?(ms: number): boolean;
   onFailing(detail: string): void;
@@ -100,17 +103,14 @@ export class Replica {
   #failureReportedAt = -Infinity;
   /** The secret values that the running process was started with, for its health command and its repair. */
   #secrets: Record<string, string> | undefined;
-  #usage:
-    | {
-        readonly at: number;
-        readonly cpuSeconds: number;
-        readonly figures: Pick<ReplicaStatus, 'cpuPercent' | 'memoryBytes'>;
-      }
-    | undefined;
+  readonly #meter = new UsageMeter();
+  /** The containers that must not run, as of the last assignment. */
+  #unstarted: readonly string[] = [];
 
   constructor(assignment: Assignment, host: Host) {
     this.assignment = assignment;
     this.#host = host;
+    this.#unstarted = host.unstartedOf?.(assignment) ?? [];
     this.#health = new Health(startPeriodOf(assignment.spec));
     this.loop = new ControlLoop(() => this.#step(), host.signal);
   }
@@ -120,19 +120,24 @@ export class Replica {
     const { page } = this.#host.update.pages;
     const isHealthy = this.#health.status.state === 'healthy';
     const closedPort = isHealthy ? this.#running && whyFrontendIsClosed(spec, this.#running, page?.port) : undefined;
-    const { version: runningVersion = version, containers, withheld, restartsTogether } = this.#running ?? {};
+    const { version: runningVersion = version, withheld, restartsTogether } = this.#running ?? {};
+    const stopped = (this.#running === undefined ? this.#unstarted : (this.#running.unstarted ?? [])).filter(
+      (name) => !spec.onDemand?.includes(name),
+    );
     return {
       version,
       ...(runningVersion !== version && runningVersion !== PARTLY_STOPPED && { runningVersion }),
       ...this.#health.status,
+      // The others may fail for lack of a stopped container, which must cause no rollback and no move.
+      ...(stopped.length > 0 && { failures: 0, ...(this.#health.status.earlyFailures && { earlyFailures: 0 }) }),
       ...(this.#mayBeMigrating && { failures: 0, earlyFailures: 0, isLeftRunning: true }),
       ...this.#health.waitAt(systemClock.mono()),
       ...this.#host.update.statusOf(version),
-      ...this.#usage?.figures,
       ...(this.#isServing && { isServing: true }),
       ...(closedPort !== undefined && { closedPort }),
       ...(page && { page: { port: page.port, isTls: page.isTls, rejectsForwardedFor: page.rejectsForwardedFor } }),
-      ...(containers && { containers }),
+      ...(this.#running && this.#meter.usage),
+      ...(stopped.length > 0 && { stopped }),
       ...(withheld && { withheld }),
       ...(restartsTogether === true && { restartsTogether }),
       ...(this.#isWanted ? {} : { state: 'stopping' }),
@@ -156,7 +161,10 @@ export class Replica {
   assign(next: Assignment | undefined): void {
     const isSame = next?.version === (this.#isWanted ? this.assignment.version : undefined);
     this.assignment = next ?? this.assignment;
-    if (isSame) return;
+    const unstarted = this.#host.unstartedOf?.(this.assignment) ?? [];
+    const isStopOrStart = next !== undefined && !isDeepStrictEqual(unstarted, this.#unstarted);
+    this.#unstarted = unstarted;
+    if (isSame && !isStopOrStart) return;
     this.#isWanted = next !== undefined;
     this.#startOver();
   }
@@ -265,7 +273,7 @@ export class Replica {
     const askedAt = systemClock.mono();
     const running = await supervisor.inspect(assignment.name);
     const pauseMsMin = Math.min(PAUSE_PER_INSPECTION * (systemClock.mono() - askedAt), 2 * LIMITS.checkMs);
-    this.#measure(running?.usage);
+    this.#meter.observe(running, systemClock.mono());
     this.#running = running;
     const facts: Facts = {
       ...(await update.observe(assignment)),
@@ -344,6 +352,7 @@ export class Replica {
       case 'start':
         return this.#launch(round);
       case 'check':
+        return (await this.#followStops(round)) ? 0 : this.#watch(step, round);
       case 'judge':
         return this.#watch(step, round);
       case 'resume-trial':
@@ -372,6 +381,18 @@ export class Replica {
       case 'await-rollback':
         return new Wait('rollback', 'waiting for the earlier version');
     }
+  }
+
+  /**
+   * Leaves the replica partly stopped if the owner has stopped or started a container, so that the next start follows.
+   * Returns whether it did. As with a whole app, no hold delays a stop.
+   */
+  async #followStops({ assignment, running }: Round): Promise<boolean> {
+    const present = running?.unstarted ?? [];
+    if (isDeepStrictEqual(present, this.#unstarted)) return false;
+    const stopping = this.#unstarted.filter((name) => !present.includes(name));
+    await this.expectRestart(this.#host.supervisor.stopContainers(assignment.name, stopping));
+    return true;
   }
 
   async #prepare({ assignment, health, running, facts }: Round): Promise<Outcome> {
@@ -474,9 +495,9 @@ export class Replica {
       return this.#secrets;
     };
     const askedAt = systemClock.mono();
-    // The service's own check may need a container that is withheld.
-    const ownCheck = async (): Promise<string | null> =>
-      running.withheld === undefined ? probe(assignment, supervisor, readSecrets) : null;
+    // The service's own check may need a container that is withheld or stopped.
+    const isWhole = running.withheld === undefined && this.status.stopped === undefined;
+    const ownCheck = async (): Promise<string | null> => (isWhole ? probe(assignment, supervisor, readSecrets) : null);
     // A trial awaits the minimum uptime itself, and checks the version meanwhile.
     const unready = step === 'judge' && running.awaitsOnlyUptime === true ? undefined : running.unready;
     const failure = running.pid === 0 ? null : (unready ?? (await ownCheck()));
@@ -512,7 +533,7 @@ export class Replica {
     const awaitedPort = health.awaitsPorts(pid, now, ofChecks === null) ? notListening[0]?.why : undefined;
     const lostPort = this.#hasListened ? whyFrontendIsClosed(spec, running, http) : undefined;
     const failure = ofChecks ?? awaitedPort ?? lostPort ?? regression;
-    const rule = ofChecks === null ? 'never' : restartRuleOf(assignment, running, this.#usage?.figures.cpuPercent);
+    const rule = ofChecks === null ? 'never' : restartRuleOf(assignment, running, this.#meter.usage.cpuPercent);
     const hasFailed = health.observe(running, failure, now, this.#host.lacksMemory?.(), rule);
     this.#mayBeMigrating = health.status.state === 'failing' && update.mayBeMigrating(assignment, running);
     const mustStop = hasFailed && !this.#mayBeMigrating;
@@ -529,21 +550,6 @@ export class Replica {
     if (!mustStop) return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
     await supervisor.stopFailing(name, this.#isServing);
     return health.backoffMs;
-  }
-
-  #measure(usage: ProcessState['usage']): void {
-    const at = systemClock.mono();
-    const last = this.#usage;
-    if (usage === undefined) {
-      this.#usage = undefined;
-      return;
-    }
-    const { cpuSeconds, memoryBytes } = usage;
-    const cpuPercent =
-      last === undefined
-        ? undefined
-        : Math.max(0, Math.round((1e6 * (cpuSeconds - last.cpuSeconds)) / (at - last.at)) / 10);
-    this.#usage = { at, cpuSeconds, figures: { cpuPercent, memoryBytes } };
   }
 
   async #stop(): Promise<number | null> {

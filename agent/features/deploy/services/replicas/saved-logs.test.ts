@@ -18,7 +18,8 @@ test('lines survive a reboot once and masked, and a quiet app causes no writes',
     workloads: { services: { hasSystemd: () => true, isSystemStopping: async () => true, logs: () => journal } },
   };
   const logs = new SavedLogs({ platform });
-  const read = async (...query) => (await logs.read('shop', ...query)).map(({ text }) => text);
+  const read = async (lines, after?, container?) =>
+    (await logs.read('shop', { lines, after, container })).map(({ text }) => text);
   const report = { replicas: [{ name: 'shop', version: '1' }] };
   for (; now < 1e7; now += 1e6) await logs.round(report);
   expect(writes).toHaveLength(1);
@@ -33,5 +34,5 @@ test('lines survive a reboot once and masked, and a quiet app causes no writes',
   journal = [line('started')];
   expect(await read(9)).toEqual(['key ***', 'last', 'started']);
   expect(await read(2, undefined, 'web')).toEqual(['key ***', 'started']);
-  expect(await read(9, (await logs.read('shop', 9))[1].cursor)).toEqual(['started']);
+  expect(await read(9, (await logs.read('shop', { lines: 9 }))[1].cursor)).toEqual(['started']);
 });

@@ -1,7 +1,7 @@
 /** Keeps the end of each service's log on disk, because Raspberry Pi OS keeps the journal in memory. */
 import * as z from 'zod';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
-import type { OutputLine } from '#agent/platform/workloads/workloads.ts';
+import type { LogQuery, OutputLine } from '#agent/platform/workloads/workloads.ts';
 import { HOUR } from '#core/time/time.ts';
 import type { NodeReport } from '../public/schemas.ts';
 import type { Parts } from '../cluster/parts.ts';
@@ -32,12 +32,13 @@ export class SavedLogs {
   }
 
   /** Returns a service's last log lines: the saved lines that the journal has lost, then the journal's lines. */
-  async read(name: string, lines: number, after?: string, container?: string): Promise<readonly OutputLine[]> {
+  async read(name: string, query: LogQuery): Promise<readonly OutputLine[]> {
+    const { lines, after, container, until = Infinity } = query;
     const { services } = this.#parts.platform.workloads;
-    const present = await services.logs(name, lines, after === SAVED ? undefined : after, container);
+    const present = await services.logs(name, { ...query, after: after === SAVED ? undefined : after });
     if (after !== undefined || present.length >= lines) return present;
     const cursors = new Set(present.map(({ cursor }) => cursor));
-    const saved = this.#load(name);
+    const saved = this.#load(name).filter(({ at }) => at <= until && at >= (query.since ?? 0));
     const own = saved.filter((line) => container === undefined || line.container === container || line.text === GAP);
     const lost = own
       .filter(({ cursor }) => !cursors.has(cursor))
@@ -78,7 +79,7 @@ export class SavedLogs {
   async #save(name: string, mayContinue?: true): Promise<void> {
     const { workloads, redactor } = this.#parts.platform;
     if (!workloads.services.hasSystemd()) return;
-    const lines = await this.read(name, LINES_SAVED);
+    const lines = await this.read(name, { lines: LINES_SAVED });
     const last = lines.at(-1)?.cursor ?? SAVED;
     const known = this.#load(name).at(-1);
     if (last === SAVED || (last === known?.cursor && mayContinue === known.mayContinue)) return;

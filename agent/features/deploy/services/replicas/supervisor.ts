@@ -45,11 +45,16 @@ export function supervisorOf(parts: Parts): Supervisor {
   const peers = new PeerUpdates(parts);
   platform.loop('updating the names in containers', { every: LIMITS.checkMs }, () => peers.round());
   const groups = new WeakMap<Assignment, ContainerGroup>();
-  const prepared = (assignment: Assignment, secrets: Secrets): ServiceWorkload => ({
-    ...workloadOf(withVariables(assignment), secrets),
-    group: groups.get(assignment),
-    fingerprints: containerFingerprints(withVariables(assignment).spec, resolverOf(secrets)),
-  });
+  const prepared = (assignment: Assignment, secrets: Secrets): ServiceWorkload => {
+    const unstarted = unstartedOf(parts, assignment);
+    const fingerprints = containerFingerprints(withVariables(assignment).spec, resolverOf(secrets));
+    return {
+      ...workloadOf(withVariables(assignment), secrets),
+      group: groups.get(assignment),
+      fingerprints: new Map([...fingerprints].filter(([name]) => !unstarted.includes(name))),
+      ...(unstarted.length > 0 && { unstarted }),
+    };
+  };
   const releaseDevices = async ({ name, spec }: Assignment): Promise<void> => {
     const changed = await devices.changed(name);
     if (changed.length === 0) return;
@@ -98,6 +103,15 @@ export function supervisorOf(parts: Parts): Supervisor {
     exec: (assignment, secrets, command, timeoutMs) =>
       services.exec(workloadOf(withVariables(assignment), secrets), command, timeoutMs),
   };
+}
+
+/** The containers of a version that must not run. A stop changes no version, so only the definition has it. */
+export function unstartedOf({ records }: Parts, { name, spec }: Assignment): readonly string[] {
+  const { stopped = [] } = records.definitions.local.get(name)?.value.spec ?? {};
+  const unstarted = [...stopped, ...(spec.onDemand ?? [])];
+  return Object.keys(spec.containers ?? {})
+    .filter((container) => unstarted.includes(container))
+    .sort();
 }
 
 export function workloadOf({ name, version, spec, author: principal }: Assignment, secrets: Secrets): ServiceWorkload {

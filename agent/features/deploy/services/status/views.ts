@@ -3,6 +3,7 @@ import { describePrincipal } from '#agent/platform/contract/principal.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { Changes } from './changes.ts';
 import type { HistoryEntry, ReplicaStatus, ServiceView } from '../public/schemas.ts';
+import type { ServiceSpec } from '../public/spec.ts';
 import { leftBehind } from '../replicas/left-data.ts';
 import type { Reports } from '../cluster/nodes.ts';
 import type { Parts } from '../cluster/parts.ts';
@@ -71,6 +72,7 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
         version: replica.version,
         ...status,
         ...asFailingInPart(status),
+        ...asFollowingStops(spec, status),
         ...(replica.isMonitored === true && { isMonitored: true }),
         ...(pinned?.[replica.node] !== undefined && { isPinned: true }),
         ...(isAway(platform, replica.node) && { isAway: true }),
@@ -124,6 +126,18 @@ function asFailingInPart({
 }: Pick<ReplicaStatus, 'state' | 'withheld'>): Partial<ServiceView['replicas'][number]> {
   if (state !== 'healthy' || withheld === undefined) return {};
   return { state: 'failing', detail: describeWithheld(withheld), runsInPart: true };
+}
+
+/** Returns the fields that show a replica as starting until it has stopped or started the containers that the owner named. */
+function asFollowingStops(
+  { stopped: wanted = [] }: ServiceSpec,
+  { state, stopped = [], runningVersion }: Omit<ReplicaStatus, 'version'>,
+): Partial<ReplicaStatus> {
+  const stopping = wanted.filter((name) => !stopped.includes(name));
+  const starting = stopped.filter((name) => !wanted.includes(name));
+  if (state === 'unreachable' || runningVersion !== undefined) return {};
+  if (stopping.length > 0) return { state: 'starting', detail: `stopping ${stopping.join(', ')}` };
+  return starting.length > 0 ? { state: 'starting', detail: `starting ${starting.join(', ')}` } : {};
 }
 
 function stateOf({

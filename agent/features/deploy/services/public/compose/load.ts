@@ -19,6 +19,7 @@ import { FILE_NAMES, loadProject, type ProjectOptions } from '#agent/lib/compose
 import { locate, type Reading, refusal, sizeProblems } from './read-source.ts';
 import { syncBuildsOf, type WatchSession } from './synced-files.ts';
 import { appOf } from './translation/app.ts';
+import type { Build } from './translation/build.ts';
 import { appName } from './translation/app-name.ts';
 
 export interface LocalReading extends Reading {
@@ -103,6 +104,7 @@ export function collectSource(
     envFiles: envFiles.map(inProject),
     profiles,
     ...(services.length > 0 && { services }),
+    ...(options.onDemand && { onDemand: options.onDemand }),
     project: textOf(child(project.model, 'name')),
     host: hostname(),
     directory,
@@ -137,6 +139,8 @@ interface Choices {
   readonly on?: readonly string[];
   readonly pull?: boolean;
   readonly build: boolean | 'dry-run';
+  /** The services whose images stay as they were last built. */
+  readonly built?: readonly string[];
   /** Set under `--watch`. */
   readonly session?: WatchSession | undefined;
 }
@@ -149,7 +153,7 @@ export async function composeRequest(
   client: AgentClient,
   options: ProjectOptions,
   context: VerbContext,
-  { on, pull, build, session }: Choices,
+  { on, pull, build, built, session }: Choices,
 ): Promise<CommandRequest> {
   const reading = await readWithDeployed(client, options, context);
   const { project, local, findings } = reading;
@@ -160,7 +164,8 @@ export async function composeRequest(
     app = appOf(project, local, findings, own);
   }
   const { name, source } = collectSource({ ...reading, app }, context);
-  const builds = app?.builds.filter((each) => build !== false && hasSource(each, context)) ?? [];
+  const isWanted = ({ service }: Build): boolean => build !== false && !built?.includes(service);
+  const builds = app?.builds.filter((each) => isWanted(each) && hasSource(each, context)) ?? [];
   const nodes = { on: on?.length ? on : (app?.spec.on ?? []), needs: app?.spec.needs ?? '' };
   const images: Record<string, string> = {};
   if (project !== undefined && app !== undefined && build !== 'dry-run') {

@@ -1,0 +1,50 @@
+/** Which containers of an app do not run, and how stopping or starting some changes that. Pure. */
+import { namespaceOwnersOf, neededBy, startOrder } from '#agent/platform/workloads/container-spec.ts';
+import type { ServiceSpec } from './spec.ts';
+
+/** The containers that run unless the owner stops them, in the order in which they start. */
+export function permanentContainers({ containers = {}, onDemand = [] }: ServiceSpec): readonly string[] {
+  return startOrder(containers).filter((name) => !onDemand.includes(name));
+}
+
+/** The containers that are stopped. In a stopped app, all are. */
+export function stoppedContainers(spec: ServiceSpec): readonly string[] {
+  return permanentContainers(spec).filter((name) => spec.replicas === 0 || spec.stopped?.includes(name));
+}
+
+/** Returns these containers and all that they need, in the order in which they start. */
+export function withNeeded({ containers = {} }: ServiceSpec, names: readonly string[]): readonly string[] {
+  const found = new Set(names);
+  for (const name of found) for (const other of containers[name] ? neededBy(containers[name]) : []) found.add(other);
+  return startOrder(containers).filter((name) => found.has(name));
+}
+
+/**
+ * Returns the definition with these containers stopped, and those that live in their namespaces. If none is left, the
+ * app is stopped.
+ */
+export function afterStop(spec: ServiceSpec, names: readonly string[]): ServiceSpec {
+  const all = permanentContainers(spec);
+  const stopped = new Set([...stoppedContainers(spec), ...names]);
+  for (const name of all) {
+    const owners = spec.containers?.[name] ? namespaceOwnersOf(spec.containers[name]) : [];
+    if (owners.some((owner) => stopped.has(owner))) stopped.add(name);
+  }
+  if (all.every((name) => stopped.has(name))) return { ...spec, replicas: 0, stopped: undefined };
+  return withStopped(
+    spec,
+    all.filter((name) => stopped.has(name)),
+  );
+}
+
+/** Returns the definition with these containers started, and those that they need, as under Docker Compose. */
+export function afterStart(spec: ServiceSpec, names: readonly string[], replicas: number): ServiceSpec {
+  const started = withNeeded(spec, names);
+  const stopped = stoppedContainers(spec).filter((name) => !started.includes(name));
+  return withStopped({ ...spec, replicas }, stopped);
+}
+
+const withStopped = (spec: ServiceSpec, stopped: readonly string[]): ServiceSpec => ({
+  ...spec,
+  stopped: stopped.length === 0 ? undefined : stopped.toSorted(),
+});
