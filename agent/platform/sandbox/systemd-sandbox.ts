@@ -47,7 +47,8 @@ export function systemdSandbox(
   const unit = `robonet-task-${createHash('sha256').update(order.id).digest('hex').slice(0, 16)}.service`;
   // systemd enforces the timeout even if the agent is killed.
   const secondsMax = Math.ceil((order.timeoutMs + LIMITS.graceMs) / SECOND) + 5;
-  const properties = [...PROPERTIES, `RuntimeMaxSec=${String(secondsMax)}`];
+  // As in a terminal, SIGPIPE must end `yes` in `yes | head`.
+  const properties = [...PROPERTIES, `RuntimeMaxSec=${String(secondsMax)}`, 'IgnoreSIGPIPE=no'];
   const secretsFile = join(runDirectory, `${unit}.env`);
   const confined = sandboxedUnit({
     ...order,

@@ -5,7 +5,7 @@
 import { messageOf } from '#core/node/command-line/report.ts';
 import { activitiesOf, suggest } from './check.ts';
 import type { WorkflowProblem } from './schemas.ts';
-import { type Activity, listOf, type Step, STREAMS, type Workflow } from './definition.ts';
+import { type Activity, listOf, type Step, type Workflow } from './definition.ts';
 import { hasTemplate, textTestsOf } from './expressions.ts';
 import { dependenciesOf, expressionsIn, type Path, referencesIn, templatesOf } from './graph.ts';
 import { bindScript, ScriptError } from './shell-script.ts';
@@ -149,7 +149,7 @@ function* inActivity(activity: Activity, { steps }: Workflow): Generator<Pitfall
 }
 
 function* inScript(
-  { run, image, env = {}, secrets = {}, upload = {} }: Activity,
+  { run, image, env = {}, secrets = {} }: Activity,
   { inputs = {} }: Workflow,
 ): Generator<Pitfall, undefined, undefined> {
   if (typeof run !== 'string') return;
@@ -174,12 +174,6 @@ function* inScript(
       ...at(bashism.index, `${bashism[0]} needs bash, so bash runs this script; make #!/bin/bash its first line`),
       isWarning: true,
     };
-  const pipe = STREAMS.upload in upload && !run.includes('pipefail') ? /(?<!\|)\|(?!\|)/.exec(code) : null;
-  if (pipe !== null)
-    yield at(
-      pipe.index,
-      'if the command before | fails, its incomplete output would be stored; start with #!/bin/bash and `set -o pipefail`',
-    );
   const setsVariables = new RegExp(String.raw`${COMMAND}(?:\.|source|eval) `).test(code);
   const defined = new Set([
     ...Object.keys({ ...env, ...secrets }),

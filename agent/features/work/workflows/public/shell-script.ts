@@ -4,6 +4,8 @@
  * Pure.
  */
 import { splitTemplate } from './expressions.ts';
+import { checkPipelines } from './shell-pipelines.ts';
+import type { Piece } from './shell-syntax.ts';
 
 /** The character that stands for an expression while a script is scanned. A script cannot contain it. */
 const VALUE = '\0';
@@ -62,7 +64,9 @@ export function bindScript(template: string): BoundScript {
   }
   const language = /^(sh|d?ash)$/.test(shell) ? 'sh' : 'bash';
   const scanner = new Scanner(script, language === 'bash');
-  scanner.commands('');
+  scanner.lists.push(scanner.commands(''));
+  // In ksh and zsh, the last command of a pipeline can set the script's variables, which a subshell would prevent.
+  if (!/^[kz]sh$/.test(shell)) checkPipelines(script, scanner.lists, scanner.output);
   const variables = scanner.uses.map((use, index): [string, string] => {
     const source = parts[2 * index + 1] ?? '';
     return [variableName(index), use === 'integer' ? `integer(${source})` : source];
@@ -97,6 +101,8 @@ class Scanner {
   readonly output: string[];
   readonly code: string[];
   readonly uses: Use[];
+  /** The pieces of each `$(…)`. */
+  readonly lists: (readonly Piece[])[] = [];
   readonly #script: string;
   readonly #isBash: boolean;
   readonly #documents: HereDocument[] = [];
@@ -113,9 +119,10 @@ class Scanner {
     this.code = this.output.map((character) => (character === '\n' ? '\n' : MASK));
   }
 
-  /** Scans commands up to and including `closer`, or to the end of the script if `closer` is empty. */
-  commands(closer: '' | ')'): void {
+  /** Scans commands up to and including `closer`, or to the end of the script if `closer` is empty. Returns their pieces, without comments. */
+  commands(closer: '' | ')'): readonly Piece[] {
     const script = this.#script;
+    const pieces: Piece[] = [];
     let cases = 0;
     let isInTest = false;
     while (this.#at < this.#end) {
@@ -129,13 +136,14 @@ class Scanner {
       this.code[at] = character;
       if (character === closer && cases === 0) {
         this.#at += 1;
-        return;
+        break;
       }
       if (startsCommand && /^case\s/.test(ahead)) cases += 1;
       if (startsWord && /^esac\b/.test(ahead) && cases > 0) cases -= 1;
       if (startsWord && /^(\[\[\s|\]\])/.test(ahead)) isInTest = character === '[';
-      if (character === '#' && startsWord)
-        this.#literal(`${script}\n`.indexOf('\n', at), () => this.#value('', '', 'comment'));
+      const isComment = character === '#' && startsWord;
+      let inner: readonly Piece[] | undefined;
+      if (isComment) this.#literal(`${script}\n`.indexOf('\n', at), () => this.#value('', '', 'comment'));
       else if (character === '\n') this.#bodies();
       else if (ahead.startsWith('<<<')) this.#keep(3);
       else if (ahead.startsWith('<<')) this.#announce(ahead);
@@ -149,11 +157,13 @@ class Scanner {
         this.#arithmetic(1, '[', ']');
       else if (character === '(') {
         this.#at += 1;
-        this.commands(')');
+        inner = this.commands(')');
       } else if (this.#isBash && isInTest && this.#isNumericOperand(ahead, before))
         this.#asInteger(() => this.#wordPart());
       else this.#wordPart();
+      if (!isComment) pieces.push({ from: at, to: Math.min(this.#at, this.#end), inner });
     }
+    return pieces;
   }
 
   /**
@@ -222,7 +232,7 @@ class Scanner {
     else if (ahead.startsWith('$[') && this.#isBash) this.#arithmetic(2, '[', ']');
     else if (ahead.startsWith('$(')) {
       this.#keep(2);
-      this.#nested(() => this.commands(')'));
+      this.#nested(() => void this.lists.push(this.commands(')')));
     } else if (ahead.startsWith('${')) this.#parameter(isQuoted);
     else if (ahead.startsWith('`')) this.#backquoted(isQuoted);
     else if (ahead.startsWith('$'))

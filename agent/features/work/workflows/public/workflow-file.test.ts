@@ -52,7 +52,6 @@ describe('a workflow file', () => {
       'steps:\n  a:\n    run: |\n      date\n      if [[ -e x ]]; then :; fi\n    image: localhost/a:1',
       /:6:1: .*\[\[ needs bash/,
     ],
-    ['steps:\n  a:\n    run: pg_dump | gzip\n    upload: { /dev/stdout: db.gz }', /:4:.*pipefail/],
     ['inputs: { who: x }\nsteps:\n  a:\n    run: echo "$who"', /:5:.*write \$\{\{ inputs.who \}\}/],
     ['inputs: { who: x }\nsteps:\n  a:\n    run: echo {{ inputs.who }}', /:5:.*write \$\{\{ inputs.who \}\}/],
     ['steps:\n  a:\n    run: echo a=1 >> $GITHUB_OUTPUT', /:4:.*print the value/],
