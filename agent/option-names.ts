@@ -51,6 +51,7 @@ declare module '#core/node/command-line/invocation.ts' {
     keepByTime: true;
     keepData: true;
     keepNodes: true;
+    keepResults: true;
     keysOnly: true;
     local: true;
     microphoneOnly: true;

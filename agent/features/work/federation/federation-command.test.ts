@@ -150,6 +150,8 @@ describe('federation', () => {
     const { code, out, err } = await agent.robonet(['federation', 'run', 'workshop', 'command', '--', 'uname', '-s']);
     expect(agent.calls[0]).toEqual(['federation-run', { site: 'workshop', job: 'command', command: ['uname', '-s'] }]);
     expect([code, out, err]).toEqual([3, 'Linux\n', 'oh\noutput truncated: 12 more bytes were not returned\n']);
+    course = [{ ...asked, state: 'done', answeredAt: 1, command: { exitCode: 0, stderr: '', moreBytes: 12 } }];
+    expect((await agent.robonet(['federation', 'run', 'workshop', 'command', '--', 'ls'])).code).toBe(1);
     for (const words of [['command'], ['drill', 'now']])
       expect((await agent.robonet(['federation', 'run', 'workshop', ...words])).code).toBe(64);
   });

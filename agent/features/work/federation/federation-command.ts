@@ -3,6 +3,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -171,7 +172,7 @@ function say(asked: AskedAnswer, { output }: VerbContext): number | undefined {
     output.passOn('stderr', Buffer.from(asked.command.stderr));
     if (asked.command.moreBytes > 0)
       output.note(`output truncated: ${String(asked.command.moreBytes)} more bytes were not returned`);
-    return asked.command.exitCode;
+    return asked.command.exitCode || (asked.command.moreBytes > 0 ? EXIT.failed : EXIT.ok);
   }
   if (asked.state === 'waiting') output.line(printable(`${short(asked)} is waiting for ${asked.to.name}.`));
   else output.line(printable(`Done on ${asked.to.name}: ${asked.result ?? ''}`));

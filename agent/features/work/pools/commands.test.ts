@@ -139,20 +139,21 @@ test('map numbers its items, and resumes one whose file changed while it ran', a
   expect(readFileSync(join(mesh.folder, 'changing.1'), 'utf8')).toBe('newer');
 });
 
-test('map says which resumed results are older than its script or variables', async () => {
+test('map resumes with results that are older than its script or variables only if it is told to', async () => {
   const script = join(mesh.folder, 'say.sh');
   const source = join(mesh.folder, "-it's {} $x*\n.txt");
   writeFileSync(source, 'odd');
-  const map = async (text: string, variable: string) => {
+  const map = async (text: string, variable: string, ...more: string[]) => {
     writeFileSync(script, text);
     pipeIn(source);
     const options = ['-0', '--resume', `${script}.done`, '--file', script, '--env', variable, '--transferfile', '{}'];
-    const { out, err } = await attic.robonet(['map', ...options, '--', 'sh', 'say.sh', '{}']);
-    return [out.trim(), err.includes('1 item ran before --file or --env changed')];
+    const { out, err } = await attic.robonet(['map', ...options, ...more, '--', 'sh', 'say.sh', '{}']);
+    return [out.trim(), err.includes('1 result from before --file or --env changed')];
   };
   expect(await map('cat "$1"', 'A=1')).toEqual(['odd', false]);
-  expect(await map('echo new', 'A=1')).toEqual(['odd', true]);
-  expect(await map('cat "$1"', 'A=2')).toEqual(['odd', true]);
+  expect(await map('echo new', 'A=1')).toEqual(['', true]);
+  expect(await map('cat "$1"', 'A=2')).toEqual(['', true]);
+  expect(await map('echo new', 'A=1', '--keep-results')).toEqual(['odd', false]);
   expect(await map('cat "$1"', 'A=1')).toEqual(['odd', false]);
 });
 

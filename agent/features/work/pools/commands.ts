@@ -60,6 +60,7 @@ const map: VerbSpec = {
   options: [
     { flags: '-j, --jobs <number>', text: 'commands at once on each node (default: its cores)', parse: parseCount },
     { flags: '--resume <file>', text: 'record finished items here, and do not run them again' },
+    { flags: '--keep-results', text: 'with --resume: also use the results from before --file or --env changed' },
     {
       flags: '--transferfile <path>',
       text: 'send this file with each item, such as {} (repeatable)',

@@ -46,6 +46,12 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
     ...(job?.returns ?? []).flatMap((file) => ['--return', file]),
   ];
   const resume = path === undefined ? undefined : new ResumeFile(path, [...fileWords, ...command], workers);
+  if (resume !== undefined && resume.outdated > 0 && !invocation.flag('keepResults'))
+    throw new Fault(
+      errors.poolRequestRefused,
+      `${path ?? ''} has ${countOf(resume.outdated, 'result')} from before --file or --env changed`,
+      { next: 'To run every item again, name a new file for --resume. To run only the others, add --keep-results.' },
+    );
   /**
    * Describes what a saved result depends on besides the item: its number, if `{#}` is used, and the size and time of
    * its files.
@@ -83,13 +89,6 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
       });
   }
 
-  const warnOfOutdated = (): void => {
-    if (resume !== undefined && resume.outdated > 0)
-      output.note(
-        `${countOf(resume.outdated, 'item')} ran before --file or --env changed, and did not run again; to redo them, name a new file for --resume`,
-      );
-  };
-
   const plan = async () => {
     const { nodes } = await client.call('pools.place', workers, { signal, timeoutMs: CALL_MS_MAX });
     const left: FileItem[] = [];
@@ -105,7 +104,6 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
         ...files('return', job?.returns),
       ].join(', ');
     });
-    warnOfOutdated();
     return { steps: [`spread ${countOf(left.length, 'item')} over ${nodes.join(', ')}`, ...previews] };
   };
 
@@ -127,7 +125,6 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
       context,
     );
     if (skipped > 0) output.note(`${String(skipped)} of ${countOf(total, 'item')} came from ${path ?? ''}`);
-    warnOfOutdated();
     if (failed > 0)
       output.note(
         `${String(failed)} of ${countOf(total, 'item')} failed${path === undefined ? '' : '; the same command runs only those again'}`,

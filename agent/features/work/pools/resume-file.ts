@@ -20,13 +20,13 @@ const finished = z.object({
 });
 
 export class ResumeFile {
-  /** How many of the results returned by `take` were made with a different `--file` or `--env`. */
-  outdated = 0;
+  /** How many of the saved results were made with a different `--file` or `--env`. */
+  readonly outdated: number = 0;
   readonly #path: string;
   /** A digest of `--file` and `--env`. */
   readonly #setup: string;
   /** The saved results, keyed by item rather than by position, so the input may come in another order. */
-  readonly #saved = new Map<string, { readonly result: JobView; readonly isOutdated: boolean }[]>();
+  readonly #saved = new Map<string, JobView[]>();
   /**
    * Text to write before the next records: the header of a new file, or the line break that the file's last line lacks.
    */
@@ -63,10 +63,8 @@ export class ResumeFile {
       (line) => finished.safeParse(jsonOf(line)).data ?? [],
     )) {
       const key = `${files}\0${input}`;
-      this.#saved.set(key, [
-        ...(this.#saved.get(key) ?? []),
-        { result: { id: '', state: 'succeeded', ...result }, isOutdated: setup !== this.#setup },
-      ]);
+      this.#saved.set(key, [...(this.#saved.get(key) ?? []), { id: '', state: 'succeeded', ...result }]);
+      if (setup !== this.#setup) this.outdated += 1;
     }
   }
 
@@ -75,9 +73,7 @@ export class ResumeFile {
    * `files` describes the item's files, and a result that was saved for other files does not match.
    */
   take(item: string, files = ''): JobView | undefined {
-    const saved = this.#saved.get(`${files}\0${item}`)?.shift();
-    if (saved?.isOutdated === true) this.outdated += 1;
-    return saved?.result;
+    return this.#saved.get(`${files}\0${item}`)?.shift();
   }
 
   append(results: readonly z.infer<typeof finished>[]): void {

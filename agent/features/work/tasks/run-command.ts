@@ -14,15 +14,8 @@ import type { Share } from './public/waves.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { cancelNow, exitOf } from './public/collect.ts';
 import { replay, waitWords } from './replay.ts';
-import {
-  filesAt,
-  given,
-  interpreterOf,
-  isFileWithData,
-  isNullDevice,
-  type LocalFile,
-  sendInput,
-} from './public/task-input.ts';
+import { filesAt, given, interpreterOf, isNullDevice, type LocalFile, sendInput } from './public/task-input.ts';
+import { refuseInput } from './unread-input.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { assert } from '#core/errors/assert.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -91,10 +84,7 @@ async function prepareRun(
   if (spread !== null && size === undefined) throw new Fault(ERROR_CODE.invalidTask, '--spread needs --nodes');
   const isMany = invocation.flag('all') || size !== undefined;
   const expectsInput = invocation.flag('input') && !invocation.flag('detach');
-  if (repeatable && expectsInput && isFileWithData(process.stdin))
-    throw new Fault(ERROR_CODE.invalidTask, 'a --repeatable task cannot read standard input', {
-      next: 'Leave out --repeatable, or add --no-input if the command needs no input.',
-    });
+  const unreadInput = repeatable && expectsInput ? await refuseInput(process.stdin, output) : undefined;
   // Input from a terminal is not forwarded to many nodes, because all their commands would wait for typing.
   const reads = expectsInput && !repeatable && !(isMany && process.stdin.isTTY) && !isNullDevice(process.stdin);
   const script = invocation.text('script');
@@ -184,7 +174,11 @@ async function prepareRun(
       const { placement } = await submitAndExplain({ ...request, dryRun: true }, invocation, context);
       return `run ${request.command.join(' ')} on ${placement.candidates[0]?.name ?? '-'}: ${placement.deciding}`;
     },
-    start: () => runOnOne(request, { files, stdin: reads ? process.stdin : null }, invocation, context),
+    async start() {
+      const code = await runOnOne(request, { files, stdin: reads ? process.stdin : null }, invocation, context);
+      await unreadInput?.checkAgain();
+      return code;
+    },
   };
 }
 

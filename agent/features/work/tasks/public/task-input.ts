@@ -81,11 +81,6 @@ export function isNullDevice({ fd }: { readonly fd?: number }): boolean {
   return stats?.isCharacterDevice() === true && stats.rdev === statSync('/dev/null').rdev;
 }
 
-export function isFileWithData({ fd }: { readonly fd?: number }): boolean {
-  const stats = fd === undefined ? undefined : fstatSync(fd);
-  return stats?.isFile() === true && stats.size > 0;
-}
-
 /** Sends the files and then `rest`, until all is sent or the command stops reading. */
 export async function sendInput(
   client: AgentClient,
