@@ -38,7 +38,7 @@ export const operationView = z.object({
   steps: z.int().describe('the number of finished steps'),
   startedAt: z.number(),
   endedAt: z.number().nullable(),
-  input: z.unknown().describe('null once it has ended'),
+  input: z.unknown().describe('null once it has ended, for a viewer, and for a user who did not start it'),
   awaitedRequest: z.string().nullable().describe('the high-risk request that it waits for'),
   result: z.unknown(),
   error: failure.nullable(),

@@ -87,8 +87,8 @@ export const contract = {
       output: z.strictObject({ request: text }),
     },
     'approvals.entry': {
-      summary: "A request's log entry in base64url, for an operator to sign.",
-      role: 'viewer',
+      summary: "A request's log entry in base64url, for an admin to sign.",
+      role: 'admin',
       risk: 'read',
       touches: 'unprotected',
       input: z.strictObject({ request: requestNumber }),

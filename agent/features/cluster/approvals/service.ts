@@ -21,10 +21,9 @@ export function start(platform: Platform): Service<'approvals'> {
         losses: await platform.lossesOf(method, input, context),
       }),
       'approvals.request': async (operation) => ({ request: await approvals.request(operation) }),
-      'approvals.entry': async ({ request }, { principal }) => {
+      'approvals.entry': async ({ request }) => {
         const entry = await node.approvals.entry(request);
-        // A viewer signs nothing, and may not read the variables in a transaction.
-        const bytes = principal.role === 'viewer' ? undefined : stagedFor(platform, entry).bytes;
+        const { bytes } = stagedFor(platform, entry);
         return {
           entry: Buffer.from(entry).toString('base64url'),
           ...(bytes && { transaction: Buffer.from(bytes).toString('base64url') }),

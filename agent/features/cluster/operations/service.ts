@@ -18,7 +18,7 @@ import type { CommandView } from '#mesh/ledger/command-view.ts';
 import { approveSteps } from './approver.ts';
 import { follow, type Parts, poll } from './follower.ts';
 import { starterOf, touchesOf } from './rights.ts';
-import { problemsOf, viewOf } from './views.ts';
+import { operationFor, problemsOf, viewOf } from './views.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import { errors } from '#agent/platform/operations/errors.ts';
 
@@ -76,10 +76,10 @@ export function start(platform: Platform): Service<'operations'> {
       admit: (caller, call, isApi) => mandates.admit(caller, call, isApi),
     },
     api: {
-      'operations.list': async ({ knownHere }) =>
-        [...list(), ...(knownHere === true ? [] : await localOfOthers(platform))].sort(
-          (a, b) => a.startedAt - b.startedAt,
-        ),
+      'operations.list': async ({ knownHere }, { principal }) =>
+        [...list(), ...(knownHere === true ? [] : await localOfOthers(platform))]
+          .map((view) => operationFor(principal, view))
+          .sort((a, b) => a.startedAt - b.startedAt),
       'operations.prepare': () => control.prepare(),
       'operations.start': (input, { principal }) => startAnywhere(parts, input as Start, principal),
       'operations.follow': ({ id, node }, { signal }) => follow(parts, id, signal, node),

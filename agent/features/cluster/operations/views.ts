@@ -1,5 +1,6 @@
 /** Operations as clients and `status` see them. */
 import { withoutJargon } from '#agent/features/cluster/status/public/plain.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { type Operation, requestOf } from '#agent/platform/operations/records.ts';
@@ -41,6 +42,15 @@ export function viewOf({ members }: Platform, { id, progress, intent, revision, 
     error,
     revision,
   };
+}
+
+/**
+ * Returns an operation as this caller may see it. Its input and result may have a command's arguments or an app's
+ * variables, so a viewer gets neither, and a user gets only the result of another person's operation.
+ */
+export function operationFor({ role, name }: Principal, view: OperationView): OperationView {
+  if (role === 'viewer') return { ...view, input: null, result: null };
+  return role === 'user' && view.author !== name ? { ...view, input: null } : view;
 }
 
 /** Returns what `parse` returns, or null for malformed JSON, because any node can write a record. */

@@ -6,6 +6,7 @@ import type { DrainStage } from '#mesh/node/state/views.ts';
 import { storedWords } from './public/drained.ts';
 import { DRAIN_LIMITS as LIMITS } from '#agent/features/work/tasks/public/limits.ts';
 import type { TaskView } from '#agent/features/work/tasks/public/task.ts';
+import { programOf } from '#agent/features/work/tasks/public/program.ts';
 
 const heldTask = z.strictObject({
   id: z.string().regex(/^[0-9a-f]{16}$/),
@@ -47,7 +48,7 @@ export function accountOf({ since, vote, running, results, stored, holdings = []
   const named = (tasks: readonly TaskView[]): HeldTask[] =>
     tasks.slice(0, LIMITS.namedMax).map(({ id, command, by }) => ({
       id,
-      command: command.join(' ').slice(0, LIMITS.commandCharactersMax),
+      command: programOf(command).slice(0, LIMITS.commandCharactersMax),
       by: by.name,
     }));
   const more = [running, results].reduce((sum, { length }) => sum + Math.max(0, length - LIMITS.namedMax), 0);

@@ -8,22 +8,10 @@ test('peers serve the metrics and last lines of a node that is cut off, and a tr
   const out = async (...words) => (await b.robonet(words)).out;
   await eventually(async () => expect(await out('metrics', 'c')).toContain('from a, b, c'));
   const task = (
-    await a.robonet([
-      'run',
-      '--detach',
-      '--repeatable',
-      '--prefer',
-      'place=c',
-      '--',
-      'sh',
-      '-c',
-      'sleep 3',
-      '--token',
-      'hunter2',
-    ])
+    await a.robonet(['run', '--detach', '--repeatable', '--prefer', 'place=c', '--', 'sh', '-c', 'sleep 3'])
   ).out.trim();
   const holdsCopy = async () => {
-    const scan = { limit: 9, eventsOnly: true, aids: [], text: 'sleep 3' };
+    const scan = { limit: 9, eventsOnly: true, aids: [], text: 'started a task' };
     return (await Array.fromAsync(b.platform('logs').streams.open('b', 'logs.scan', scan))).flat();
   };
   await eventually(async () => expect(await holdsCopy()).toHaveLength(1));
@@ -36,7 +24,5 @@ test('peers serve the metrics and last lines of a node that is cut off, and a tr
   await eventually(async () =>
     expect(await out('metrics', 'c')).toMatch(/from a, b\n[^]*^memory +·+[▁-█][^]*no data since/m),
   );
-  expect(await out('timeline')).toMatch(
-    / c +info +TASK_STARTED: .* --token \*\*\*\n[^]*gap: no record of c from here on/,
-  );
+  expect(await out('timeline')).toMatch(/ c +info +TASK_STARTED: .* node: sh\n[^]*gap: no record of c from here on/);
 }, 180_000);

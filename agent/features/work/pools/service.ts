@@ -21,6 +21,7 @@ import { workerIdentity, type WorkerMessage, workerMessage } from './messages.ts
 import { deploymentsIn, isTemporary, problemsIn, subjectOf, TEMPORARY_PREFIX } from './records.ts';
 import { acquire, listSemaphores } from './semaphores.ts';
 import { type Connect, Worker } from './worker.ts';
+import { programOf } from '#agent/features/work/tasks/public/program.ts';
 
 /**
  * The duration of the lease on the deployment of a `map`. It is longer than any election, so that a failover does not
@@ -133,7 +134,7 @@ export function start(platform: Platform): Service<'pools'> {
         await deployed.as(principal).delete(pool);
         authority.record(principal, {
           code: 'POOL_WORKERS_CHANGED',
-          text: `the workers of pool ${pool} (${before.value.command.join(' ').slice(0, 200)}) were stopped`,
+          text: `the workers of pool ${pool} (${programOf(before.value.command)}) were stopped`,
         });
         return null;
       },

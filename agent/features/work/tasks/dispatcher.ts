@@ -10,7 +10,6 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
-import { printable } from '#core/terminal/table.ts';
 import type { Job, Priority } from '#mesh/queue/job.ts';
 import { type QueueEvent, type QueueInput, WorkQueue } from '#mesh/queue/machine.ts';
 import type { Choice } from '#mesh/routing/choose.ts';
@@ -23,6 +22,7 @@ import { type Asked, QueueFile, type Submitter } from './queue-file.ts';
 import type { ResultStore } from './result-store.ts';
 import type { TaskStorage } from './storage.ts';
 import { interrupted, isOver, newTask, type Party, type Task, withoutProof } from './public/task.ts';
+import { programOf } from './public/program.ts';
 
 const RIGHTS_CHECK_MS = 1_000;
 
@@ -391,7 +391,7 @@ export class Dispatcher {
       return giveUp(task, this.#lost.get(event.id) ?? `${node} is offline, as are all nodes that ran it before`);
     this.#lostBy.set(task, event.node);
     task.move({ state: 'waiting', node: this.#parts.peers.self, attempt: event.attempt });
-    const text = `${node} is offline: restarting '${printable(task.view.command.join(' ')).slice(0, 100)}' on another node`;
+    const text = `${node} is offline: restarting '${programOf(task.view.command)}' on another node`;
     this.#parts.peers.mesh.record({
       code: 'TASK_AGAIN',
       severity: 'notice',

@@ -3,7 +3,6 @@ import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts'
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import { printable } from '#core/terminal/table.ts';
 import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
 import { type ResponseOf, MESSAGES, type RequestOf, type TaskMethod } from './public/messages.ts';
 import type { Access } from './grants.ts';
@@ -23,6 +22,7 @@ import {
   type TaskOrder,
   type TaskView,
 } from './public/task.ts';
+import { programOf } from './public/program.ts';
 
 const FOLLOW_BYTES = STREAM_LIMITS.chunkBytes;
 
@@ -171,7 +171,7 @@ export class TaskServer {
       results.add(own);
       void own.over.then(() => results.keep(own));
     }
-    const text = `${by.name} started a task on this node: ${printable(command.join(' ')).slice(0, 200)}`;
+    const text = `${by.name} started a task on this node: ${programOf(command)}`;
     peers.mesh.record({ code: 'TASK_STARTED', severity: 'info', text, data: { task: id, by: by.aid } });
     return own;
   }
@@ -210,7 +210,7 @@ export class TaskServer {
     const task = await results.get(id);
     if (task === undefined || task.view.attempt > attempt || task.view.by.aid !== from) return;
     const who = this.#party(from).name;
-    const text = `${who} had already marked this node as lost: the result of '${printable(task.view.command.join(' ')).slice(0, 100)}' is discarded`;
+    const text = `${who} had already marked this node as lost: the result of '${programOf(task.view.command)}' is discarded`;
     peers.mesh.record({ code: 'TASK_REFUSED', severity: 'notice', text, data: { task: id, by: from, attempt } });
     if (ends) runner.stop(id, 'cancelled', text);
     if (ends || (task.isOver && !isInterrupted(task.view))) results.forget(id);

@@ -10,6 +10,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { DAY, HOUR, SECOND } from '#core/time/time.ts';
 import { probePort } from '#mesh/transport/probe.ts';
 import { errors } from './contract.ts';
+import { programOf } from '#agent/features/work/tasks/public/program.ts';
 
 const SHELLS_MAX = 16;
 const CONNECTIONS_MAX = 256;
@@ -95,7 +96,7 @@ export function start(platform: Platform): Service<'terminal'> {
           grant: user === undefined ? undefined : { user },
           hasInput: true,
         });
-        const data = { user: user ?? null, command: command.join(' ').slice(0, 200) };
+        const data = { user: user ?? null, command: programOf(command) };
         authority.record(principal, { code: 'SHELL_OPENED', text: `${what} was opened`, data });
         open.shells += 1;
         try {

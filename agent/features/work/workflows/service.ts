@@ -34,6 +34,7 @@ import type { Answers } from './schedule.ts';
 import { type Located, Schedules } from './schedules.ts';
 import { StepGrants } from './step-grants.ts';
 import { dependantItems } from '#agent/platform/inventory/item.ts';
+import { runFor, viewFor } from './for-caller.ts';
 
 /** How long a node stays coordinator after its last work, to prune the history and to start a next run at once. */
 const LINGER_MS = 30_000;
@@ -137,17 +138,17 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
       'workflows.restore': ({ name, dryRun }, { principal }) => registry.restore(name, principal, dryRun),
       'workflows.adopt': ({ name, dryRun }, { principal }) => registry.adopt(name, principal, dryRun),
       'workflows.revert-node': (request, { principal }) => history.revert(request, principal),
-      'workflows.list': ({ name }) => ({
+      'workflows.list': ({ name }, { principal }) => ({
         workflows: registry.list().filter((one) => name === undefined || one.name === name),
-        runs: runs.list(name),
+        runs: runs.list(name).map((run) => runFor(principal, run)),
       }),
       'workflows.run': (input, { principal }) => runs.start(input, principal),
       'workflows.retry': (input, { principal }) => runs.retry(input, principal),
       'workflows.cancel': ({ run, dryRun }, { principal }) => runs.cancel(run, principal, dryRun),
-      'workflows.show': async ({ run }) => runs.view(await runs.find(run)),
-      async *'workflows.watch'({ run, endOnly, mustSucceed }, { signal }) {
+      'workflows.show': async ({ run }, { principal }) => viewFor(principal, runs.view(await runs.find(run))),
+      async *'workflows.watch'({ run, endOnly, mustSucceed }, { principal, signal }) {
         for await (const view of runs.watch(run, endOnly, signal)) {
-          yield view;
+          yield viewFor(principal, view);
           const progress = progressOf(view);
           if (mustSucceed && typeof progress === 'object') throw new Fault(errors.runInWrongState, progress.failure);
         }
