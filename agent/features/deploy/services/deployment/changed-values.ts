@@ -22,6 +22,14 @@ export async function changedValues(draft: Draft, spec: ServiceSpec): Promise<re
   return [{ kind: 'source', level: 'notice', subject: name, text }];
 }
 
+/** Whether the deployment is known to have the private values of the app's present source. */
+export async function keepsValues(draft: Draft): Promise<boolean> {
+  const old = await valuesOf(draft, draft.parts.records.sourceOf(draft.name));
+  return (
+    old !== undefined && draft.privateValues !== undefined && differingNames(old, draft.privateValues).length === 0
+  );
+}
+
 /**
  * Returns the private values of a stored source. Undefined if no online node can decrypt them, or the caller may not
  * use them, who could otherwise test a guess of a single value.

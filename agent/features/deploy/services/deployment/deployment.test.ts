@@ -18,6 +18,8 @@ import { Nodes } from '../cluster/nodes.ts';
 import { Permissions } from '../cluster/permissions.ts';
 import { Records } from '../records/records.ts';
 import { Registry } from './registry.ts';
+import { privateText, readSource } from '../public/compose/read-source.ts';
+import { slowHash } from './slow-hash.ts';
 import { loadSource, unsealHere } from '../records/stored-source.ts';
 
 // Volumes are then plain folders.
@@ -645,6 +647,25 @@ test('a password in the Compose file is private, and plans name the private valu
   expect(await textsOf({ kind: 'rollback' })).toContain('These private values change: DB_PASSWORD.');
 });
 
+test("a guess of an app's private values cannot be tested against the name of their secret", async () => {
+  const name = 'guessed';
+  const target = compose({ environment: ['KEY'] }, { '.env': 'KEY=hunter1' });
+  await deploy(name, target);
+  const secret = (await viewOf(name)).spec.secrets.APP_VALUES;
+  const text = privateText(readSource(name, target.source, []).app);
+  expect(secret).toMatch(/^app\.guessed\.[\da-f]{12}$/);
+  expect(secret).not.toContain(await slowHash(text, 'app.guessed.'));
+
+  const keys = vi.spyOn(a.node.keys, 'of').mockReturnValue([new Uint8Array(32)]);
+  const { effects } = await client.call('services.plan', { name, target });
+  expect(keys).toHaveBeenCalled();
+  keys.mockRestore();
+  expect(
+    effects.filter(({ kind }) => kind === 'private-values'),
+    'with the key of another mesh',
+  ).toEqual([]);
+});
+
 test('a read-only file with a password is private, with its exact text and mode', async () => {
   const content = Buffer.from('\uFEFFapi_key: file-5512\r\n').toString('base64');
   const files = {
@@ -790,7 +811,10 @@ test("a viewer sees no variable's value or argument in a definition, and nor doe
   await eventually(async () => expect((await client.call('request', { request })).what).toContain('Oslo'));
   const { api } = platformAs('viewer');
   expect(JSON.stringify([await api.call('request', { request }), await api.call('status', {})])).not.toContain('Oslo');
-  expect(await api.call('approvals.entry', { request })).not.toHaveProperty('transaction');
+  for (const role of ['viewer', 'user']) {
+    await expect(platformAs(role).api.call('approvals.entry', { request })).rejects.toThrow('admin');
+    expect(JSON.stringify(await platformAs(role).api.call('operations.list', {}))).not.toMatch(/Oslo|quince1/);
+  }
   expect(JSON.stringify(await platformAs('user').api.call('request', { request }))).not.toContain('quince1');
   await b.client.call('approvals.cancel', { request });
   const auditAs = async (role) => {

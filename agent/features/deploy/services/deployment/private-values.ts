@@ -1,9 +1,11 @@
 /** Keeps an app's values from `.env`, `env_file` and `secrets` in one secret, which only its nodes can decrypt. */
+import { createHmac } from 'node:crypto';
 import { APP_LIMITS as LIMITS } from '#agent/lib/compose/limits.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { Reader } from '#agent/lib/secrets/schemas.ts';
 import { PRIVATE_VALUES } from '../public/containers.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { keepsValues } from './changed-values.ts';
 import type { Draft } from './draft.ts';
 import { slowHash } from './slow-hash.ts';
 
@@ -11,6 +13,8 @@ import { slowHash } from './slow-hash.ts';
  * The most unused secrets that one deployment deletes, to keep its transaction small. The next deployment deletes more.
  */
 const REPLACED_MAX = 2;
+/** The scope of the log's keys from which the names of secrets are derived. No node lends it. */
+const NAMING_SCOPE = 'secret-names';
 
 /**
  * Returns the names of the nodes whose encryption keys are available. An offline node's key is available only if that
@@ -28,13 +32,30 @@ export function keysOf({ acting, name, signal }: Draft, nodes: readonly string[]
 }
 
 /**
- * Plans the secret that holds an app's private values, and returns its name. The name is derived from the content, so
- * new values make a new version and a rollback finds the old values.
+ * Returns the name of the secret for these values: that of the app's present secret if the values are the same, and
+ * otherwise a hash of them. Viewers see the name, so the hash has a key that only nodes hold, and no guess can be tested
+ * against it. New values make a new version, and a rollback finds the old values.
  */
+async function nameOfSecret(draft: Draft, text: string, prefix: string): Promise<string> {
+  const present = draft.current?.secrets[PRIVATE_VALUES];
+  const digest = await slowHash(text, prefix);
+  const keyed = draft.acting.node.keys
+    .of(NAMING_SCOPE)
+    .map((key) => prefix + createHmac('sha256', key).update(digest).digest('hex').slice(0, digest.length));
+  // A mesh has no key until its log is encrypted, and 0.6 used none.
+  const unkeyed = prefix + digest;
+  const name = keyed[0] ?? unkeyed;
+  if (present === undefined) return name;
+  // An app that was restored from a backup has a name from the key of another mesh.
+  const isUnchanged = [...keyed, unkeyed].includes(present) || (await keepsValues(draft));
+  return isUnchanged ? present : name;
+}
+
+/** Plans the secret that holds an app's private values, and returns its name. */
 export async function planPrivateValues(draft: Draft, text: string, hosts: readonly NodeView[]): Promise<string> {
   const { name, current, acting, effects } = draft;
   const prefix = `app.${name}.`;
-  const secret = prefix + (await slowHash(text, prefix));
+  const secret = await nameOfSecret(draft, text, prefix);
   const note = (what: string): void =>
     void effects.push({ kind: 'private-values', level: 'change', subject: secret, text: `private values: ${what}` });
   if (secret !== current?.secrets[PRIVATE_VALUES]) note(current === undefined ? 'new' : 'changed');
