@@ -136,6 +136,7 @@ export const REVERTS: readonly Call[] = [
     `${feature}.revert-node`,
     (known) => ({ node: known['owner']!['aid'], since: 0 }),
   ]),
+  ['kv.undo', { operator: 'kim', sinceMs: 3_600_000 }],
   ['sentinel.undo', { node: 'a', sinceMs: 3_600_000 }],
 ];
 

@@ -68,6 +68,11 @@ interface Reverted extends Keys {
   readonly isPartial?: boolean | undefined;
 }
 
+/** Selects the changes that an operator asked for, through any node. */
+interface OperatorRequest extends Pick<RevertRequest, 'since' | 'dryRun'> {
+  readonly operator: string;
+}
+
 interface Planned extends Pick<RevertedKey<Uint8Array>, 'earlier' | 'current'> {
   readonly revision: number;
   /** Nobody has changed the key after the node. */
@@ -111,7 +116,7 @@ export class UndoLog {
 
   async revert(
     { prefix, what, prepare, store, isPartial = false }: Reverted,
-    request: RevertRequest,
+    request: RevertRequest | OperatorRequest,
     by: Principal,
   ): Promise<RevertReport> {
     const { dryRun } = request;
@@ -145,18 +150,21 @@ export class UndoLog {
   }
 
   /**
-   * Plans the revert of a node's changes; the result's keys lack the prefix. Keys that the node added are deleted
+   * Plans the revert of a node's or an operator's changes; the result's keys lack the prefix. Keys that the node added are deleted
    * first, to make room for the restored values.
    */
   #plan(
     prefix: string,
     isPartial: boolean,
-    { node, since, includeUnverified = false }: RevertRequest,
+    request: RevertRequest | OperatorRequest,
   ): { wanted: Map<string, Planned>; skips: RevertReport['skips'] } {
+    const { since } = request;
+    const { node = null, includeUnverified = false } = 'node' in request ? request : {};
+    const operator = 'operator' in request ? request.operator : null;
     const wanted = new Map<string, Planned>();
     const skips: RevertReport['skips'] = [];
     const keysOf = this.#database.prepare(
-      'SELECT key FROM changes WHERE mesh = ? AND writer = ? AND at >= ? AND instr(key, ?) = 1 GROUP BY key ORDER BY max(previous IS NULL) DESC, key',
+      'SELECT key FROM changes LEFT JOIN operators USING (mesh, revision) WHERE mesh = ? AND (writer = ? OR operator = ?) AND at >= ? AND instr(key, ?) = 1 GROUP BY key ORDER BY max(previous IS NULL) DESC, key',
     );
     const rowsOf = this.#database.prepare(
       'SELECT revision, writer, at, isDeletion, operator, isVerified FROM changes LEFT JOIN operators USING (mesh, revision) WHERE mesh = ? AND key = ? ORDER BY revision',
@@ -166,8 +174,11 @@ export class UndoLog {
     );
     const mesh = this.#mesh ?? '';
     const isUnsigned = ({ writer, at, isVerified }: Row): boolean => writer === node && at >= since && isVerified !== 1;
-    const isSuspect = (row: Row): boolean => isUnsigned(row) && (includeUnverified || row.operator === null);
-    for (const key of keysOf.all(mesh, node, since, prefix).map((row) => String(row['key']))) {
+    const isSuspect = (row: Row): boolean =>
+      operator === null
+        ? isUnsigned(row) && (includeUnverified || row.operator === null)
+        : row.operator === operator && row.at >= since;
+    for (const key of keysOf.all(mesh, node, operator, since, prefix).map((row) => String(row['key']))) {
       const name = key.slice(prefix.length);
       const rows = rowsOf.all(mesh, key) as unknown as Row[];
       const { value: current = null, revision = 0 } = this.#platform.store.raw.local.get(key) ?? {};
@@ -185,7 +196,9 @@ export class UndoLog {
         earlier === null || current === null ? earlier === current : Buffer.compare(earlier, current) === 0;
       if (isReverted) continue;
       const isAsLogged = revision === (latest?.isDeletion === 1 ? 0 : latest?.revision);
-      const isLatest = last === rows.length - 1 && (isPartial || isAsLogged);
+      // The log has no row for the end of a key with a time to live, which may have replaced a lasting value.
+      const hasExpired = operator !== null && current === null;
+      const isLatest = last === rows.length - 1 && (isPartial || isAsLogged || hasExpired);
       wanted.set(name, { earlier, current, revision, isLatest });
     }
     return { wanted, skips };
@@ -256,8 +269,10 @@ export class UndoLog {
       for (const row of rows) {
         const { key, revision, writer, at, isDeletion, previous } = row;
         const replaced = lastWriter.get(mesh, key);
-        const isOthers =
-          previous !== null && (replaced?.['writer'] !== writer || replaced['operator'] !== row.operator);
+        // An operator is the same requester through every node.
+        const isOwn =
+          replaced?.['operator'] === row.operator && (row.operator !== null || replaced['writer'] === writer);
+        const isOthers = previous !== null && !isOwn;
         if (row.operator !== null) insertOperator.run(mesh, revision, row.operator, row.isVerified);
         insert.run(mesh, key, revision, writer, at, isDeletion, Number(isOthers), bytesOf(row), previous);
       }

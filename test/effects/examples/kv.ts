@@ -11,5 +11,10 @@ export const api: Examples = {
   'kv.list': {},
   'kv.delete': door,
   'kv.revert-node': (scene) => scene.changesOfA(() => scene.run('kv.put', { key: 'door', value: scene.fresh('ajar') })),
+  'kv.undo': async (scene) => {
+    const owner = scene.ownerAt('a');
+    await scene.call(owner, 'kv.put', { key: scene.fresh('gate'), value: 'ajar' });
+    return { operator: owner.name, sinceMs: 60_000 };
+  },
   'kv.watch': example({}, { isEndless: true }),
 };

@@ -17,4 +17,17 @@ export const deleteKeys = methodChange({
   outcome: ({ deleted }) => ({ message: `deleted ${keysText(deleted)}` }),
 });
 
-export const changes = [putKey, deleteKeys];
+export const undoChanges = methodChange({
+  method: 'kv.undo',
+  summary: "Revert one operator's changes of keys.",
+  steps: ({ changes: listed, reverted }) => [
+    ...listed.map(({ name, action }) => `${name}: ${action}`),
+    ...(reverted > listed.length ? [`revert ${keysText(reverted - listed.length)} more`] : []),
+  ],
+  warnings: ({ skips }) => skips.map(({ name, reason }) => `${name} stays as it is, because ${reason}.`),
+  outcome: ({ reverted, skipped }, { operator }) => ({
+    message: `reverted ${keysText(reverted)} that ${operator} had changed${skipped === 0 ? '' : `; ${keysText(skipped)} changed afterwards`}`,
+  }),
+});
+
+export const changes = [putKey, deleteKeys, undoChanges];

@@ -5,6 +5,7 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
+import { HOUR } from '#core/time/time.ts';
 import { STORE_LIMITS } from '#mesh/store/limits.ts';
 
 function parseRevision(text: string): Parsed<number> {
@@ -99,6 +100,23 @@ const kvCommand: VerbSpec = {
           ifRevision: invocation.number('ifRevision'),
         }),
         { document: 'kv-delete' },
+      ),
+    },
+    {
+      name: 'undo',
+      summary: 'revert the changes of keys that one operator has made',
+      description: 'Needs an admin. A key that somebody else has changed afterwards stays as it is.',
+      arguments: [{ form: '<operator>', text: 'a name from `robonet operator list`, or of a revoked operator' }],
+      options: [
+        { flags: '--since <duration>', text: 'how far back, at most 30 days (default: 1h)', parse: parseDuration },
+        dryRunOption,
+      ],
+      examples: [['robonet kv undo kim --since 2h --dry-run', 'list the keys that would be reverted']],
+      exits: [agentSilent, noQuorum],
+      run: changeCommand(
+        async () => (await import('./changes.ts')).undoChanges,
+        (invocation) => ({ operator: invocation.argument(0) ?? '', sinceMs: invocation.number('since') ?? HOUR }),
+        { document: 'kv-undo' },
       ),
     },
     {

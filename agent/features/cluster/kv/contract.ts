@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
-import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
+import { revertNodeMethod, revertReportSchema } from '#agent/platform/contract/revert.ts';
 import { STORE_LIMITS } from '#mesh/store/limits.ts';
 import { errors } from './errors.ts';
 
@@ -97,6 +97,17 @@ export const contract = {
       output: deletion,
     },
     'kv.revert-node': revertNodeMethod,
+    'kv.undo': {
+      ...revertNodeMethod,
+      summary: "Revert one operator's changes of keys since a time.",
+      timeline: "revert an operator's changes of kv values",
+      input: z.strictObject({
+        operator: z.string().min(1).max(100).describe('the name, also of a revoked operator'),
+        sinceMs: z.int().min(0).describe('how far back'),
+        dryRun: flag,
+      }),
+      output: revertReportSchema,
+    },
     'kv.watch': {
       summary: 'Stream the changes under a prefix.',
       role: 'viewer',
@@ -107,7 +118,10 @@ export const contract = {
       streams: 'items',
     },
   },
-  events: { KV_DELETED: 'all kv keys under a prefix were deleted; `robonet sentinel undo` brings them back' },
+  events: {
+    KV_DELETED:
+      'all kv keys under a prefix were deleted; `robonet kv undo` or `robonet sentinel undo` brings them back',
+  },
   errors,
 } as const satisfies Contract;
 

@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { eventually, startAgents } from '#test/kit/agents.ts';
+import { addOperator } from '#test/kit/operators.ts';
 import { runRobonet } from '#test/kit/command-line.ts';
 
 let mesh, voter, member;
@@ -120,6 +121,23 @@ test("undo brings back what a member deleted or replaced, and leaves others' lat
     'mine/lock=x',
   ]);
   expect((await kv('get', 'signed')).out).toBe('by-the-admin');
+});
+
+test('an admin brings back what a user has overwritten, deleted or let expire', async () => {
+  const kim = await addOperator(mesh, 'kim', 'user');
+  const asKim = (index) => mesh.agents[index].platform('kv').as(kim.principalOn(index)).api;
+  for (const name of ['a', 'b', 'c', 'd']) await kv('put', `admins/${name}`, name);
+  await asKim(0).call('kv.put', { key: 'admins/a', value: 'first' });
+  await asKim(1).call('kv.put', { key: 'admins/a', value: 'second' });
+  await asKim(1).call('kv.delete', { key: 'admins/b' });
+  await asKim(0).call('kv.put', { key: 'admins/c', value: 'brief', ttlMs: 1_000 });
+  await asKim(0).call('kv.delete', { key: 'admins/d' });
+  await kv('put', 'admins/d', 'later');
+  await eventually(async () => expect((await kv('get', 'admins/c')).code).toBe(1));
+  await expect(asKim(0).call('kv.undo', { operator: 'kim', sinceMs: 1 })).rejects.toThrow('admin');
+  expect((await kv('undo', 'kim', '--dry-run')).out).toContain('admins/b: restore the earlier value');
+  expect(await json('undo', 'kim')).toMatchObject({ reverted: 3, skips: [{ name: 'admins/d' }] });
+  expect((await json('list', 'admins/')).entries.map(({ value }) => value)).toEqual(['a', 'b', 'c', 'later']);
 });
 
 test('without a quorum only local reads work', async () => {

@@ -94,6 +94,10 @@ export function start(platform: Platform): Service<'kv'> {
       },
       'kv.revert-node': async (request, { principal }) =>
         (await undoLog()).revert({ ...VALUES, prepare, store }, request, principal),
+      'kv.undo': async ({ sinceMs, ...request }, { principal }) => {
+        const since = platform.clock.now().wall - sinceMs;
+        return (await undoLog()).revert({ ...VALUES, prepare, store }, { ...request, since }, principal);
+      },
       async *'kv.watch'({ prefix, after }, { signal }) {
         const now = localCopy().list(PREFIX, { limit: 0 }).revision;
         const onWithheld = (key: string, isWithheld: () => boolean): Promise<void> =>

@@ -17,6 +17,7 @@ const EXEMPT = {
     'service run, app exec, app run, map, worker *, semaphore run, barrier wait, task grant, task revoke, task grants, forge add, forge serve, name add',
   'it decides where apps come from': 'app catalog remove',
   'it writes a file': 'doctor bundle',
+  'it names an operator, who may have been revoked': 'kv undo',
   'it runs until it is interrupted': 'kv watch',
   'it takes an id that nobody says':
     'task, trace, operations follow, operations resume, operations cancel, schedule show, schedule run, schedule dismiss, schedule remove, requests cancel, invite revoke, invite failed',
