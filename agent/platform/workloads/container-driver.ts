@@ -15,6 +15,7 @@ import { ContainerMonitor } from './container-monitor.ts';
 import { isNetworkDamaged, networkScript, NETWORKS_FOLDER, serviceOfNetwork } from './container-network.ts';
 import { peerFiles } from './container-peers.ts';
 import {
+  hasCompleted,
   hostPortsOf,
   isKept,
   keepsVolumes,
@@ -306,12 +307,13 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     const kept = previous.containers.filter((each) => isKept(each, next));
     if (kept.length === 0) return [];
     const units = await showUnits(kept.map(({ name }) => containerUnit(next.name, name)));
-    return kept.flatMap(({ name, isPermanent }, index) => {
+    return kept.flatMap((container, index) => {
+      const { name, isPermanent } = container;
       const unit = units[index] ?? {};
       folder.writeText(`${name}.restarts`, unit['NRestarts'] ?? '0');
-      const hasCompleted =
-        !isPermanent && previous.version === next.version && folder.read(`${name}.exit`) === 'exited 0';
-      return hasCompleted || !hasEnded(unit) ? name : [];
+      const isDone =
+        !isPermanent && previous.version === next.version && hasCompleted(container, (file) => folder.read(file));
+      return isDone || !hasEnded(unit) ? name : [];
     });
   }
 

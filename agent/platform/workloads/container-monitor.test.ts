@@ -4,8 +4,11 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { invocationOf } from '../sandbox/systemd-run.ts';
 import { ContainerChecks } from './container-checks.ts';
 import { ContainerMonitor } from './container-monitor.ts';
+import { planOf } from './container-plan.ts';
 import { showUnits } from './container-units.ts';
+import { listenersOf } from './listening.ts';
 
+vi.mock('./listening.ts', { spy: true });
 vi.mock('./container-units.ts', async (original) => ({
   ...(await original()),
   showUnits: vi.fn(),
@@ -90,4 +93,32 @@ test('an exit after an inspection is found without another', async () => {
   child.kill();
   await once(child, 'exit');
   expect(findExited()).toBe('db');
+});
+
+test.each([
+  ['has listened', 'failed', { listens: true }],
+  ['another awaits as healthy', 'failed', { awaited: 'healthy' }],
+  ['has never listened', 'completed', { awaited: 'started' }],
+  ['another awaits as completed', 'completed', { listens: true, awaited: 'completed' }],
+  ["shares the host's network", 'completed', { listens: true, network: 'host' }],
+])('after exit code 0, a container that %s is %s', async (_, expected, { listens, awaited, network }) => {
+  vi.mocked(listenersOf).mockReturnValue([{ isLoopback: true }, ...(listens ? [{ isLoopback: false }] : [])]);
+  onTestFinished(() => listenersOf.mockReset());
+  const files = { 'db.pid': String(process.pid) };
+  vi.spyOn(ContainerMonitor.prototype, 'isAlive').mockImplementation(() => files['db.exit'] === undefined);
+  onTestFinished(() => ContainerMonitor.prototype.isAlive.mockRestore());
+  const db = { spec: { restart: 'no', network }, image: {} };
+  const web = { spec: { dependsOn: awaited && { db: awaited } }, image: {} };
+  const plan = planOf({ version: '1', fingerprints: new Map([['db', 'first']]) }, { containers: { db, web } });
+  const folder = { read: (name) => files[name], writeText: (name, text) => (files[name] = text), readPlan: () => plan };
+  const stateWith = async (SubState) => {
+    const unit = { LoadState: 'loaded', SubState, ActiveEnterTimestampMonotonic: '0' };
+    showUnits.mockReset().mockResolvedValue([{ LoadState: 'loaded', SubState: 'exited' }, {}, unit, unit]);
+    // Each monitor is new, as after a restart of the agent.
+    const { containers } = await new ContainerMonitor('shop', folder, {}).observe();
+    return containers.find(({ name }) => name === 'db').state;
+  };
+  expect(await stateWith('running')).toBe('running');
+  files['db.exit'] = 'exited 0';
+  expect(await stateWith('dead')).toBe(expected);
 });

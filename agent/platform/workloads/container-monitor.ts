@@ -5,7 +5,7 @@ import { MINUTE, SECOND } from '#core/time/time.ts';
 import { invocationOf } from '../sandbox/systemd-run.ts';
 import { ContainerChecks, type MonitorHost } from './container-checks.ts';
 import type { ServiceFolder } from './container-folder.ts';
-import type { Plan, PlannedContainer } from './container-plan.ts';
+import { hasCompleted, isKnownServer, type Plan, type PlannedContainer } from './container-plan.ts';
 import { containerUnit } from './container-arguments.ts';
 import { hasEnded, isStopping, showUnits, starterUnit, type Unit } from './container-units.ts';
 import type { ContainerFigures, ContainerStatus } from './containers.ts';
@@ -65,6 +65,8 @@ export class ContainerMonitor {
   #shown: { readonly signs: string; readonly until: number; readonly units: readonly Unit[] } | undefined;
   /** Each container's process id and socket counts when it was last seen listening, by container name. */
   readonly #listening = new Map<string, { readonly signs: string; readonly until: number }>();
+  /** By container, its process ID and socket counts when it was last found not to listen. */
+  readonly #withoutListener = new Map<string, string>();
   #watcher: FSWatcher | undefined;
   #uptimeTimer: NodeJS.Timeout | undefined;
 
@@ -219,14 +221,16 @@ export class ContainerMonitor {
     return isRunning(this.#pidOf(name));
   }
 
-  #conditionOf({ name, check }: PlannedContainer, unit: Unit): Condition {
+  #conditionOf(container: PlannedContainer, unit: Unit): Condition {
+    const { name, check } = container;
     if (hasEnded(unit)) {
-      const exit = this.#folder.read(`${name}.exit`);
-      return { state: exit === undefined ? 'waiting' : exit === 'exited 0' ? 'completed' : 'failed' };
+      if (this.#folder.read(`${name}.exit`) === undefined) return { state: 'waiting' };
+      return { state: hasCompleted(container, (file) => this.#folder.read(file)) ? 'completed' : 'failed' };
     }
     if (unit['SubState']?.startsWith('auto-restart') === true) return { state: 'restarting' };
     const upMs = uptimeOf(unit);
     if (unit['SubState'] !== 'running' || !this.isAlive(name)) return { state: 'starting' };
+    this.#noteServer(container);
     const state = check === undefined ? 'running' : this.#checks.health(name, unit['MainPID'] ?? '', check);
     if (upMs < UPTIME_MS_MIN) {
       clearTimeout(this.#uptimeTimer);
@@ -236,6 +240,18 @@ export class ContainerMonitor {
       return { state: 'starting', lacksUptime: state === 'running' || state === 'healthy' };
     }
     return { state };
+  }
+
+  /** Records that a running container accepts connections from others, so that it is no job. */
+  #noteServer(container: PlannedContainer): void {
+    const { name, isServer, fingerprint = '' } = container;
+    if (isServer === undefined || isKnownServer(container, (file) => this.#folder.read(file))) return;
+    const pid = this.#pidOf(name);
+    const signs = `${pid} ${socketCountsOf(pid)}`;
+    if (this.#withoutListener.get(name) === signs) return;
+    const listens = listenersOf(pid, ['tcp']).some(({ isLoopback }) => !isLoopback);
+    if (listens) this.#folder.writeText(`${name}.server`, fingerprint);
+    else this.#withoutListener.set(name, signs);
   }
 
   /**
