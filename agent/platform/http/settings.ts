@@ -5,13 +5,20 @@ import { HTTP_LIMITS } from './limits.ts';
 const pem = z.string().max(HTTP_LIMITS.pemBytesMax);
 const hostName = z.string().min(1).max(253);
 
-export const listenSchema = z.object({
+const listenInput = z.object({
   host: hostName,
   /** The TCP port to listen on; 0 takes any free port. */
   port: z.int().min(0).max(65_535),
-  tls: z.union([z.enum(['off', 'self-signed']), z.object({ cert: pem, key: pem })]).default('off'),
+  tls: z
+    .union([z.enum(['off', 'self-signed']), z.object({ cert: pem, key: pem })])
+    .optional()
+    .describe('default: `off` on loopback, otherwise `self-signed`'),
   allowedHosts: z.array(hostName).max(32).default([]),
 });
+export const listenSchema = listenInput.transform((listen): ListenSettings => ({
+  ...listen,
+  tls: listen.tls ?? (isLoopback(listen.host) ? 'off' : 'self-signed'),
+}));
 
 /** Returns the listen settings without the TLS private key, for a plan, which needs to know only whether TLS is on. */
 export function withoutPrivateKey(listen: z.input<typeof listenSchema>): z.input<typeof listenSchema> {
