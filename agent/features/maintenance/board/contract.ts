@@ -9,6 +9,7 @@ export const contract = {
     INTERFACE_NEEDS_REBOOT: 'a hardware interface was turned on or off, and that takes effect at the next reboot',
     PACKAGE_SOURCE_FAILING: 'the last update of packages could not refresh a source, and went on without it',
     PAGE_SIZE_UNSUPPORTED: 'an app crashed on a kernel with memory pages above 4 KiB, in a way that fits that cause',
+    STATE_IN_MEMORY: "a node's state is on an overlay in memory, which a reboot empties",
     SYSTEM_SUPPORT_ENDING: "the node's system gets security updates for less than half a year, or no longer gets any",
     UNEXPECTED_RESTART: 'a card booted without a shutdown: after a kernel panic, by its watchdog, or after a power cut',
     USB_BRIDGE_UNRELIABLE: "a USB disk's adapter is known to hang a Raspberry Pi 4 while it uses UAS",

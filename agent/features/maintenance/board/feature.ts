@@ -1,5 +1,6 @@
 /** A machine's own system: its hardware interfaces (docs/reference/devices.md#interfaces), its watchdog, its page size, and whether it still gets updates. */
 import { readPageBytes, USUAL_PAGE_BYTES } from '#agent/lib/facts/machine.ts';
+import { lostByOverlay } from '#agent/lib/facts/overlay.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { SYSTEM_LIMITS } from '#agent/platform/system/limits.ts';
 import { WATCHDOG } from '#agent/platform/system/watchdog.ts';
@@ -33,7 +34,7 @@ export const board: Feature = {
         nearSupportEnd(facts, platform.clock.wall()) !== undefined ||
         failedSources(facts).length > 0 ||
         refusedBootLoader(facts) !== undefined;
-      if (hasLargePages || lacksUpdates) wake();
+      if (hasLargePages || lacksUpdates || lostByOverlay(facts) === 'state') wake();
     });
     if (platform.machine.use(WATCHDOG).isManaged()) {
       let restarts: Restarts | undefined;

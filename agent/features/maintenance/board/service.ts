@@ -6,6 +6,7 @@ import { bootLoaderProblems } from './boot-loader.ts';
 import { sourceProblems } from './package-sources.ts';
 import { PageSizeCrashes } from './page-size.ts';
 import { BOARD } from './port.ts';
+import { overlayProblems } from './overlay.ts';
 import { problemsOf } from './problems.ts';
 import { describeChange, needsReboot } from './public/change.ts';
 import type { BoardInterface, NodeInterfaces } from './public/schemas.ts';
@@ -68,6 +69,7 @@ export async function start(platform: Platform): Promise<Service<'board'>> {
     problems: () => [
       ...problemsOf(platform, interfaces, unreliableBridges(facts)),
       ...crashes.problems(interfaces),
+      ...overlayProblems(facts),
       ...sourceProblems(platform, facts),
       ...bootLoaderProblems(platform, facts),
       ...supportProblems(platform, facts),

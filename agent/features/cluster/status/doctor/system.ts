@@ -1,26 +1,14 @@
 /** Settings of the operating system that make a node unreliable. */
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
+import { lostByOverlay } from '#agent/lib/facts/overlay.ts';
 import { outputOf } from '#agent/platform/sandbox/execution.ts';
 import type { Finding } from './report.ts';
 
-/**
- * Returns a finding if the root file system is an overlay in memory. raspi-config uses the package overlayroot since
- * Bookworm, and its own `boot=overlay` before. A container's overlay is on a disk, and does not count.
- */
+/** Returns a finding if the root file system is an overlay in memory. */
 export function overlayFindings(facts: FactsRoot): readonly Finding[] {
-  const mounts = (facts.text('/proc/self/mounts') ?? '').split('\n').map((line) => line.split(' '));
-  const mountOf = (path: string): readonly string[] | undefined =>
-    mounts
-      .filter(([, point = '']) => point === '/' || `${path}/`.startsWith(`${point}/`))
-      .sort(([, a = ''], [, b = '']) => a.length - b.length)
-      .at(-1);
-  const [, , type, options = ''] = mountOf('/') ?? [];
-  const [, upper = '/'] = /upperdir=([^,]+)/.exec(options) ?? [];
-  const [, upperPoint = '', upperType] = mountOf(upper) ?? [];
-  const isInMemory = upperType === 'tmpfs' && !/^\/(?:run|tmp)\b/.test(upperPoint);
-  const isRequested = /\b(?:overlayroot=tmpfs|boot=overlay)/.test(facts.text('/proc/cmdline') ?? '');
-  if (type !== 'overlay' || !(isInMemory || isRequested)) return [];
-  const losesState = mountOf(facts.statePath)?.[2] === 'overlay';
+  const loss = lostByOverlay(facts);
+  if (loss === undefined) return [];
+  const losesState = loss === 'state';
   const lost = losesState ? "this node's state, images and volumes" : 'updates, settings and images';
   return [
     {

@@ -140,6 +140,7 @@ export const NODE_WORDINGS: Wordings = {
   BOOT_LOADER_REFUSED: ['The boot loader of {nodes} could not be updated', UNAFFECTED],
   PACKAGE_SOURCE_FAILING: ['Some system packages of {nodes} get no updates', UNAFFECTED],
   PAGE_SIZE_UNSUPPORTED: ['{text}', DATA_IS_KEPT],
+  STATE_IN_MEMORY: ['The card of {nodes} is write-protected', 'New data is lost at the next restart.'],
   SYSTEM_SUPPORT_ENDING: ['{text}', UNAFFECTED],
   USB_BRIDGE_UNRELIABLE: ['A USB disk of {nodes} has an unreliable adapter', 'That can damage data on the disk.'],
   SKILLS_UNTOLD: [
