@@ -42,7 +42,7 @@ async function nameOfSecret(draft: Draft, text: string, prefix: string): Promise
   const keyed = draft.acting.node.keys
     .of(NAMING_SCOPE)
     .map((key) => prefix + createHmac('sha256', key).update(digest).digest('hex').slice(0, digest.length));
-  // A mesh has no key until its log is encrypted, and 0.6 used none.
+  // A mesh has no key until its log is encrypted.
   const unkeyed = prefix + digest;
   const name = keyed[0] ?? unkeyed;
   if (present === undefined) return name;

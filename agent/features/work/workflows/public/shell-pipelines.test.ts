@@ -32,6 +32,8 @@ describe.each(['/bin/sh', '/bin/bash'])('a pipeline in %s', (shell) => {
     'dump <<END | cat\n| text\nEND\necho reached',
     'dump ${{ item }} | cat -- - ${{ item }} 2>/dev/null',
     'grep a /missing | wc -l',
+    'dump | head -n 5',
+    'dump | grep -qv part',
   ])('fails: %j', (script) => {
     const { status, stdout, stderr } = run(script);
     expect(stderr).toMatch(/^a command before \| exited with [23]$/m);
@@ -46,6 +48,8 @@ describe.each(['/bin/sh', '/bin/bash'])('a pipeline in %s', (shell) => {
     ['if seq 1000000 | grep -q 1; then echo found; fi', 'found\n'],
     ['seq 3 | LC_ALL=C grep x | wc -l', '0\n'],
     ["trap '' PIPE; yes | head -n 1", 'y\n'],
+    [`sh -c "trap '' PIPE; yes" | cat | head -n 1`, 'y\n'],
+    [`sh -c "trap '' PIPE; yes" | grep -Fq y`, ''],
     ['{ dump || true; } | cat', 'part\n'],
     ['dump | cat || echo failed', 'part\nfailed\n'],
     ['if ! dump | cat; then echo failed; fi', 'part\nfailed\n'],

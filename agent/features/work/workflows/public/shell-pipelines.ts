@@ -13,15 +13,23 @@ const ANSWERS_WITH_1 = /(?:^|\/)(?:(?:z|xz|bz)?[ef]?grep|pgrep|pidof|rg|diff|cmp
 const ONLY_PRINTS = /^(?:echo|printf|jobs|trap)$/;
 /** Matches a script that decides by itself how its pipelines end. */
 const DECIDES_ITSELF = /\b(?:pipefail|PIPESTATUS|lastpipe)\b/;
+/** Matches a command that ends once it has read enough. */
+const STOPS_READING = /^(?:head\b|[ef]?grep\s(?:.*\s)?(?:-[a-zA-Z]*[qm]|--quiet|--max-count))/;
 const KILLED_BY_SIGPIPE = 141;
 
 /** Fails unless SIGPIPE is ignored, in which case a command before `head` cannot be told from one that has failed. */
 const IGNORES_SIGPIPE = '/bin/sh -c "kill -PIPE \\$\\$"';
 
+/**
+ * Succeeds if the rest of the pipeline has read enough and ended. curl and Python then exit with an error instead of
+ * SIGPIPE. The test writes a line break, which is read only in a pipeline that fails.
+ */
+const READER_HAS_ENDED = '{ $ROBONET_MAY_STOP && ! /bin/sh -c echo 2>/dev/null; }';
+
 /** Variables hold this code, not functions, so that a function of the script still works after `export -f`. */
 const DEFINITIONS = [
   `ROBONET_PIPELINE='ROBONET_SHELL=$(exec /bin/sh -c "echo \\$PPID"); trap "exit \\$((\\$? ? \\$? : 1))" USR1'`,
-  `ROBONET_CHECK='ROBONET_CODE=$?; case $ROBONET_CODE in 0|${String(KILLED_BY_SIGPIPE)}|$ROBONET_ANSWER) ;; *) ${IGNORES_SIGPIPE} || { echo "a command before | exited with $ROBONET_CODE" >&2; kill -USR1 $ROBONET_SHELL; };; esac'`,
+  `ROBONET_CHECK='ROBONET_CODE=$?; case $ROBONET_CODE in 0|${String(KILLED_BY_SIGPIPE)}|$ROBONET_ANSWER) ;; *) ${IGNORES_SIGPIPE} || ${READER_HAS_ENDED} || { echo "a command before | exited with $ROBONET_CODE" >&2; kill -USR1 $ROBONET_SHELL; };; esac'`,
 ].join('; ');
 
 /**
@@ -42,11 +50,16 @@ export function checkPipelines(script: string, lists: readonly (readonly Piece[]
       (command) => command.isSimple && script.slice(command.from, command.to).includes('$?'),
     );
     if (checked.length === 0 || readsExitCode) continue;
-    for (const command of checked)
+    for (const command of checked) {
+      const answer = ANSWERS_WITH_1.test(command.name) ? 1 : 0;
+      const mayStop = commands.some(
+        (later) => later.from > command.from && STOPS_READING.test(script.slice(later.from, later.to)),
+      );
       enclose(
         command,
-        `ROBONET_ANSWER=${ANSWERS_WITH_1.test(command.name) ? '1' : '0'}; trap "\${ROBONET_CHECK-}" EXIT`,
+        `ROBONET_ANSWER=${String(answer)} ROBONET_MAY_STOP=${String(mayStop)}; trap "\${ROBONET_CHECK-}" EXIT`,
       );
+    }
     enclose({ from, to }, 'eval "${ROBONET_PIPELINE-}"');
     hasChecks = true;
   }
