@@ -110,7 +110,11 @@ test.each([
   const db = { spec: { restart: 'no', network }, image: {} };
   const web = { spec: { dependsOn: awaited && { db: awaited } }, image: {} };
   const plan = planOf({ version: '1', fingerprints: new Map([['db', 'first']]) }, { containers: { db, web } });
-  const folder = { read: (name) => files[name], writeText: (name, text) => (files[name] = text), readPlan: () => plan };
+  const folder = {
+    read: (name) => files[name],
+    writeText: (name, text) => Reflect.set(files, name, text),
+    readPlan: () => plan,
+  };
   const stateWith = async (SubState) => {
     const unit = { LoadState: 'loaded', SubState, ActiveEnterTimestampMonotonic: '0' };
     showUnits.mockReset().mockResolvedValue([{ LoadState: 'loaded', SubState: 'exited' }, {}, unit, unit]);
