@@ -18,8 +18,11 @@ export interface Field {
   readonly hasPublicText?: boolean | undefined;
   /** True for a path that was given relative to the Compose file. */
   readonly isRelative?: boolean | undefined;
-  /** For the `environment` of a secret or config: the value of that variable in the project that declares it. */
-  readonly variableValue?: string | undefined;
+  /**
+   * For a field that names a variable: the variables of the project that declares it. A variable that is looked up
+   * becomes part of the app's source, so only the field's user calls this.
+   */
+  readonly lookup?: (name: string) => string | undefined;
   /** True if the model omits this field when its value is empty, zero or false. */
   readonly isOptional?: boolean;
 }

@@ -2,7 +2,7 @@
  * What Compose fills in once the files of one project are merged. An included project is completed before it joins the
  * including one, so it gets its own folder and its own variables.
  */
-import { child, derived, type Field, mapEntries, textOf, withDefaults, withEntries } from './field.ts';
+import { child, type Field, mapEntries, withDefaults, withEntries } from './field.ts';
 import { path, type Scope } from './forms.ts';
 import type { Lookup } from './interpolation.ts';
 
@@ -10,10 +10,7 @@ export const DEPENDENCY_DEFAULTS = { condition: 'service_started', required: tru
 
 export function withProjectDefaults(root: Field, scope: Scope, lookup: Lookup): Field {
   const withValue = (resource: Field): Field =>
-    changed(resource, 'environment', (variable) => ({
-      ...variable,
-      variableValue: variable.variableValue ?? lookup(textOf(variable)),
-    }));
+    changed(resource, 'environment', (variable) => ({ lookup, ...variable }));
   const sections = new Map<string, (entry: Field) => Field>([
     ['services', (service) => completeService(service, scope, lookup)],
     ['volumes', (volume) => withBoundFolder(volume, scope)],
@@ -31,8 +28,7 @@ export function withDependencyDefaults(service: Field): Field {
 }
 
 function completeService(service: Field, { directory }: Scope, lookup: Lookup): Field {
-  const inherit = (entry: Field, name: string): Field =>
-    entry.value === null ? { ...derived(entry, lookup(name)), isPrivate: true } : entry;
+  const inherit = (entry: Field): Field => (entry.value === null ? { lookup, ...entry } : entry);
   const withContext = changed(service, 'build', (build) => withDefaults(build, { context: directory }));
   const withVariables = changed(withContext, 'environment', (variables) => mapEntries(variables, inherit));
   return withDependencyDefaults(withVariables);

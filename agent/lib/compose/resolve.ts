@@ -133,7 +133,9 @@ function dependenciesOf(service: Field): Field {
 
 function withEnvironment(context: Context, service: Field): Field {
   const { host, findings, lookup, environmentFiles } = context;
-  const given = child(service, 'environment') ?? derived(service, {});
+  const given = mapEntries(child(service, 'environment') ?? derived(service, {}), (entry, name) =>
+    entry.value === null ? { ...derived(entry, entry.lookup?.(name)), isPrivate: true } : entry,
+  );
   const variables = new Map<string, Field>();
   const outer = (name: string): string | undefined =>
     lookup(name) ?? (child(given, name)?.value == null ? undefined : textOf(child(given, name)));

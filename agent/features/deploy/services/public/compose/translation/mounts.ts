@@ -318,7 +318,8 @@ export class Mounts {
         return { secret };
       }
       if (content !== undefined) return draft.valueOf(content, name);
-      const value = file === undefined ? variable?.variableValue : readText(draft.host, textOf(file), file.at);
+      const value =
+        file === undefined ? variable?.lookup?.(textOf(variable)) : readText(draft.host, textOf(file), file.at);
       if (value === undefined)
         throw new FieldError(
           (variable ?? item).at,
