@@ -1,6 +1,6 @@
 /** A Compose file as a tree in which every value keeps its position and origin. */
 import { type FileProblem, type Position, PROBLEMS_SHOWN } from '#core/node/user-files/problem.ts';
-import type { WarningKind } from './warnings.ts';
+import { type WarningKind, WARNINGS } from './warnings.ts';
 
 export type Scalar = string | number | boolean | null;
 export type Json = Scalar | readonly Json[] | { readonly [key: string]: Json };
@@ -49,6 +49,13 @@ export class Findings {
   /** The kind, file, line and text of each finding, so that none is listed twice. */
   readonly #listed = new Set<string>();
 
+  readonly #isStored: boolean;
+
+  /** A stored source belongs to a definition that an earlier release may have accepted, so no warning refuses it. */
+  constructor({ isStored = false } = {}) {
+    this.#isStored = isStored;
+  }
+
   /** False once there are far more errors than a message lists. A costly suggestion is then not worth finding. */
   get isWorthSuggesting(): boolean {
     return this.errors.length < 10 * PROBLEMS_SHOWN;
@@ -60,7 +67,8 @@ export class Findings {
 
   /** `kind` is a key of `WARNINGS`, so that no warning lacks a class. */
   warn(kind: WarningKind, at: Position, text: string): void {
-    if (this.#isNew(kind, at, text)) this.warnings.push({ ...at, text, kind });
+    if (WARNINGS[kind] === 'refused' && !this.#isStored) this.error(at, text);
+    else if (this.#isNew(kind, at, text)) this.warnings.push({ ...at, text, kind });
   }
 
   /**

@@ -1,15 +1,16 @@
 /**
- * Every warning about a Compose project, with its class. A Compose file means what it means under Docker, so a warning
- * never excuses a difference that can lose data, expose something, cut off clients or change a result. The translation
- * does what Docker does, or refuses the file with `Findings.error`.
+ * Every warning about a Compose project, with its class. A Compose file means what it means under Docker, so no warning
+ * excuses a difference that can lose data, expose something, cut off clients or change a result. The translation does
+ * what Docker does, or refuses the file.
  */
 
 /**
- * - `mistake`: roboNet does what the file says, but the author probably meant something else. Every deployment says so.
+ * - `mistake`: the file probably does not say what its author means. Every deployment says so.
  * - `harmless`: roboNet differs from Docker without harm. Only `app config` and an app's first deployment say so.
+ * - `refused`: the difference would do harm, and roboNet cannot avoid it. The warning is an error.
  * - `harmful`: a fault of roboNet. Add no warning of this class.
  */
-export type WarningClass = 'mistake' | 'harmless' | 'harmful';
+export type WarningClass = 'mistake' | 'harmless' | 'refused' | 'harmful';
 
 export const WARNINGS = {
   unsetVariable: 'mistake',
@@ -21,6 +22,7 @@ export const WARNINGS = {
   unusedRename: 'mistake',
   portsWithoutNetwork: 'mistake',
   missingPath: 'mistake',
+  exchangeFolder: 'mistake',
 
   balenaRestart: 'harmless',
   balenaBus: 'harmless',
@@ -29,6 +31,18 @@ export const WARNINGS = {
   dockerAddress: 'harmless',
   sharedRollout: 'harmless',
   ignoredKey: 'harmless',
+  dockerSocket: 'harmless',
+  imageInsteadOfBuild: 'harmless',
+
+  unsupportedKey: 'refused',
+  unsupportedBuild: 'refused',
+  labelsForDocker: 'refused',
+  fixedAddress: 'refused',
+  replicas: 'refused',
+  stopTimeout: 'refused',
+  securityProfile: 'refused',
+  logDriver: 'refused',
+  tmpfsOption: 'refused',
 
   writableFileCopied: 'harmful',
 
@@ -37,20 +51,9 @@ export const WARNINGS = {
   externalNetwork: 'harmful',
 
   joinedNetworks: 'harmful',
-
-  dockerSocket: 'harmful',
-  nestedVolume: 'harmful',
-  exchangeFolder: 'harmful',
-  tmpfsOption: 'harmful',
-  environmentFileInVolume: 'harmful',
-  models: 'harmful',
-  scale: 'harmful',
-  unsupportedBuild: 'harmful',
-  stopTimeout: 'harmful',
-  extraHost: 'harmful',
-  securityOption: 'harmful',
-  readOnly: 'harmful',
-  capabilities: 'harmful',
 } as const satisfies Record<string, WarningClass>;
 
 export type WarningKind = keyof typeof WARNINGS;
+
+/** Whether a warning is also shown for an app that is deployed already. */
+export const isRepeated = ({ kind }: { readonly kind: WarningKind }): boolean => WARNINGS[kind] !== 'harmless';

@@ -24,20 +24,6 @@ export const RUN_OPTIONS = [
 ];
 
 const DOCKER_SYSCTLS = { 'net.ipv4.ip_unprivileged_port_start': '0', 'net.ipv4.ping_group_range': '0 2147483647' };
-const DOCKER_CAPABILITIES =
-  'AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW SETFCAP SETGID SETPCAP SETUID SYS_CHROOT';
-
-/**
- * A containers.conf with the Docker defaults that Podman takes only from a file. `--cap-add` would give the
- * capabilities to every user in the container.
- */
-export const DOCKER_SETTINGS = `[containers]
-default_capabilities = ${JSON.stringify(DOCKER_CAPABILITIES.split(' '))}
-default_sysctls = []
-shm_size = "67108864"
-env = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
-`;
-
 /** Returns a container's name in Podman. The dot is a safe separator, because a service's name has none. */
 export const podmanName = (service: string, container: string): string => `robonet-${service}.${container}`;
 export const quoted = (words: readonly string[]): string => words.map(singleQuoted).join(' ');
@@ -128,7 +114,7 @@ export function containerArguments(
   const hasOwnNetwork = spec.network === undefined || spec.network === 'none';
   const ulimits = Object.entries(spec.ulimits ?? {}).filter(([name]) => !unapprovedUlimits(spec).includes(name));
   const securityOptions = [
-    ...(spec.unconfined ?? []).map((kind) => `${kind}=unconfined`),
+    ...(spec.unconfined ?? []).map((kind) => (kind === 'systempaths' ? 'unmask=ALL' : `${kind}=unconfined`)),
     ...(spec.noNewPrivileges === true ? ['no-new-privileges'] : []),
   ];
   return [
@@ -161,7 +147,11 @@ export function containerArguments(
       ulimits.map(([key, { soft, hard }]) => `${key}=${String(soft)}:${String(hard)}`),
     ),
     ...(placement.hasMemoryController
-      ? [...option('memory', spec.memoryBytes), ...option('memory-reservation', spec.memoryReservationBytes)]
+      ? [
+          ...option('memory', spec.memoryBytes),
+          ...option('memory-swap', spec.memoryBytes && spec.memoryWithSwapBytes),
+          ...option('memory-reservation', spec.memoryReservationBytes),
+        ]
       : []),
     ...option('shm-size', shares('ipc') ? undefined : spec.shmBytes),
     ...option('cpus', spec.cpus),

@@ -1,6 +1,6 @@
 /** The scripts and files from which systemd runs a service's containers. Pure. */
 import { join } from 'node:path';
-import { DOCKER_SETTINGS, seconds, shellFunction, shellVariables } from './container-arguments.ts';
+import { seconds, shellFunction, shellVariables } from './container-arguments.ts';
 import { bundlePath, file } from './container-mounts.ts';
 import { networkScript } from './container-network.ts';
 import { peerFiles } from './container-peers.ts';
@@ -15,7 +15,6 @@ export function serviceFiles(context: ServiceContext): readonly BundledFile[] {
   const { service, group, plan } = context;
   return [
     file('start', startScript(context)),
-    file('containers.conf', DOCKER_SETTINGS),
     file('dockerenv', '', 0o755),
     ...peerFiles(service.peers ?? []),
     ...Object.entries(group.bundles).flatMap(([digest, files]) =>

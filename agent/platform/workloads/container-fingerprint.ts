@@ -24,9 +24,10 @@ export function fingerprintOf(spec: ContainerSpec, resolve: Resolve, context: un
     command: spec.command?.map(resolve),
     environment: Object.fromEntries(Object.entries(spec.environment ?? {}).map(([key, each]) => [key, resolve(each)])),
     healthCheck: { ...spec.healthCheck, command: spec.healthCheck?.command?.map(resolve) },
-    mounts: spec.mounts?.map((mount) =>
-      mount.type === 'text' ? { ...mount, content: resolve(mount.content) } : mount,
-    ),
+    mounts: spec.mounts?.map((mount) => {
+      if (mount.type === 'share') return { ...mount, options: resolve(mount.options) };
+      return mount.type === 'text' ? { ...mount, content: resolve(mount.content) } : mount;
+    }),
     // These describe its relation to other containers, which can change while it runs.
     dependsOn: undefined,
     restartWith: undefined,

@@ -1,6 +1,7 @@
 /** A container's mounts, as options of `podman run` and the calls of shell/mounts.sh that prepare their sources. Pure. */
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
+import { deviceOf, fstabOf } from './container-shares.ts';
 import type { ContainerMount } from './container-spec.ts';
 import { type BundledFile, CONTAINER_DATA, type ContainerGroup, localImage } from './containers.ts';
 import type { ServiceWorkload } from './workloads.ts';
@@ -109,6 +110,22 @@ export function mountsOf(
         const link = `${name}.${String(index)}.host`;
         return { option: bind(join(folder, link), propagation), steps: [`stand_in ${path} ${link}`] };
       }
+      case 'share': {
+        const source = join(SUBPATHS, `${service.name}.${name}.${String(index)}`);
+        const fstab = `${name}.${String(index)}.fstab`;
+        const options = resolve(mount.options);
+        const access = options.split(',').includes('ro') ? 'read-only' : 'read-write';
+        const isFilled = mount.noCopy !== true && mount.readOnly !== true;
+        return {
+          option: bind(source, 'nosuid', 'nodev'),
+          steps: [
+            `hold_share ${quoted([source, fstab, mount.server, deviceOf(mount), access])}`,
+            ...(isFilled ? [`fill_share ${quoted([source, localImage(image.digest), mount.target])}`] : []),
+          ],
+          cleanUp: `release_folder ${quoted([source])}`,
+          files: [file(fstab, fstabOf(mount, source, options))],
+        };
+      }
       case 'tmpfs': {
         const size = mount.sizeBytes === undefined ? '' : `,size=${String(mount.sizeBytes)}`;
         const noExec = mount.noExec === true ? ['noexec'] : [];
@@ -133,9 +150,10 @@ export function mountsOf(
       }
       case 'text': {
         const path = `${name}.${String(index)}.text`;
+        const { uid = 0, gid = 0 } = mount;
         return {
           option: bind(join(folder, path), 'nosuid', 'nodev'),
-          steps: [],
+          steps: uid + gid === 0 ? [] : [`chown ${String(uid)}:${String(gid)} ${quoted([join(folder, path)])}`],
           files: [file(path, resolve(mount.content), mount.mode ?? 0o444)],
         };
       }

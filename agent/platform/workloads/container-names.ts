@@ -51,10 +51,13 @@ export function nameResolutionOf(
       ? []
       : `$subnet.${String(hostNumber)}\t${namesOf(service.name, other, specs[other] as ContainerSpec).join(' ')}`,
   );
+  const fullName = spec.domainName === undefined ? '' : `${hostname}.${spec.domainName} `;
   const lines = [
     network === 'host' ? '$(cat /etc/hosts)' : DOCKER_HOSTS,
-    ...Object.entries(extraHosts).map(([host, address]) => `${address === 'host-gateway' ? node : address}\t${host}`),
-    ...(network === undefined ? [`$subnet.$number\t${hostname}`, ...siblings] : []),
+    ...Object.entries(extraHosts).flatMap(([host, addresses]) =>
+      [addresses].flat().map((address) => `${address === 'host-gateway' ? node : address}\t${host}`),
+    ),
+    ...(network === undefined ? [`$subnet.$number\t${fullName}${hostname}`, ...siblings] : []),
   ];
   const variables = shellVariables({
     NETWORK_MODE: network === undefined ? 'private' : network === 'host' ? 'host' : 'other',

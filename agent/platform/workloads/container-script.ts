@@ -17,6 +17,7 @@ import {
   shellFunction,
   shellVariables,
 } from './container-arguments.ts';
+import { settingsFileOf, withDockerDefaults } from './container-defaults.ts';
 import { fingerprintOf } from './container-fingerprint.ts';
 import { lockFolderOf } from './container-locks.ts';
 import { file, mountsOf } from './container-mounts.ts';
@@ -72,8 +73,9 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
   ];
   const ownWith = (lockOptions: readonly string[]): readonly string[] => [
     '--sdnotify=conmon',
-    '--log-driver=journald',
-    `--log-opt=tag=${unitOf(service.name)}`,
+    ...(spec.discardsOutput === true
+      ? ['--log-driver=none']
+      : ['--log-driver=journald', `--log-opt=tag=${unitOf(service.name)}`]),
     `--pidfile=${join(folder, `${name}.pid`)}`,
     `--label-file=${name}.label`,
     ...lockOptions,
@@ -116,7 +118,7 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
     shellFunction('start_unit', `exec ${quoted(launchCommand(context, name, spec))}`),
     shellFunction('prepare_mounts', ...mounts.flatMap((mount) => mount.steps), locks.step),
     shellFunction('release_mounts', ...mounts.flatMap((mount) => mount.cleanUp ?? []), locks.cleanUp),
-    shellFunction('create', `create_like_docker ${quoted(common)} "$@"`),
+    shellFunction('create', `create_like_docker ${quoted(withDockerDefaults(common, spec, image))} "$@"`),
     shellFunction('create_permanent', `create ${quoted(ownWith(locks.options))}`),
     shellFunction('with_own_command', `"$@" ${quoted(command)}`),
     shellFunction('on_check', runCheck === undefined ? 'true' : `exec ${quoted(runCheck)} >/dev/null 2>&1`),
@@ -134,6 +136,7 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
   };
   return [
     file(`${name}.sh`, script),
+    file(`${name}.conf`, settingsFileOf(spec)),
     file(`${name}.label`, `robonet.settings=${label}\n`),
     file(`${name}.hooks/peers.json`, JSON.stringify(hook)),
     ...(check === undefined ? [] : [file(`${name}.check`, JSON.stringify(check.command))]),

@@ -2,7 +2,9 @@
 import { isIP } from 'node:net';
 import * as z from 'zod';
 
-const CONTAINERS_MAX = 32;
+export const CONTAINERS_MAX = 32;
+/** The protections that `security_opt` can turn off. */
+export const CONFINEMENTS = ['seccomp', 'apparmor', 'systempaths'] as const;
 
 const text = z.string().refine((value) => !value.includes('\0'), { error: 'contains a zero byte' });
 const list = <Item extends z.ZodType>(item: Item): z.ZodOptional<z.ZodReadonly<z.ZodArray<Item>>> =>
@@ -10,6 +12,7 @@ const list = <Item extends z.ZodType>(item: Item): z.ZodOptional<z.ZodReadonly<z
 const milliseconds = z.int().min(0);
 const port = z.int().min(1).max(65_535);
 const address = z.string().refine((value) => isIP(value) !== 0, { error: 'expected an IP address' });
+const hostAddress = z.union([address, z.literal('host-gateway')]);
 export const hostName = z.string().regex(/^\w[\w.-]{0,252}$/, { error: 'expected a host name' });
 const account = z.string().regex(/^\w[\w.-]{0,63}$/, { error: 'expected a name or a number' });
 const capability = z.string().regex(/^[A-Za-z_]{1,40}$/, { error: 'expected a capability such as NET_ADMIN' });
@@ -85,6 +88,16 @@ const mount = z.discriminatedUnion('type', [
     propagation: z.enum(['private', 'rprivate', 'shared', 'rshared', 'slave', 'rslave']).optional(),
   }),
   z.strictObject({
+    type: z.literal('share'),
+    fileSystem: z.enum(['nfs', 'nfs4', 'cifs']),
+    server: z.union([address, hostName]),
+    source: path.describe('the path on the server'),
+    options: value.describe('as for `mount -o`, without the address'),
+    target: path,
+    readOnly,
+    noCopy: z.boolean().optional(),
+  }),
+  z.strictObject({
     type: z.literal('tmpfs'),
     target: path,
     sizeBytes: z.int().min(1).optional(),
@@ -99,7 +112,14 @@ const mount = z.discriminatedUnion('type', [
     target: path,
     readOnly,
   }),
-  z.strictObject({ type: z.literal('text'), content: value, target: path, mode: z.int().min(0).max(0o777).optional() }),
+  z.strictObject({
+    type: z.literal('text'),
+    content: value,
+    target: path,
+    mode: z.int().min(0).max(0o777).optional(),
+    uid: z.uint32().optional(),
+    gid: z.uint32().optional(),
+  }),
 ]);
 export type ContainerMount = z.infer<typeof mount>;
 
@@ -135,6 +155,7 @@ export const containerSpec = z.strictObject({
   groups: list(account),
   workdir: path.optional(),
   hostname: hostName.optional(),
+  domainName: hostName.optional(),
   ports: list(
     z.strictObject({
       host: port.optional().describe('absent: any free port'),
@@ -158,7 +179,7 @@ export const containerSpec = z.strictObject({
   aliases: list(hostName),
   dns: list(address),
   dnsSearch: list(hostName),
-  extraHosts: z.record(hostName, z.union([address, z.literal('host-gateway')])).optional(),
+  extraHosts: z.record(hostName, z.union([hostAddress, z.array(hostAddress).readonly()])).optional(),
   devices: list(
     z.strictObject({
       source: pathWithColons,
@@ -182,11 +203,12 @@ export const containerSpec = z.strictObject({
     .strictObject({ ipc: containerName.optional(), pid: containerName.optional() })
     .optional()
     .describe('the container whose namespace of that kind it joins'),
-  unconfined: list(z.enum(['seccomp', 'apparmor'])),
+  unconfined: list(z.enum(CONFINEMENTS)),
   noNewPrivileges: z.boolean().optional(),
   readOnly,
   init: z.boolean().optional(),
   tty: z.boolean().optional(),
+  discardsOutput: z.boolean().optional().describe('it has no log'),
   stdinOpen: z.boolean().optional(),
   sysctls: z.record(z.string().regex(/^[a-z][\w./-]{0,99}$/), z.string().regex(/^[\w .-]{0,100}$/)).optional(),
   ulimits: z
@@ -197,6 +219,7 @@ export const containerSpec = z.strictObject({
     .int()
     .min(6 * 1024 * 1024)
     .optional(),
+  memoryWithSwapBytes: z.int().min(-1).optional().describe('with `memoryBytes`; -1 for unlimited swap'),
   memoryReservationBytes: z.int().min(1).optional(),
   shmBytes: z.int().min(1).optional(),
   cpus: z.number().min(0.01).max(1_024).optional(),
@@ -262,6 +285,14 @@ const hostPaths = ({ mounts = [] }: ContainerSpec, isReadOnly: boolean, pattern:
     .filter((source) => pattern.test(source))
     .map((source) => `host path ${source}${isReadOnly ? ' (read-only)' : ''}`);
 
+const shareGrants = ({ mounts = [] }: ContainerSpec): readonly string[] =>
+  mounts
+    .filter((one) => one.type === 'share')
+    .map(
+      ({ server, source, readOnly: isReadOnly }) =>
+        `network share ${server}:${source}${isReadOnly === true ? ' (read-only)' : ''}`,
+    );
+
 /**
  * For each kind of privilege, a function that lists a container's uses of it. The most dangerous kind comes first, and
  * a privilege of several kinds is listed under the first.
@@ -278,6 +309,7 @@ const GRANT_KINDS: readonly ((container: ContainerSpec) => readonly string[])[] 
   ({ devices = [] }) => devices.map(({ source }) => `device ${source}`),
   ({ hostNamespaces = [] }) => hostNamespaces.map((name) => `the host's ${name} namespace`),
   (container) => hostPaths(container, false, ANY_PATH),
+  shareGrants,
   ({ unconfined = [] }) => unconfined.map((name) => `no ${name} profile`),
   ({ network }) => (network === 'host' ? ["the host's network"] : []),
   (container) => hostPaths(container, true, ANY_PATH),
@@ -298,6 +330,12 @@ export function nodePathsOf(containers: Containers = {}): readonly string[] {
   return [...new Set(sources.map(({ source }) => source))].filter(
     (source) => !['/etc/localtime', '/etc/timezone'].includes(source),
   );
+}
+
+/** Whether a container may change files on a network share, of which the mesh keeps no snapshot. */
+export function writesToShare(containers: Containers = {}): boolean {
+  const mounts = Object.values(containers).flatMap((container) => container.mounts ?? []);
+  return mounts.some((one) => one.type === 'share' && one.readOnly !== true);
 }
 
 export const isBoundToNode = (containers?: Containers): boolean => nodePathsOf(containers).length > 0;

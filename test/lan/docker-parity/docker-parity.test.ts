@@ -26,8 +26,6 @@ import { ON_ROBOT, PLUG_DEVICES, ROBOT, ROBOT_PROJECT } from './robot.ts';
 const DIFFERENCES = {
   'address range': { row: '10.89.0.0/16', warning: '10.89.0.0/16' },
   'mount options of a volume': { row: '`nosuid`', warning: 'nosuid' },
-  '/tmp under read_only': { row: '| `read_only`', warning: 'stay writable' },
-  'cap_add for a user': { row: '| `cap_add`', warning: 'gets these capabilities too' },
 };
 
 const DOCKER = {

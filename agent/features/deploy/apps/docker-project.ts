@@ -34,6 +34,8 @@ const APPLY_FILES =
 export const refused = (text: string, next: string): Fault => new Fault(errors.invalidComposeFile, text, { next });
 const labelOf = ({ Config }: DockerContainer, key: string): string =>
   Config.Labels?.[`com.docker.compose.${key}`] ?? '';
+const byNumber = (a: DockerContainer, b: DockerContainer): number =>
+  Number(labelOf(a, 'container-number')) - Number(labelOf(b, 'container-number'));
 const real = (path: string): string => (existsSync(path) ? realpathSync(path) : path);
 const volumesOf = ({ Mounts }: DockerContainer): DockerContainer['Mounts'] =>
   Mounts.filter(({ Type }) => Type === 'volume');
@@ -61,9 +63,10 @@ export function matchContainers(app: App, project: string, all: readonly DockerC
   const own = all.filter((each) => labelOf(each, 'project') === project && labelOf(each, 'oneoff') !== 'True');
   const matched = startOrder(app.spec.containers).map((container) => {
     const spec = app.spec.containers[container] as ContainerSpec;
-    const found = own.find((each) => labelOf(each, 'service') === container);
+    const { service = container, number = 1 } = app.replicas.get(container) ?? {};
+    const found = own.filter((each) => labelOf(each, 'service') === service).sort(byNumber)[number - 1];
     if (found === undefined) throw refused(`Docker has no container ${container} in a project ${project}`, APPLY_FILES);
-    const isBuilt = [`${project}-${container}`, `${project}_${container}`].includes(found.Config.Image);
+    const isBuilt = [`${project}-${service}`, `${project}_${service}`].includes(found.Config.Image);
     const difference = isBuilt || found.Config.Image === spec.image ? changedMount(app, spec, found) : 'its image';
     if (difference !== undefined)
       throw refused(`Docker's container ${container} differs from the file in ${difference}`, APPLY_FILES);

@@ -157,7 +157,7 @@ export const contract = {
       role: 'user',
       risk: 'read',
       touches: 'unprotected',
-      input: query,
+      input: query.extend({ storedOnly: z.boolean().optional().describe('ask no registry') }),
       output: imagePin,
     },
     'images.inspect': {

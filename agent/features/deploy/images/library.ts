@@ -40,6 +40,7 @@ const layersOf = (variants: readonly Variant[]): readonly Descriptor[] => [
 
 interface Freshness {
   readonly refresh?: boolean;
+  readonly storedOnly?: boolean | undefined;
   readonly replace?: boolean;
 }
 
@@ -145,6 +146,10 @@ export class Library {
     const known = this.find(image);
     if (known !== undefined && isEnough(known.value, freshness))
       return { digest: known.key, architectures: known.value.architectures };
+    if (freshness.storedOnly === true)
+      throw new Fault(errors.imageNotFound, `the mesh does not have ${image}, which must not be pulled`, {
+        next: 'Add it with `robonet image push`, or remove `pull_policy: never`.',
+      });
     const { digest, architectures } = await this.inspect(image, freshness, signal);
     return { digest, architectures };
   }

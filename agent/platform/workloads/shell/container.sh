@@ -54,7 +54,7 @@ create_like_docker() {
   # The file applies on top of the node's settings, or before Podman 4.6 in their place.
   setting=CONTAINERS_CONF_OVERRIDE
   if is_podman '4.[0-5].*'; then setting=CONTAINERS_CONF; fi
-  id=$(env "$setting=$PWD/containers.conf" podman --log-level=error create --name="$container" "$@")
+  id=$(env "$setting=$PWD/$NAME.conf" podman --log-level=error create --name="$container" "$@")
   if [ -n "$WORKDIR" ]; then create_workdir; fi
 }
 

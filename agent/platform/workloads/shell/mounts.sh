@@ -129,6 +129,30 @@ hold_tmpfs() {
   mount -t tmpfs -o "nosuid,nodev,$2" tmpfs "$1"
 }
 
+# hold_share MOUNTPOINT FSTAB SERVER DEVICE ACCESS: the kernel takes only an address, and needs no helper program.
+# Without ACCESS, `mount` would fall back to read-only. The kernel's newer interface mounts the type nfs4 as version 3.
+hold_share() {
+  release_folder "$1"
+  # Unlike chmod, this does not reach a share that is still mounted.
+  (umask 077 && mkdir -p "$1")
+  address=$({ getent ahostsv4 "$3" || getent ahosts "$3"; } | awk '{ print $1; exit }')
+  [ -n "$address" ] || refuse "the share $4 cannot be mounted: the name $3 is unknown"
+  error=$(LIBMOUNT_FORCE_MOUNT2=always timeout -k 1 30 \
+    mount --internal-only "--$5" --fstab "$2" --options "addr=$address" --target "$1" 2>&1) && return
+  case $error in
+    '') error='the server does not answer' ;;
+    *write-protected*) error='the server has refused this node, the user or the password' ;;
+  esac
+  refuse "the share $4 cannot be mounted: $(echo "$error" | sed 's/^mount: [^ ]* //; q')"
+}
+
+# fill_share MOUNTPOINT IMAGE FOLDER: a server may not let root read or own its files.
+fill_share() {
+  ls "$1" >/dev/null 2>&1 || return 0
+  (fill "$@") || true
+  rm -rf "${1:?}/$FILLING" || true
+} 2>/dev/null
+
 existing_path() {
   # Triggers an automount.
   ls -d "$1/." >/dev/null 2>&1 || true

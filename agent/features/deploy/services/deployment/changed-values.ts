@@ -41,8 +41,8 @@ async function valuesOf(
   if (reference == null) return undefined;
   const view = await wholeSource(parts.platform, name, reference.digest, by).catch(ignoreFault);
   if (view === undefined) return undefined;
-  const { readSource } = await import('../public/compose/read-source.ts');
-  return readSource(name, view.source, []).app?.privateValues;
+  const { readStoredSource } = await import('../public/compose/read-source.ts');
+  return readStoredSource(name, view.source, []).app?.privateValues;
 }
 
 function differingNames(old: Values, wanted: Values): readonly string[] {

@@ -1,6 +1,14 @@
 /** Builds a service definition from a Compose source. */
+import { isRepeated } from '#agent/lib/compose/warnings.ts';
 import { errors } from '../public/compose/errors.ts';
-import { locate, privateText, type Reading, readSource, refusal } from '../public/compose/read-source.ts';
+import {
+  locate,
+  privateText,
+  type Reading,
+  readSource,
+  readStoredSource,
+  refusal,
+} from '../public/compose/read-source.ts';
 import { filesWithPasswords, haveSameValues, withPrivatePasswords } from '../public/compose/private-source.ts';
 import { readRestricted } from '../public/compose/restricted-edit.ts';
 import { SourceTree } from '../public/compose/source-tree.ts';
@@ -11,7 +19,7 @@ import { PRIVATE_VALUES } from '../public/containers.ts';
 import type { AppSource } from '../public/source.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
-import type { ContainerMount } from '#agent/platform/workloads/container-spec.ts';
+import type { ContainerMount, Containers } from '#agent/platform/workloads/container-spec.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { isConfirmedByOwner } from '../preparation/confirmations.ts';
 import { withDockerVolumes } from './docker.ts';
@@ -85,13 +93,25 @@ function translatePrivately(draft: Draft, source: AppSource, volumes: ExistingVo
 
 export async function checkSource(draft: Draft, source: AppSource): Promise<OutputOf<Api['services.check']>> {
   const { tree, findings } = readForCaller(draft, source, await volumesOf(draft));
-  return { errors: locate(findings.errors, tree.directory), warnings: locate(findings.warnings, tree.directory) };
+  const warnings = draft.current === undefined ? findings.warnings : findings.warnings.filter(isRepeated);
+  return { errors: locate(findings.errors, tree.directory), warnings: locate(warnings, tree.directory) };
+}
+
+async function planAppImages(draft: Draft, app: Translation['app'], pull: boolean): Promise<Containers> {
+  const { containers } = app.spec;
+  const isPulled = (name: string): boolean => !app.neverPulled.includes(app.replicas.get(name)?.service ?? name);
+  // A move from Docker brings its images.
+  for (const name of draft.fromDocker === undefined ? app.neverPulled : [])
+    await draft.acting.api.call('images.resolve', { image: containers[name]?.image ?? '', storedOnly: true });
+  return planImages(draft, containers, pull ? Object.keys(containers).filter(isPulled) : app.alwaysPulled);
 }
 
 /** Stores a source with a definition that was made from it earlier. */
 export async function attachSource(draft: Draft, source: AppSource, spec: ServiceSpec): Promise<void> {
   const hosts = readersAmong(draft, hostsFor(draft, spec.on, spec.mode === 'global'), spec);
-  await planSource(draft, translate(draft, source, await volumesOf(draft)), hosts);
+  const { tree, project, app, findings } = readStoredSource(draft.name, source, (await volumesOf(draft)).names);
+  if (project === undefined || app === undefined) throw refusal(findings.errors, tree.directory);
+  await planSource(draft, { source, tree, project, app }, hosts);
 }
 
 export async function composeSpec(draft: Draft, source: AppSource, pull: boolean): Promise<ServiceSpec> {
@@ -121,11 +141,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const able = hostsFor(draft, on.length === 0 ? on : [...on, ...keepers.map(({ aid }) => aid)], isGlobal);
   const hosts = readersAmong(draft, able, { ...app.spec, on });
 
-  const pinned = await planImages(
-    draft,
-    app.spec.containers,
-    pull ? Object.keys(app.spec.containers) : app.alwaysPulled,
-  );
+  const pinned = await planAppImages(draft, app, pull);
   const { bundles, isSealed } = await planSource(draft, translation, hosts);
   const secrets = { ...app.spec.secrets };
   if (app.privateValues.size > 0) secrets[PRIVATE_VALUES] = await planPrivateValues(draft, privateText(app), hosts);

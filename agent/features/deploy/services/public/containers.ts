@@ -26,6 +26,7 @@ export function secretValuesOf({
     .flatMap(({ entrypoint = [], command = [], environment = {}, healthCheck, mounts = [] }) => [
       ...[...entrypoint, ...command, ...Object.values(environment), ...(healthCheck?.command ?? [])],
       ...mounts.flatMap((mount) => (mount.type === 'text' ? [mount.content] : [])),
+      ...mounts.flatMap((mount) => (mount.type === 'share' ? [mount.options] : [])),
     ])
     .concat(Object.values(nodeEnv).flatMap((variables) => Object.values(variables)))
     .filter((value) => typeof value !== 'string');

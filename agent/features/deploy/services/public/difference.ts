@@ -177,6 +177,10 @@ function mountText(mount: ContainerMount, partly: PartlyPrivate): string {
   if (mount.type === 'tmpfs')
     return mount.sizeBytes === undefined ? 'tmpfs' : `tmpfs of ${String(mount.sizeBytes)} bytes`;
   if (mount.type === 'text') return `file with ${valueText(mount.content, partly)}`;
+  if (mount.type === 'share') {
+    const access = mount.readOnly === true ? ', read-only' : '';
+    return `${mount.fileSystem} share ${mount.server}:${mount.source} with ${valueText(mount.options, partly)}${access}`;
+  }
   const source =
     mount.type === 'files'
       ? `copied files (${shortDigest(mount.source)})`

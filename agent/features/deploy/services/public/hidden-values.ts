@@ -44,9 +44,10 @@ export function withHiddenValues(spec: Partial<ServiceSpec>, which: 'all' | 'pas
       ...(environment && { environment: mapValues(environment, ofVariable) }),
       ...(healthCheck?.command && { healthCheck: { ...healthCheck, command: ofWords(healthCheck.command) } }),
       ...(mounts && {
-        mounts: mounts.map((each) =>
-          each.type === 'text' ? { ...each, content: ofVariable(each.content, '') } : each,
-        ),
+        mounts: mounts.map((each) => {
+          if (each.type === 'share') return { ...each, options: ofVariable(each.options, '') };
+          return each.type === 'text' ? { ...each, content: ofVariable(each.content, '') } : each;
+        }),
       }),
     };
   };

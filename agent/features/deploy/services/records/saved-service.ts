@@ -78,7 +78,9 @@ export function copyOf(
       ...each,
       networks: undefined,
       ports: effective[name]?.ports?.map((port) => ({ ...port, host: port.host && moved(port.host) })),
-      mounts: each.mounts?.map((mount) => (mount.type === 'host' ? { ...mount, readOnly: true } : mount)),
+      mounts: each.mounts?.map((mount) =>
+        mount.type === 'host' || mount.type === 'share' ? { ...mount, readOnly: true } : mount,
+      ),
     },
   ]);
   const { http, allow } = spec.publish ?? {};
@@ -117,6 +119,7 @@ export function endpointsOf(spec: ServiceSpec, port: number): { readonly contain
  */
 export function isolated(spec: ServiceSpec, folders: readonly string[]): ServiceSpec {
   const standIn = (mount: ContainerMount): ContainerMount[] => {
+    if (mount.type === 'share') return [{ type: 'tmpfs', target: mount.target }];
     if (mount.type !== 'host') return [mount];
     const index = folders.indexOf(mount.source);
     return index < 0 ? [] : [{ type: 'volume', source: `host.${index}`, target: mount.target, noCopy: true }];

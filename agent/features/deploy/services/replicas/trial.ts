@@ -116,7 +116,9 @@ export class Trial {
     const isBusy = ({ name, state }: (typeof containers)[number]): boolean => {
       if (state !== 'running' && state !== 'healthy') return state === 'starting' || state === 'unhealthy';
       const { mounts = [], network } = this.#spec.containers?.[name] ?? {};
-      const writesHost = mounts.some((mount) => mount.type === 'host' && mount.readOnly !== true);
+      const writesHost = mounts.some(
+        (mount) => (mount.type === 'host' || mount.type === 'share') && mount.readOnly !== true,
+      );
       return this.#changed.includes(name) && (writesHost || network === 'host' || this.#hasPorts(name));
     };
     return notListening.length > 0 || containers.some(isBusy);

@@ -2,6 +2,7 @@
  * Decides what an update may still undo of a replica's data (docs/internals/updates.md#what-is-undone). Data is undone
  * only if nothing has entered or left the app since its snapshot.
  */
+import { writesToShare } from '#agent/platform/workloads/container-spec.ts';
 import type { Volumes } from '#agent/features/deploy/volumes/public/interfaces.ts';
 import type { KeptUpdate } from '#agent/features/deploy/volumes/public/records.ts';
 import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
@@ -200,5 +201,5 @@ const hasEnded = ({ hasFailed, starts }: KeptUpdate): boolean => hasFailed || st
 function hasUnseenInput(spec: ServiceSpec): boolean {
   const containers = Object.values(effectiveContainers(spec));
   const usesDevices = containers.some(({ devices = [], privileged = false }) => privileged || devices.length > 0);
-  return usesDevices || usesHostNetwork(spec) || writtenPathsOf(spec).length > 0;
+  return usesDevices || usesHostNetwork(spec) || writtenPathsOf(spec).length > 0 || writesToShare(spec.containers);
 }

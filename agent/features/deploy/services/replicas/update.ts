@@ -3,7 +3,7 @@
  * No data enters or leaves the service while its volumes are on trial.
  */
 import type { OutsideTraffic } from '#agent/platform/workloads/outside-traffic.ts';
-import { publishedPorts } from '#agent/platform/workloads/container-spec.ts';
+import { publishedPorts, writesToShare } from '#agent/platform/workloads/container-spec.ts';
 import type { Hold, PortHolds } from '#agent/platform/workloads/port-hold.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -412,7 +412,7 @@ export class Update {
 
 function canRestore(spec: ServiceSpec, hasSnapshot: boolean): boolean {
   const restoresVolumes = Object.values(spec.volumes ?? {}).every(({ copies }) => hasSnapshot && copies !== 1);
-  return restoresVolumes && writtenPathsOf(spec).length === 0;
+  return restoresVolumes && writtenPathsOf(spec).length === 0 && !writesToShare(spec.containers);
 }
 
 function holdOf({ earlier, assignment: { spec } }: Attempt, connections: Hold['connections']): Hold {

@@ -1,50 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { Findings } from '#agent/lib/compose/field.ts';
-import { documentOf, loadProject } from '#agent/lib/compose/project.ts';
 import { fieldDiffs } from '#agent/features/deploy/services/public/difference.ts';
-import { appOf } from './translation/app.ts';
 import { containerGrants } from '#agent/platform/workloads/container-spec.ts';
-
-/** `files` are in /opt/kim/My_Shop. An empty name after the last slash is an empty folder. */
-function read(files, options = {}) {
-  const directory = '/opt/kim/My_Shop';
-  const all = new Map(
-    Object.entries(typeof files === 'string' ? { 'compose.yaml': files } : files).map(([path, text]) => [
-      `${directory}/${path}`,
-      text,
-    ]),
-  );
-  const host = {
-    home: '/opt/kim',
-    read: (path) =>
-      all.has(path)
-        ? { kind: 'text', text: all.get(path) }
-        : { kind: 'problem', why: 'there is no such file', missing: true },
-    kindOf: (path) =>
-      all.has(path)
-        ? 'file'
-        : all.has(`${path}/`)
-          ? 'empty folder'
-          : all.keys().some((other) => other.startsWith(`${path}/`))
-            ? 'folder'
-            : 'missing',
-  };
-  const findings = new Findings();
-  const project = loadProject(host, { workingDirectory: directory, files: [], environment: {}, ...options }, findings);
-  const app = project && appOf(project, host, findings);
-  const lines = (problems) =>
-    problems.map(({ file, line, text }) => `${file.replace(`${directory}/`, '')}:${line}: ${text}`);
-  return {
-    model: project && documentOf(project),
-    app,
-    errors: lines(findings.errors),
-    warnings: lines(findings.warnings),
-  };
-}
-/** Its first line is line 4. */
-const web = (...lines) => `services:\n  web:\n    image: web\n${lines.map((line) => `    ${line}\n`).join('')}`;
+import { read, web } from '#test/kit/compose-files.ts';
 
 describe('the model, as docker-compose 5.5 prints it', () => {
   test('has the defaults, and leaves out what no service uses', () => {

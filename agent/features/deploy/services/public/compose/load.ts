@@ -16,6 +16,7 @@ import { LocalFiles } from './local-files.ts';
 import { child, Findings, textOf } from '#agent/lib/compose/field.ts';
 import { SINGLE_CONTAINER, TEMPLATE_NAME } from '#agent/lib/compose/balena-project.ts';
 import { FILE_NAMES, loadProject, type ProjectOptions } from '#agent/lib/compose/project.ts';
+import { isRepeated } from '#agent/lib/compose/warnings.ts';
 import { locate, type Reading, refusal, sizeProblems } from './read-source.ts';
 import { syncBuildsOf, type WatchSession } from './synced-files.ts';
 import { appOf } from './translation/app.ts';
@@ -79,10 +80,11 @@ export function optionsOf(invocation: Invocation, context: VerbContext): Project
 export function collectSource(
   { options, local, findings, project, app }: LocalReading,
   context?: VerbContext,
+  isDeployed = false,
 ): { readonly name: string; readonly source: AppSource } {
   const { workingDirectory, environment, files, envFiles = [], profiles, services = [] } = options;
   const here = portablePath(process.cwd());
-  for (const warning of locate(findings.warnings, here))
+  for (const warning of locate(isDeployed ? findings.warnings.filter(isRepeated) : findings.warnings, here))
     context?.output.complain(printable(formatProblems('', [warning])));
   if (project === undefined || app === undefined) throw refusal(findings.errors, here);
 
@@ -163,7 +165,10 @@ export async function composeRequest(
     const own = volumes.filter(({ service }) => service === reading.app?.name).map(({ name }) => name);
     app = appOf(project, local, findings, own);
   }
-  const { name, source } = collectSource({ ...reading, app }, context);
+  const hasHarmless = !findings.warnings.every(isRepeated);
+  const deployed = hasHarmless ? await client.call('services.list', {}, { signal: context.signal }) : [];
+  const isDeployed = deployed.some((each) => each.name === reading.app?.name);
+  const { name, source } = collectSource({ ...reading, app }, context, isDeployed);
   const isWanted = ({ service }: Build): boolean => build !== false && !built?.includes(service);
   const builds = app?.builds.filter((each) => isWanted(each) && hasSource(each, context)) ?? [];
   const nodes = { on: on?.length ? on : (app?.spec.on ?? []), needs: app?.spec.needs ?? '' };
@@ -175,6 +180,8 @@ export async function composeRequest(
     const synced = session === undefined ? [] : syncBuildsOf(project, app, session);
     await buildImages(client, { builds: synced, baseBuilds: [], lookup }, { ...nodes, pull: false }, context);
     for (const { service, image } of synced) images[service] = image;
+    for (const [container, { service }] of app.replicas)
+      if (service in images) images[container] = images[service] as string;
   }
   const unbuilt = build === 'dry-run' && builds.length > 0 ? builds.map(({ image }) => image) : undefined;
   const replaced = Object.keys(images).length > 0 && { images };

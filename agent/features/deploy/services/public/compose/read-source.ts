@@ -32,9 +32,9 @@ export function readSource(
   source: AppSource,
   volumes: readonly string[],
   ports?: PortsInUse,
+  findings = new Findings(),
 ): Reading & { readonly tree: SourceTree } {
   const tree = new SourceTree(source);
-  const findings = new Findings();
   const options = {
     workingDirectory: tree.directory,
     files: source.composeFiles ?? [],
@@ -50,6 +50,13 @@ export function readSource(
   if (project !== undefined && app !== undefined) findings.errors.push(...sizeProblems(app, source, project.model.at));
   return { tree, findings, project, app: findings.errors.length === 0 ? app : undefined };
 }
+
+/** Translates the source of a definition that exists already. */
+export const readStoredSource = (
+  name: string,
+  source: AppSource,
+  volumes: readonly string[],
+): ReturnType<typeof readSource> => readSource(name, source, volumes, undefined, new Findings({ isStored: true }));
 
 export const privateText = ({ privateValues }: App): string =>
   JSON.stringify(Object.fromEntries([...privateValues].sort(([a], [b]) => (a < b ? -1 : 1))));

@@ -1,7 +1,12 @@
 /** Translates a Compose project to a service definition. Pure, apart from what it reads through `Host`. */
 import { appName } from './app-name.ts';
 import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/deploy/services/public/spec.ts';
-import { containerName, type Containers, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
+import {
+  containerName,
+  type Containers,
+  type ContainerSpec,
+  reachablePorts,
+} from '#agent/platform/workloads/container-spec.ts';
 import { child, entriesOf, type Field, Findings, textOf, toJson } from '#agent/lib/compose/field.ts';
 import type { Project } from '#agent/lib/compose/project.ts';
 import { type Host, RESOURCES } from '#agent/lib/compose/sources.ts';
@@ -11,7 +16,8 @@ import { Draft } from './draft.ts';
 import { type LocalPath, Mounts } from './mounts.ts';
 import { checkNetworks } from './network.ts';
 import { type PortsInUse, publishApp } from './publish.ts';
-import { numberOf, readSettings } from './settings.ts';
+import { addReplicas, type Replica, runs } from './replicas.ts';
+import { readSettings } from './settings.ts';
 import { reportUnused } from './unsupported.ts';
 import { rolloutOf } from './rollout.ts';
 
@@ -32,11 +38,15 @@ export interface App {
   readonly privateValues: ReadonlyMap<string, string>;
   /** The keys of the private values of which the Compose file has a part. */
   readonly partlyPrivate: ReadonlySet<string>;
+  /** The containers after the first of a service, by name. */
+  readonly replicas: ReadonlyMap<string, Replica>;
   readonly builds: readonly Build[];
   /** The builds of services that run no container. They are built only if another build needs their image. */
   readonly baseBuilds: readonly Build[];
   /** Containers whose image is looked up at every deployment. */
   readonly alwaysPulled: readonly string[];
+  /** Containers whose image the mesh must already have. */
+  readonly neverPulled: readonly string[];
   /** True if the file neither has `publish` nor publishes a port that the LAN can reach. */
   readonly isNameOptional: boolean;
 }
@@ -66,14 +76,16 @@ export function appOf(
     if (build !== undefined) containers[name] = { ...containers[name], image: build.image };
     return build ?? [];
   });
+  const mountsOf = (name: string, service: Field): ContainerSpec['mounts'] =>
+    containerOf(draft, mounts, name, service, running).mounts;
+  const replicas = addReplicas(draft, services, containers, mountsOf);
   const baseBuilds = entriesOf(child(model, 'services'))
     .filter(([name]) => !running.has(name))
     .flatMap(([name, service]) => buildOf(new Draft(project, host, new Findings()), name, service) ?? []);
-  const pulls = (service: Field, policies: RegExp): boolean =>
-    policies.test(textOf(child(service, 'pull_policy'))) && draft.take(service, 'pull_policy') !== undefined;
-  const alwaysPulled = services
-    .filter(([, service]) => !pulls(service, /^(?:missing|build)$/) && pulls(service, /^always$/))
-    .map(([name]) => name);
+  const pulledWith = (policies: RegExp): readonly string[] =>
+    services.filter(([, service]) => policies.test(textOf(draft.take(service, 'pull_policy')))).map(([name]) => name);
+  const alwaysPulled = pulledWith(/^(?:always|daily|weekly|every_.+)$/);
+  const neverPulled = pulledWith(/^never$/).filter((name) => !builds.some(({ service }) => service === name));
   const rollout = rolloutOf(draft, [...new Map(services).values()], settings);
   checkNetworks(draft);
   draft.concealVariables();
@@ -87,13 +99,6 @@ export function appOf(
     draft.take(resource, 'name');
     reportUnused(draft, resource);
   }
-  const models = child(model, 'models');
-  if (models !== undefined)
-    findings.warn(
-      'models',
-      models.at,
-      'models is not applied: it needs Docker; run the model as a service with an image',
-    );
   for (const [volume, { field }] of settings.volumes)
     if (!mounts.volumes.has(volume))
       findings.error(field.at, `the app has no volume ${volume}; choose from: ${[...mounts.volumes].join(', ')}`);
@@ -146,24 +151,12 @@ export function appOf(
       renamed: mounts.renamed,
       privateValues: draft.privateValues,
       partlyPrivate: draft.partlyPrivate,
+      replicas,
       builds,
       baseBuilds,
       alwaysPulled,
+      neverPulled,
       isNameOptional: publish === undefined && reachablePorts(containers).length === 0,
     }
   );
-}
-
-function runs(draft: Draft, service: Field): boolean {
-  const [count] = [draft.take(service, 'scale'), draft.take(service, 'deploy', 'replicas')].filter(
-    (field) => field !== undefined,
-  );
-  if (child(service, 'deploy', 'mode')?.value === 'replicated') draft.take(service, 'deploy', 'mode');
-  if (count !== undefined && Number(count.value) > 1)
-    draft.findings.warn(
-      'scale',
-      count.at,
-      'one container of this service runs; to run the whole app on several nodes, set `replicas` under x-robonet',
-    );
-  return numberOf(count) !== 0;
 }

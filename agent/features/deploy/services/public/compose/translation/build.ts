@@ -71,10 +71,12 @@ export function buildOf(draft: Draft, name: string, service: Field): Build | und
   const isRemote =
     !context.startsWith('/') ||
     contexts.some(([, value]) => !['/', IMAGE_PREFIX, SERVICE_PREFIX].some((prefix) => value.startsWith(prefix)));
-  const obstacle = isRemote ? 'a remote context' : UNSUPPORTED.find((key) => draft.take(build, key));
+  const isolation = child(build, 'network')?.value === 'none' ? 'network: none' : undefined;
+  const obstacle = isRemote ? 'a remote context' : (UNSUPPORTED.find((key) => draft.take(build, key)) ?? isolation);
   const advice = `a build with ${obstacle ?? ''} is not supported; build it yourself, run \`robonet image push IMAGE\`, and name it under \`image\``;
-  if (obstacle !== undefined && named === '') draft.findings.error(build.at, advice);
-  else if (obstacle !== undefined) draft.findings.warn('unsupportedBuild', build.at, advice);
+  const mustBuild = named === '' || child(service, 'pull_policy')?.value === 'build';
+  if (obstacle !== undefined)
+    draft.findings.warn(mustBuild ? 'unsupportedBuild' : 'imageInsteadOfBuild', build.at, advice);
   const isPulled = named !== '' && /^(?:always|missing)$/.test(textOf(child(service, 'pull_policy')));
   if (obstacle !== undefined || isPulled) return void draft.take(service, 'build');
   return {
@@ -94,7 +96,7 @@ export function buildOf(draft: Draft, name: string, service: Field): Build | und
       dockerfile: text('dockerfile_inline'),
       args: Object.fromEntries(entriesOf(draft.take(build, 'args')).map(([key, value]) => [key, textOf(value)])),
       target: text('target'),
-      noCache: text('no_cache') === 'true',
+      noCache: text('no_cache') === 'true' || draft.take(build, 'no_cache_filter') !== undefined,
       pull: text('pull') === 'true',
     },
   };

@@ -1,12 +1,14 @@
 /** Translates one Compose service to a container. */
 import { SERVICE_LIMITS } from '#agent/features/deploy/services/public/limits.ts';
 import {
+  CONFINEMENTS,
   type ContainerSpec,
   containerSpec,
   type ContainerValue,
   ulimitGrants,
 } from '#agent/platform/workloads/container-spec.ts';
 import { child, entriesOf, type Field, itemsOf, textOf } from '#agent/lib/compose/field.ts';
+import { checkDockerReliance, DOCKER_GATEWAY } from './docker-reliance.ts';
 import type { Draft } from './draft.ts';
 import type { Mounts } from './mounts.ts';
 import { aliasesOf, networkOf, networksOf, ownerOf, portsOf } from './network.ts';
@@ -24,10 +26,6 @@ const RESTARTS: Readonly<Record<string, string>> = {
   false: 'no',
 };
 
-/** Matches the address range of Docker's networks, the address of one such network, or its gateway. */
-const DOCKER_ADDRESS = /\b172\.(?:1[6-9]|2\d|3[01])\.0\.[01]\b/;
-const OWN_RANGE = /\b10\.(?:0\.0\.0\/8|89\.0\.0\/16)/;
-
 const textsOf = (field: Field): string[] => itemsOf(field).map(textOf);
 const positive = (field: Field): number | undefined => (Number(textOf(field)) > 0 ? numberOf(field) : undefined);
 
@@ -38,6 +36,7 @@ const DIRECT: readonly (readonly [key: string, field: keyof ContainerSpec, conve
   ['group_add', 'groups', textsOf],
   ['working_dir', 'workdir', textOf],
   ['hostname', 'hostname', textOf],
+  ['domainname', 'domainName', textOf],
   ['dns', 'dns', textsOf],
   ['dns_search', 'dnsSearch', textsOf],
   ['device_cgroup_rules', 'deviceRules', (field) => textsOf(field).map((rule) => rule.trim().replace(/\s+/g, ' '))],
@@ -51,6 +50,7 @@ const DIRECT: readonly (readonly [key: string, field: keyof ContainerSpec, conve
   ['sysctls', 'sysctls', (field) => Object.fromEntries(entriesOf(field).map(([name, value]) => [name, textOf(value)]))],
   ['mem_limit', 'memoryBytes', positive],
   ['deploy.resources.limits.memory', 'memoryBytes', positive],
+  ['memswap_limit', 'memoryWithSwapBytes', numberOf],
   ['mem_reservation', 'memoryReservationBytes', positive],
   ['deploy.resources.reservations.memory', 'memoryReservationBytes', positive],
   ['shm_size', 'shmBytes', positive],
@@ -113,12 +113,15 @@ export function containerOf(
   const words = (source: Field): ContainerValue[] | undefined =>
     source.value === null ? undefined : itemsOf(source).map((word) => draft.valueOf(word, 'argument'));
 
+  const periodMicroseconds = numberOf(draft.take(service, 'cpu_period')) ?? 100_000;
+  set('cpu_quota', 'cpus', (quota) => positive(quota) && Number(quota.value) / periodMicroseconds);
+  if (child(service, 'logging', 'driver')?.value === 'none') set('logging', 'discardsOutput', () => true);
   for (const [key, field, convert] of DIRECT) set(key, field, convert);
   if (ulimitGrants(spec).size > 0) spec['hasGrantedUlimits'] = true;
   set('stop_grace_period', 'stopTimeoutMs', (source) => {
     const wanted = millisecondsOf(source) ?? 0;
     if (wanted > SERVICE_LIMITS.stopTimeoutMsMax)
-      findings.warn('stopTimeout', source.at, 'the container is killed after at most 10m; shorten stop_grace_period');
+      findings.warn('stopTimeout', source.at, 'a container has at most 10m to stop; shorten stop_grace_period');
     return Math.min(wanted, SERVICE_LIMITS.stopTimeoutMsMax);
   });
   set('command', 'command', words);
@@ -144,7 +147,7 @@ export function containerOf(
         'ports have no effect with this network_mode, as in Docker; remove them',
       );
   }
-  set('extra_hosts', 'extraHosts', (source) => extraHostsOf(draft, source));
+  set('extra_hosts', 'extraHosts', extraHostsOf);
   set('depends_on', 'dependsOn', (source) => {
     const needed = entriesOf(source).filter(([other]) => running.has(other));
     return Object.fromEntries(
@@ -167,7 +170,8 @@ export function containerOf(
   // `app up --watch` reads these on the user's computer.
   for (const rule of itemsOf(child(service, 'develop', 'watch')))
     for (const key of ['path', 'action', 'target', 'ignore', 'include', 'initial_sync']) draft.take(rule, key);
-  warnOfDifferences(draft, service);
+  if (child(service, 'runtime')?.value === 'runc') draft.take(service, 'runtime');
+  checkDockerReliance(draft, service);
   return { ...spec, ...securityOf(draft, service) } as ContainerSpec;
 }
 
@@ -177,14 +181,12 @@ function ulimitOf(limit: Field): { readonly soft: number; readonly hard: number 
   return { soft: part('soft'), hard: part('hard') };
 }
 
-function extraHostsOf({ findings }: Draft, source: Field): Record<string, string> {
-  const hosts = new Map<string, string>();
-  for (const item of itemsOf(source)) {
-    const [host = '', address = ''] = textOf(item).split('=');
-    if (hosts.has(host))
-      findings.warn('extraHost', item.at, `only one address of ${host} is applied; remove the others`);
-    else hosts.set(host, address);
-  }
+function extraHostsOf(source: Field): ContainerSpec['extraHosts'] {
+  const pairs = itemsOf(source).map((item) => textOf(item).split('='));
+  const hosts = [...Map.groupBy(pairs, ([host = '']) => host)].map(([host, all]) => {
+    const addresses = all.map(([, address = '']) => (address === DOCKER_GATEWAY ? 'host-gateway' : address));
+    return [host, addresses.length === 1 ? (addresses[0] ?? '') : addresses] as const;
+  });
   return Object.fromEntries(hosts);
 }
 
@@ -203,17 +205,20 @@ function healthCheckOf(draft: Draft, check: Field): ContainerSpec['healthCheck']
 }
 
 function securityOf(draft: Draft, service: Field): Partial<ContainerSpec> {
-  const unconfined: ('seccomp' | 'apparmor')[] = [];
+  const unconfined: (typeof CONFINEMENTS)[number][] = [];
   let noNewPrivileges = false;
   for (const item of itemsOf(draft.take(service, 'security_opt'))) {
     const [option, value = 'true'] = textOf(item).split(/[:=]/);
+    const confinement = CONFINEMENTS.find((each) => each === option);
+    // Debian has no SELinux, which labels are for.
+    const isDefault = option === 'label' || value === 'builtin' || value === 'docker-default';
     if (option === 'no-new-privileges') noNewPrivileges = value !== 'false';
-    else if ((option === 'seccomp' || option === 'apparmor') && value === 'unconfined') unconfined.push(option);
-    else if (option !== 'label' || value !== 'disable')
+    else if (confinement !== undefined && value === 'unconfined') unconfined.push(confinement);
+    else if (!isDefault)
       draft.findings.warn(
-        'securityOption',
+        'securityProfile',
         item.at,
-        'this security option is not applied, and the default profile is; use `unconfined` if it is too strict',
+        'a security profile of its own is not supported; remove it to get the default one, or use `unconfined`',
       );
   }
   const sharedNamespaces: NonNullable<ContainerSpec['sharedNamespaces']> = {};
@@ -240,29 +245,4 @@ function securityOf(draft: Draft, service: Field): Partial<ContainerSpec> {
     ...(hostNamespaces.length > 0 && { hostNamespaces }),
     ...(Object.keys(sharedNamespaces).length > 0 && { sharedNamespaces }),
   };
-}
-
-function warnOfDifferences({ findings }: Draft, service: Field): void {
-  const values = [
-    ...entriesOf(child(service, 'environment')).map(([, value]) => value),
-    ...['command', 'extra_hosts'].flatMap((key) => itemsOf(child(service, key))),
-  ];
-  for (const value of values)
-    if (DOCKER_ADDRESS.test(textOf(value)) && !OWN_RANGE.test(textOf(value)))
-      findings.warn(
-        'dockerAddress',
-        value.at,
-        "if this address means Docker's network, use 10.89.0.0/16 for containers, or host-gateway under extra_hosts for the node",
-      );
-  const readOnly = child(service, 'read_only');
-  if (readOnly?.value === true)
-    findings.warn('readOnly', readOnly.at, 'unlike in Docker, /tmp, /var/tmp and /run stay writable, in memory');
-  const added = child(service, 'cap_add');
-  const isRoot = /^(?:0|root)?(?::|$)/.test(textOf(child(service, 'user')));
-  if (added !== undefined && !isRoot)
-    findings.warn(
-      'capabilities',
-      added.at,
-      'unlike in Docker, a user other than root gets these capabilities too; remove those that it must not have',
-    );
 }

@@ -8,6 +8,7 @@ import { bytesOf, cleanPath } from '#agent/lib/compose/short-forms.ts';
 import { readText } from '#agent/lib/compose/sources.ts';
 import type { Draft } from './draft.ts';
 import { numberOf, type Settings } from './settings.ts';
+import { shareOf } from './shares.ts';
 import { balenaMountsOf } from './balena.ts';
 
 /** A file or folder on this computer that the mesh needs. */
@@ -21,6 +22,9 @@ export const pendingDigest = (index: number): string => `sha256:${String(index).
 
 /** The usual names of folders through which people hand files to an app, or get files from it. */
 const EXCHANGE_FOLDER = /^(?:consume|inbox|incoming|ingest|imports?|exports?|scans?|watch|downloads?)$/i;
+
+/** The options of a tmpfs, besides its size, that roboNet applies or that change nothing for a program. */
+const TMPFS_OPTION = /^(?:|defaults|rw|mode|uid|gid|nosuid|nodev|(?:no)?exec|(?:no|nodir|rel)atime|nr_inodes)$/;
 
 /** Returns the folders that contain `path`, innermost first. */
 function ancestorsOf(path: string): string[] {
@@ -119,12 +123,29 @@ export class Mounts {
     });
     const mounts = lastByTarget([
       ...inherited,
+      ...itemsOf(child(service, 'volumes')).flatMap((item) => this.#innerVolumes(item)),
       ...itemsOf(child(service, 'volumes')).flatMap(
         (item) => draft.findings.attempt(() => [[item, this.#mount(name, item)] as const]) ?? [],
       ),
     ]);
     this.#resolved.set(name, mounts);
     return mounts;
+  }
+
+  /** Returns a mount for each folder that lies inside a mounted one but has a volume of its own. */
+  #innerVolumes(item: Field): (readonly [Field, ContainerMount])[] {
+    const source = child(item, 'source');
+    if (source?.isRelative !== true) return [];
+    const outer = cleanPath(textOf(source));
+    const readOnly = child(item, 'read_only')?.value === true || undefined;
+    return [...this.#mounted]
+      .filter((path) => path.startsWith(`${outer}/`) && this.#isWritten(path))
+      .map((path) => {
+        const target = join(textOf(child(item, 'target')), relative(outer, path));
+        const volume = this.#folderVolume(path);
+        this.volumes.add(volume);
+        return [item, { type: 'volume', source: volume, target, readOnly, noCopy: true }] as const;
+      });
   }
 
   #mount(service: string, item: Field): ContainerMount {
@@ -147,6 +168,7 @@ export class Mounts {
     if (type !== 'volume')
       throw new FieldError(item.at, `a mount of type ${type} is not supported; use volume, bind or tmpfs`);
     const noCopy = draft.take(item, 'volume', 'nocopy') && true;
+    const subpath = cleanPath(textOf(draft.take(item, 'volume', 'subpath'))).replace(/^\.$/, '') || undefined;
     if (source === undefined) return { type, source: this.#volumeName(service + target, 'anon.'), ...access, noCopy };
 
     const key = textOf(source);
@@ -155,13 +177,16 @@ export class Mounts {
     const kind = textOf(child(options, 'type'));
     const flags = textOf(child(options, 'o'));
     const device = child(options, 'device');
-    if (device !== undefined && /\br?bind\b/.test(flags)) return this.#bind(item, device, access);
+    if (device !== undefined && /\br?bind\b/.test(flags))
+      return this.#bind(item, { ...device, value: join(textOf(device), subpath ?? '') }, access);
     if (kind === 'tmpfs') return this.#tmpfs(options ?? item, target, flags);
+    const share = shareOf(draft, key, options, subpath);
+    if (share !== undefined) return { ...share, ...access, noCopy };
     const foreign = options ?? (driver?.value === 'local' ? undefined : driver);
     if (foreign !== undefined)
       throw new FieldError(
         foreign.at,
-        'volume drivers and network shares are not supported; mount the share on a node, and use its path',
+        'a volume can be a folder, a tmpfs, or an NFS or CIFS share; mount other storage on a node, and use its path',
       );
     if (external !== undefined)
       draft.findings.warn(
@@ -169,7 +194,7 @@ export class Mounts {
         external.at,
         `Docker's volume is not used, and the app's own ${key} starts empty; bring the data with \`--from-docker\` or \`robonet volume import\``,
       );
-    return { type, source: this.#volumeName(key), ...access, noCopy };
+    return { type, source: this.#volumeName(key), subpath, ...access, noCopy };
   }
 
   #bind(
@@ -209,15 +234,8 @@ export class Mounts {
         : this.#copy(path, item, access);
     }
     const root = this.#rootOf(path);
-    const enclosing = ancestorsOf(root).findLast((folder) => this.#mounted.has(folder));
     if (kind === 'folder' && !this.#isWritten(root))
       return { type: 'files', source: this.#upload(path, item), ...access };
-    if (enclosing !== undefined)
-      findings.warn(
-        'nestedVolume',
-        item.at,
-        `${shown} has a volume apart from ${relative(project.directory, enclosing) || '.'}, so that mount does not show its changes`,
-      );
     const volume = this.#folderVolume(root);
     this.volumes.add(volume);
     this.folders.set(volume, root);
@@ -274,19 +292,17 @@ export class Mounts {
     const [uid, gid] = ['uid', 'gid'].map((key) => {
       const id = options.get(key) ?? '0';
       if (/^\d+$/.test(id)) return Number(id);
-      this.#draft.findings.warn('tmpfsOption', item.at, `the tmpfs option ${key} is not applied; give a number`);
+      this.#draft.findings.warn('tmpfsOption', item.at, `the tmpfs option ${key} needs a number`);
       return 0;
     });
     const others = [...options.keys()].filter(
-      (key) =>
-        !['', 'rw', 'mode', 'uid', 'gid', 'nosuid', 'nodev', 'exec', 'noexec'].includes(key) &&
-        (key !== 'size' || sizeBytes === undefined),
+      (key) => !TMPFS_OPTION.test(key) && (key !== 'size' || sizeBytes === undefined),
     );
     if (others.length > 0)
       this.#draft.findings.warn(
         'tmpfsOption',
         item.at,
-        `the tmpfs options ${others.join(', ')} are not applied; use only size in bytes, mode, uid and gid`,
+        `the tmpfs options ${others.join(', ')} are not supported; use only size in bytes, mode, uid and gid`,
       );
     return {
       type: 'tmpfs',
@@ -328,7 +344,8 @@ export class Mounts {
       return draft.conceal(value, name);
     };
     const mode = draft.take(item, 'mode');
-    return { type: 'text', content: contentOf(), target, mode: mode && Number.parseInt(textOf(mode), 8) };
+    const [uid, gid] = ['uid', 'gid'].map((key) => numberOf(draft.take(item, key)));
+    return { type: 'text', content: contentOf(), target, mode: mode && Number.parseInt(textOf(mode), 8), uid, gid };
   }
 
   #copy(
@@ -349,13 +366,11 @@ export class Mounts {
   }
 
   #seed(path: string, { at }: Field): LocalPath {
-    const exposed = [...this.#draft.project.environmentFiles].find((file) => file.startsWith(`${path}/`));
-    if (exposed !== undefined)
-      this.#draft.findings.warn(
-        'environmentFileInVolume',
-        at,
-        `this folder contains ${basename(exposed)}, which is copied into a volume without encryption; mount only what the app needs`,
-      );
+    const draft = this.#draft;
+    const { environmentFiles, directory } = draft.project;
+    // A private value protects the app, and with it the volume that gets a copy of this file.
+    for (const file of [...environmentFiles].filter((each) => each.startsWith(`${path}/`)))
+      draft.conceal(readText(draft.host, file, at), relative(directory, file));
     return { path, at };
   }
 

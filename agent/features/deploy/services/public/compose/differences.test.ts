@@ -1,0 +1,113 @@
+import { describe, expect, test } from 'vitest';
+import { secretValuesOf } from '#agent/features/deploy/services/public/containers.ts';
+import { Findings } from '#agent/lib/compose/field.ts';
+import { isRepeated } from '#agent/lib/compose/warnings.ts';
+import { mountsOf } from '#agent/platform/workloads/container-mounts.ts';
+import { containerGrants } from '#agent/platform/workloads/container-spec.ts';
+import { read, web } from '#test/kit/compose-files.ts';
+
+test.each([
+  ['cpu_quota: 50000', { cpus: 0.5 }],
+  ['memswap_limit: -1', { memoryWithSwapBytes: -1 }],
+  ['domainname: home.test', { domainName: 'home.test' }],
+  ['logging: {driver: none}', { discardsOutput: true }],
+  [
+    "extra_hosts: ['a:10.0.0.1', 'a:::1', 'b:172.17.0.1']",
+    { extraHosts: { a: ['10.0.0.1', '::1'], b: 'host-gateway' } },
+  ],
+  ["security_opt: ['systempaths=unconfined', 'label:type:x']", { unconfined: ['systempaths'] }],
+  ['volumes: [{type: volume, source: v, target: /v, volume: {subpath: a/b}}]', { mounts: [{ subpath: 'a/b' }] }],
+  ["secrets: [{source: s, uid: '70', mode: 0400}]", { mounts: [{ uid: 70, mode: 0o400 }] }],
+])('%s is applied', (line, container) => {
+  const file = `${web(line)}volumes: {v: }\nsecrets: {s: {environment: S}}`;
+  const { app, warnings } = read(file, { environment: { S: 's' } });
+  expect(warnings).toEqual([]);
+  expect(app.spec.containers.web).toMatchObject(container);
+});
+
+test.each([
+  ['gpus: all', 'gpus is not supported'],
+  ['runtime: runsc', 'runtime is not supported'],
+  ["mac_address: '02:00:00:00:00:01'", 'mac_address is not supported'],
+  ['stop_grace_period: 1h', 'at most 10m'],
+  ['security_opt: [seccomp=strict.json]', 'security profile'],
+  ['logging: {driver: syslog}', 'the log driver syslog'],
+  ["tmpfs: ['/t:ro']", 'tmpfs options ro'],
+  ['labels: [traefik.enable=true]', 'no client would reach'],
+  ["labels: {ofelia.job-exec.dump.schedule: '@daily'}", 'nothing would act on the label'],
+  ['networks: {default: {ipv4_address: 10.9.0.2}}\n  b: {image: b, dns: 10.9.0.2}', 'the ipv4_address of web'],
+  ['scale: 2\n    ports: [8080:80]', 'only one container can have a port'],
+  ['scale: 1000000000', 'at most 32 containers'],
+])('%s is refused, unless an earlier release has deployed it', (line, text) => {
+  expect(read(web(line))).toMatchObject({ app: undefined, errors: [expect.stringContaining(text)] });
+  expect(read(web(line), {}, { findings: new Findings({ isStored: true }) }).app).toBeDefined();
+});
+
+test('only mistakes are repeated for a deployed app', () => {
+  const findings = new Findings();
+  read(web('labels: [traefik.enable=true]', 'ports: [8080:80]', 'oom_score_adj: 5', 'user: $WHO'), {}, { findings });
+  expect(findings.warnings).toHaveLength(3);
+  expect(findings.warnings.filter(isRepeated)).toMatchObject([{ kind: 'unsetVariable' }]);
+});
+
+test('replicas share the name of their service, and have their own anonymous volumes', () => {
+  const { containers } = read(
+    `name: shop\n${web('deploy: {replicas: 2}', 'volumes: [/cache]')}  proxy: {image: p, depends_on: [web]}`,
+  ).app.spec;
+  expect(containers['web-2']).toMatchObject({ image: 'web', aliases: ['web', 'shop-web-2'] });
+  expect(containers['web-2'].mounts[0].source).not.toBe(containers.web.mounts[0].source);
+  expect(containers.proxy.dependsOn).toEqual({ web: 'started', 'web-2': 'started' });
+});
+
+test('a mounted folder shows an inner folder that has a volume of its own', () => {
+  const file = `${web('volumes: [./all/db:/db]')}  backup: {image: b, volumes: ['./all:/all:ro']}`;
+  const { app } = read({ 'compose.yaml': file, 'all/db/rows': '' }, {}, { existing: ['dir.all.db'] });
+  expect(app.spec.containers.backup.mounts).toContainEqual(
+    expect.objectContaining({ source: 'dir.all.db', target: '/all/db', readOnly: true }),
+  );
+});
+
+test('an app whose volume gets .env has private values, which protect it', () => {
+  const { app } = read({ 'compose.yaml': web('volumes: [.:/app]'), '.env': 'KEY=hunter1' });
+  expect([...app.privateValues.values()]).toEqual(['KEY=hunter1']);
+});
+
+describe('a network share', () => {
+  const withShare = (options) =>
+    read(`${web('volumes: [media:/media]')}volumes:\n  media: {driver_opts: {${options}}}`);
+  const fstabOf = (mount, secrets = {}) => {
+    const container = { name: 'web', spec: { mounts: [mount] }, image: { digest: 'sha256:a', volumes: [] } };
+    const [{ files }] = mountsOf({ name: 'shop', secrets }, container, '/run/shop');
+    return Buffer.from(files[0].content, 'base64').toString();
+  };
+
+  test('on NFS needs a grant, and is no volume of the mesh', () => {
+    const { spec } = withShare("type: nfs, o: 'addr=10.0.0.9,nfsvers=4,soft', device: ':/my films'").app;
+    expect(containerGrants(spec.containers)).toEqual(['network share 10.0.0.9:/my films']);
+    expect(spec.volumes).toBeUndefined();
+    expect(fstabOf(spec.containers.web.mounts[0])).toBe(
+      '10.0.0.9:/my\\040films /run/robonet-subpaths/shop.web.0 nfs nfsvers=4,soft 0 0\n',
+    );
+  });
+
+  test('on CIFS keeps its password out of the definition', () => {
+    const { spec, privateValues } = withShare("type: cifs, o: 'user=kim,password=hunter1', device: //nas/media").app;
+    expect(JSON.stringify(spec)).not.toContain('hunter1');
+    const [{ secret }] = secretValuesOf(spec);
+    const secrets = { [secret]: JSON.stringify(Object.fromEntries(privateValues)) };
+    expect(fstabOf(spec.containers.web.mounts[0], secrets)).toMatch(
+      /^\/\/nas\/media \S+ cifs user=kim,password=hunter1 /,
+    );
+  });
+
+  test.each(['move', 'X-mount.subdir=a', 'addr=10.0.0.1', 'ro,bind', 'unc=//other/c'])(
+    'with the option %s, which would change what was approved, is not mounted',
+    (options) => {
+      const mount = { type: 'share', fileSystem: 'cifs', server: 'etc', source: '/ssh', options, target: '/media' };
+      expect(() => fstabOf(mount)).toThrow('cannot have the option');
+    },
+  );
+
+  test('without a server is refused', () =>
+    expect(withShare("type: nfs, device: ':/films'").errors).toEqual([expect.stringContaining('needs a server')]));
+});

@@ -1,0 +1,78 @@
+/** Finds where a service relies on Docker's daemon or on the addresses of Docker's networks. */
+import { child, entriesOf, type Field, itemsOf, textOf } from '#agent/lib/compose/field.ts';
+import type { Draft } from './draft.ts';
+
+/** Matches the address range of Docker's networks, the address of one such network, or its gateway. */
+const DOCKER_ADDRESS = /\b172\.(?:1[6-9]|2\d|3[01])\.0\.[01]\b/;
+const OWN_RANGE = /\b10\.(?:0\.0\.0\/8|89\.0\.0\/16)/;
+/** The gateway of Docker's default network, which files use as the address of the host. */
+export const DOCKER_GATEWAY = '172.17.0.1';
+
+/** The labels from which Traefik and caddy-docker-proxy learn a route. */
+const ROUTE_LABEL = /^(?:traefik\.(?:enable$|http\.|tcp\.|udp\.)|caddy(?:_\d+)?$)/;
+/** The labels that make another container run a job in this one, or stop it for a backup. */
+const JOB_LABEL = /^(?:(?:ofelia|chadburn)\.job-|docker-volume-backup\.)/;
+const LOCAL_LOG_DRIVERS = ['', 'json-file', 'local', 'journald', 'none'];
+
+export function checkDockerReliance(draft: Draft, service: Field): void {
+  checkLabels(draft, service);
+  checkAddresses(draft, service);
+  const driver = child(service, 'logging', 'driver');
+  if (driver !== undefined && !LOCAL_LOG_DRIVERS.includes(textOf(driver)))
+    draft.findings.warn(
+      'logDriver',
+      driver.at,
+      `the log driver ${textOf(driver)} is not supported; remove it, and forward the node's journal instead`,
+    );
+}
+
+function checkLabels({ findings }: Draft, service: Field): void {
+  const labels = entriesOf(child(service, 'labels'));
+  const job = labels.find(([label]) => JOB_LABEL.test(label));
+  if (job !== undefined)
+    findings.warn(
+      'labelsForDocker',
+      job[1].at,
+      `nothing would act on the label ${job[0]}, because roboNet runs no Docker daemon; remove it, and use a schedule or \`robonet backup\``,
+    );
+  const isRouteOff = textOf(child(service, 'labels', 'traefik.enable')) === 'false';
+  const routeLabel = isRouteOff ? undefined : labels.find(([label]) => ROUTE_LABEL.test(label))?.[1];
+  const route = routeLabel ?? child(service, 'environment', 'VIRTUAL_HOST');
+  const hasOtherWayIn = itemsOf(child(service, 'ports')).length > 0 || child(service, 'network_mode')?.value === 'host';
+  if (route !== undefined && !hasOtherWayIn)
+    findings.warn(
+      'labelsForDocker',
+      route.at,
+      "no client would reach this service, because its proxy reads this route from a Docker daemon; move the route into the proxy's configuration file, or list the port under `ports`",
+    );
+}
+
+function checkAddresses({ findings, project }: Draft, service: Field): void {
+  const fixed = entriesOf(child(project.model, 'services'))
+    .flatMap(([name, other]) => entriesOf(child(other, 'networks')).map(([, network]) => ({ name, network })))
+    .map(({ name, network }) => ({ name, address: textOf(child(network, 'ipv4_address')) }))
+    .filter(({ address }) => address !== '');
+  const values = [
+    ...entriesOf(child(service, 'environment')).map(([, value]) => value),
+    ...['command', 'entrypoint', 'dns'].flatMap((key) => itemsOf(child(service, key))),
+    ...itemsOf(child(service, 'extra_hosts')).filter((host) => !textOf(host).endsWith(`=${DOCKER_GATEWAY}`)),
+    ...itemsOf(child(service, 'healthcheck', 'test')),
+  ];
+  for (const value of values) {
+    const text = textOf(value);
+    const addresses: readonly string[] = text.match(/\b\d{1,3}(?:\.\d{1,3}){3}\b/g) ?? [];
+    const owner = fixed.find(({ address }) => addresses.includes(address));
+    if (owner !== undefined)
+      findings.warn(
+        'fixedAddress',
+        value.at,
+        `this names the ipv4_address of ${owner.name}, but addresses are assigned automatically; write ${owner.name} instead, or use \`network_mode: service:${owner.name}\` and 127.0.0.1`,
+      );
+    else if (DOCKER_ADDRESS.test(text) && !OWN_RANGE.test(text))
+      findings.warn(
+        'dockerAddress',
+        value.at,
+        "if this address means Docker's network, use 10.89.0.0/16 for containers, or host-gateway under extra_hosts for the node",
+      );
+  }
+}
