@@ -119,7 +119,7 @@ test.each([
     const unit = { LoadState: 'loaded', SubState, ActiveEnterTimestampMonotonic: '0' };
     showUnits.mockReset().mockResolvedValue([{ LoadState: 'loaded', SubState: 'exited' }, {}, unit, unit]);
     // Each monitor is new, as after a restart of the agent.
-    const { containers } = await new ContainerMonitor('shop', folder, {}).observe();
+    const { containers } = await new ContainerMonitor('shop', folder, { wasFrozenWithin: () => false }).observe();
     return containers.find(({ name }) => name === 'db').state;
   };
   expect(await stateWith('running')).toBe('running');
