@@ -83,6 +83,7 @@ declare module '#core/node/command-line/invocation.ts' {
     recovery: true;
     recursive: true;
     remote: true;
+    remove: true;
     renew: true;
     repeatable: true;
     replace: true;

@@ -50,7 +50,7 @@ test('two apps with port 80 share it, and a floating address keeps the address o
     expect(await eventually(`curl -fsS -m 5 http://${host}`)).toBe(word);
   await eventually(`robonet app logs hole | grep ${lan.host('client').address}`, 'a');
   expect(await eventually('robonet app exec front -- busybox timeout 5 wget -qO- hole.local:53', 'a')).toBe('hole');
-  expect(said).toContain('port 80 is shared');
+  expect(said).toContain('hole shares port 80');
 });
 
 test("a broker gets no HTTP link, and an app on the host's network gets a name", async () => {

@@ -29,6 +29,13 @@ export async function protect(platform: WithStore, service: string): Promise<voi
   if (!isProtected(platform, service)) await platform.store.raw.put(keyOf(service), pack(true));
 }
 
+/** Whether the app waits for its data from Docker, which this principal is moving in. */
+export function isMovingIn({ store }: WithStore, service: string, { name, node }: Principal): boolean {
+  const entry = store.raw.local.get(`services/trusted/definitions/${service}`);
+  const { movingIn } = (entry === undefined ? {} : unpack(entry.value)) as { movingIn?: { by: string; node: string } };
+  return movingIn?.by === name && movingIn.node === node;
+}
+
 interface PairedDevice {
   readonly role?: string;
   readonly isConfirmed?: boolean;

@@ -71,7 +71,11 @@ export const APPS = {
     web: container('migrate; page 8000', { ports: ['8000:8000'] }),
     migrates: true,
   },
-  vaultwarden: { url: 'http://127.0.0.1:8001', web: container('page 80', { ports: ['127.0.0.1:8001:80'] }) },
+  vaultwarden: {
+    url: 'http://127.0.0.1:8001',
+    web: container('page 80', { ports: ['127.0.0.1:8001:80'] }),
+    publish: true,
+  },
   pihole: {
     url: 'http://127.0.0.1:80',
     web: container('migrate; page 80', { ports: ['53:53/tcp', '67:67/udp', '80:80', '443:443'] }),
@@ -102,7 +106,7 @@ export const APPS = {
   },
 };
 
-export function composeOf({ web, others = {} }, VERSION = 1, settings = {}): string {
+export function composeOf({ web, others = {}, publish }, VERSION = 1, settings = {}): string {
   const services = { ...others, web: { volumes: ['data:/data'], ...web, environment: { VERSION } } };
-  return JSON.stringify({ services, volumes: { data: {} }, 'x-robonet': settings });
+  return JSON.stringify({ services, volumes: { data: {} }, 'x-robonet': { publish, ...settings } });
 }

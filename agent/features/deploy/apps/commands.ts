@@ -4,6 +4,7 @@ import { parseMoment } from '#agent/cli/moment.ts';
 import { parsed, type Parsed } from '#core/terminal/parsed.ts';
 import { agentSilent, noSuitableNode, notApproved, parseCount, reasonOption } from '#agent/cli/options.ts';
 import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
+import { allowOption } from '#agent/features/deploy/ingress/public/publish-options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -346,6 +347,46 @@ const verbs: readonly VerbSpec[] = [
     run: async (invocation, context) => (await import('./node-command.ts')).changeOnNode('unpin', invocation, context),
   },
   {
+    name: 'move',
+    summary: 'move an app, with its data, to another node',
+    description: 'The app restarts once and loses no data. To keep it on one node for good, use `robonet app up --on`.',
+    arguments: [app, { form: '[node]', text: 'the node to move to' }],
+    options: [
+      { flags: '--to <node>', text: 'the same as the argument', complete: nodeNames },
+      {
+        flags: '--accept-loss',
+        text: "if the current node cannot hand over, start from the new node's copy, which may be older",
+      },
+      dryRunOption,
+    ],
+    examples: [
+      ['robonet app move wiki attic-pi', 'its name and floating address follow it'],
+      ['robonet app move wiki attic-pi --dry-run', 'show which clients would lose it'],
+    ],
+    exits: [[EXIT.failed, 'the app does not run after its move'], unknown, agentSilent],
+    run: async (invocation, context) => (await import('./address-command.ts')).move(invocation, context),
+  },
+  {
+    name: 'address',
+    summary: "show an app's addresses, or give it a floating address or another name",
+    description:
+      'A floating address follows the app from node to node. Nothing restarts, and `robonet app up` keeps what you set here.',
+    arguments: [app, { form: '[ip]', text: "a free IPv4 address of your LAN, outside your router's DHCP range" }],
+    options: [
+      { flags: '--remove', text: 'remove its floating address' },
+      { flags: '--name <name>', text: 'answer at NAME.local instead of its own name' },
+      { flags: '--domain <host>', text: 'also answer to this DNS name (repeatable)', repeatable: true },
+      allowOption,
+      ...deployOptions,
+    ],
+    examples: [
+      ['robonet app address broker', 'where clients reach it'],
+      ['robonet app address broker 192.168.1.53', 'for devices that need an IP address'],
+    ],
+    exits: [unknown, notApproved, agentSilent],
+    run: async (invocation, context) => (await import('./address-command.ts')).address(invocation, context),
+  },
+  {
     name: 'spread',
     summary: 'move apps from crowded nodes to emptier ones, as after a node has returned',
     description:
@@ -401,7 +442,6 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'app',
         summary: 'install, update and manage apps, which are Docker Compose projects',
-        description: 'To move an app with its data to a node of your choice, use `robonet volume move`.',
         verbs,
       },
     ],

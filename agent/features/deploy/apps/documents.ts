@@ -22,7 +22,7 @@ export const documents = {
     .loose()
     .describe('`app config`; without `v` and `type`, the output of `docker compose config --format json`'),
   'app-status': documentOf('app-status', serviceView.shape).describe(
-    '`app up`, `app update`, `app rollback`, `app restart`, `app stop`, `app start`, `app pin`, `app unpin`',
+    '`app up`, `app update`, `app rollback`, `app restart`, `app stop`, `app start`, `app pin`, `app unpin`, `app address`',
   ),
   'app-history': documentOf('app-history', { name: z.string(), versions: z.array(versionView) }).describe(
     '`app history`',
@@ -42,7 +42,9 @@ export const documents = {
       )
       .readonly(),
   }).describe('`app ps`, `app stats`'),
-  'app-spread': documentOf('app-spread', { moves: z.array(spreadMove) }).describe('`app spread`'),
+  'app-spread': documentOf('app-spread', { moves: z.array(spreadMove) }).describe(
+    '`app spread`, and `app move` for an app without volumes',
+  ),
   'app-log': documentOf('app-log', nodeLogLine.shape).describe('`app logs`, one for each line'),
   'app-exec': documentOf('app-exec', {
     node: z.string().optional().describe('with --all'),

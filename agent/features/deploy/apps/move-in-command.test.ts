@@ -3,6 +3,7 @@ import { requireUnused } from './move-in-command.ts';
 
 test.each([
   [[{ name: 'shop' }], [], 'in the mesh already'],
+  [[{ name: 'shop', isMovingIn: true }], [{ service: 'shop' }], 'has volumes of shop'],
   [[], [{ service: 'shop' }], 'has volumes of shop'],
 ])("Docker's data never replaces the mesh's", async (services, volumes, text) => {
   const client = { call: (method) => (method === 'services.list' ? services : { volumes }) };

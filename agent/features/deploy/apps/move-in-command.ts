@@ -1,20 +1,22 @@
 /**
- * `robonet app up --from-docker`. It never changes Docker's data, and stops Docker's containers as late as possible.
+ * `robonet app up --from-docker`. It never changes Docker's data. It first stores the app stopped, with every approval,
+ * and only then stops Docker's containers (docs/internals/deployments.md#moving-in).
  */
 import type { AgentClient } from '#agent/api/client.ts';
-import { clientFor } from '#agent/cli/connection.ts';
-import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { clientFor, selectClient, socketPath } from '#agent/cli/connection.ts';
+import { applyChange } from '#agent/features/cluster/changes/public/apply.ts';
+import { runLocalChange, runnerOf } from '#agent/features/cluster/changes/public/terminal.ts';
 import { collectSource, optionsOf, readApp } from '#agent/features/deploy/services/public/compose/load.ts';
 import type { App } from '#agent/features/deploy/services/public/compose/translation/app.ts';
-import {
-  type CommandRequest,
-  confirmEffects,
-  requestOf,
-  runDeployment,
-} from '#agent/features/deploy/services/public/deploy.ts';
+import { usesWebPortOfNode } from '#agent/features/deploy/services/public/addresses.ts';
+import { confirmEffects, printDifference, runDeployment } from '#agent/features/deploy/services/public/deploy.ts';
+import { deployService, planDeployment } from '#agent/features/deploy/services/public/deploy-change.ts';
+import type { DeploymentPlan, DeployRequest } from '#agent/features/deploy/services/public/deployment.ts';
+import { planOf } from '#agent/features/deploy/services/public/plan-texts.ts';
+import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
+import type { AppSource } from '#agent/features/deploy/services/public/source.ts';
 import { selfCommand } from '#agent/platform/host/self-command.ts';
-import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { isFault } from '#core/errors/fault.ts';
+import { ignoreFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -28,10 +30,9 @@ import {
   refused,
   volumesToCopy,
 } from './docker-project.ts';
-import { planDeployment } from '#agent/features/deploy/services/public/deploy-change.ts';
 
 export async function moveIn(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const { output } = context;
+  const { output, signal } = context;
   const client = clientFor(invocation);
   const reading = readApp(optionsOf(invocation, context));
   const { name, source } = collectSource(reading, context);
@@ -43,9 +44,26 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
   const containers = matchContainers(app, source.project ?? name, await dockerContainers());
   const images = new Map(containers.map(({ image, Image }) => [image, Image]));
   const fromDocker = await volumesToCopy(app, containers);
+  const node = await ownNodeOf(client, invocation);
 
+  const requestFor = (files: AppSource, isPreparation: boolean, unbuilt?: string[]): DeployRequest => ({
+    name,
+    reason: invocation.text('reason'),
+    canary: invocation.text('canary'),
+    target: {
+      kind: 'compose',
+      source: { ...files, on: invocation.texts('on') },
+      fromDocker,
+      moveIn: { node, isPreparation },
+      unbuilt,
+    },
+  });
+  const preview = await planDeployment(client, requestFor(source, true, [...images.keys()]), signal);
+  const remarks = preview.effects.filter(({ level }) => level !== 'change').map(({ text }) => text);
+  const confirmed = new Set(remarks);
   const steps = [
     ...images.keys().map((image) => `store the running image as ${image} for all apps of the mesh`),
+    ...(preview.needsApproval ? [`get the approval for ${name}, while Docker still runs it`] : []),
     `stop ${name} in Docker`,
     ...fromDocker.map(({ container, target }) => `copy the volume at ${target} of ${container}`),
     ...app.seeds.values().map(({ path }) => `copy ${path}`),
@@ -60,45 +78,65 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
       await outputOf([...selfCommand(), 'image', 'push', ...connection, id, image], 'Remove the cause, and try again.');
     }
 
-    const requestFor = (files: typeof source): CommandRequest => ({
-      name,
-      reason: invocation.text('reason'),
-      folder: files.directory,
-      target: { kind: 'compose', source: { ...files, on: invocation.texts('on') }, fromDocker, namesLoopback: true },
-    });
-    // Docker may still hold a port that the app's name needs.
-    const preview = await planDeployment(client, requestOf(requestFor(source)), context.signal).catch(
-      (error: unknown) => (isFault(error, ERROR_CODE.ingressAddressUnusable) ? undefined : Promise.reject(error)),
-    );
-    if (preview !== undefined) await confirmEffects(preview, invocation, context);
+    let stopped: readonly Matched[] = [];
     try {
+      const prepared = await prepare(client, requestFor(source, true), confirmed, invocation, context);
+      for (const { text } of prepared.effects) confirmed.add(text);
+      signal.throwIfAborted();
+      output.note(`Stopping ${name} in Docker.`);
+      stopped = containers;
       await stop(containers);
       // A program may write its files as it stops.
-      const request = requestFor(collectSource(readApp(reading.options)).source);
-      const confirmed = new Set(preview?.effects.map(({ text }) => text));
+      const { source: files } = collectSource(readApp(reading.options));
+      const request = { ...requestFor(files, false), folder: files.directory };
       return await runDeployment(request, invocation, context, { confirmed });
     } finally {
-      output.note(await conclude(client, name, containers).catch(messageOf));
+      output.note(await conclude(client, name, stopped).catch(messageOf));
     }
   };
-  return runLocalChange({ plan: { steps }, asks: 'always', run }, invocation, context);
+  return runLocalChange({ plan: { steps, warnings: remarks }, asks: 'always', run }, invocation, context);
 }
 
-/**
- * True if the mesh has a service with this name. The request has no abort signal, so that it also works after Ctrl-C.
- */
-const isDeployed = async (client: AgentClient, name: string): Promise<boolean> =>
-  (await client.call('services.list', {})).some((each) => each.name === name);
+/** Returns the identity of this machine, if it is a node of the client's mesh. The client may talk to another node. */
+async function ownNodeOf(client: AgentClient, invocation: Invocation): Promise<string | undefined> {
+  const local = selectClient(socketPath(invocation), undefined, invocation.env);
+  const own = await local.call('status', {}).catch(ignoreFault);
+  const { nodes } = await client.call('status', {});
+  return nodes.find(({ aid }) => aid === own?.self.aid)?.aid;
+}
+
+/** Stores the app without starting it, and waits for its approval. */
+async function prepare(
+  client: AgentClient,
+  request: DeployRequest,
+  confirmed: ReadonlySet<string>,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<DeploymentPlan> {
+  const plan = await planDeployment(client, request, context.signal);
+  printDifference(plan, request, context);
+  const effects = plan.effects.filter(({ text }) => !confirmed.has(text));
+  await confirmEffects({ ...plan, effects }, invocation, context);
+  await applyChange(deployService, request, planOf(request, plan), (ended) =>
+    runnerOf(client, { ...context, signal: AbortSignal.any([context.signal, ended]) }),
+  );
+  return plan;
+}
+
+/** The request has no abort signal, so that it also works after Ctrl-C. */
+const serviceNamed = async (client: AgentClient, name: string): Promise<ServiceView | undefined> =>
+  (await client.call('services.list', {})).find((each) => each.name === name);
 
 /** Throws if the mesh already has this app or volumes of it, because Docker's data may be older than the mesh's. */
 export async function requireUnused(client: AgentClient, name: string): Promise<void> {
-  if (await isDeployed(client, name))
+  const service = await serviceNamed(client, name);
+  if (service !== undefined && service.isMovingIn !== true)
     throw refused(`${name} is in the mesh already`, 'To update it, leave out --from-docker.');
   const { volumes } = await client.call('volumes.inventory', {});
   if (volumes.some(({ service }) => service === name))
     throw refused(
       `the mesh has volumes of ${name}`,
-      `If Docker has the data that you want, run \`robonet volume remove ${name}\` first.`,
+      `If Docker has the data that you want, run ${service === undefined ? '' : `\`robonet app down ${name}\` and `}\`robonet volume remove ${name}\` first.`,
     );
 }
 
@@ -111,16 +149,24 @@ async function stop(containers: readonly Matched[]): Promise<void> {
 }
 
 /**
- * Restarts Docker's containers if the app was not deployed, and returns a message for the user. They stay stopped if
- * the mesh does not respond, because the app must never run in both places at once.
+ * Restarts Docker's containers if the app was not started, and returns a message for the user. They stay stopped if the
+ * mesh does not respond, because the app must never run in both places at once.
  */
-async function conclude(client: AgentClient, name: string, containers: readonly Matched[]): Promise<string> {
-  if (await isDeployed(client, name).catch(() => true))
-    return `Docker keeps its stopped containers and their data. To go back to them, run \`robonet app down ${name}\` and \`docker compose start\`. A copied image gets updates again after \`robonet image pull IMAGE\`.`;
-  for (const { Id, State, HostConfig } of containers) {
+async function conclude(client: AgentClient, name: string, stopped: readonly Matched[]): Promise<string> {
+  const service = await serviceNamed(client, name).catch(() => null);
+  if (stopped.length === 0 && service?.isMovingIn !== true) return `${name} was not moved, and is in Docker as before.`;
+  if (service === null || (service !== undefined && service.isMovingIn !== true)) {
+    const freesPorts = service !== null && usesWebPortOfNode(service.spec);
+    const proxy = freesPorts ? ', `robonet config set ingress.proxy false --node NODE`' : '';
+    return `Docker keeps its stopped containers and their data. To go back to them, run \`robonet app down ${name}\`${proxy} and \`docker compose start\`. A copied image gets updates again after \`robonet image pull IMAGE\`.`;
+  }
+  for (const { Id, State, HostConfig } of stopped) {
     if (HostConfig.RestartPolicy.Name === 'always') await docker('update', '--restart=always', Id);
     // `restart` instead of `start`, because after Ctrl-C the container may still be stopping.
     if (State.Running) await docker('restart', Id);
   }
-  return `${name} was not moved, and is in Docker as before. Remove any copied volumes with \`robonet volume remove ${name}\`.`;
+  // Until now, the stopped app has kept the mesh's proxy from taking Docker's ports.
+  if (service !== undefined) await client.call('services.stop', { name });
+  const leftovers = stopped.length === 0 ? '' : ` Remove any copied volumes with \`robonet volume remove ${name}\`.`;
+  return `${name} was not moved, and is in Docker as before.${leftovers}`;
 }

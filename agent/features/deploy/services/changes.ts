@@ -1,4 +1,4 @@
-import { dismissData, removeService, spreadApps } from './public/changes.ts';
+import { dismissData, moveApp, removeService, spreadApps } from './public/changes.ts';
 import { restartContainers, setOnNode } from './public/replica-changes.ts';
 import { deployService } from './public/deploy-change.ts';
 import { confirmNode, prepareNode } from './public/node-changes.ts';
@@ -9,6 +9,7 @@ export const changes = [
   dismissData,
   setOnNode,
   spreadApps,
+  moveApp,
   restartContainers,
   confirmNode,
   prepareNode,

@@ -201,7 +201,10 @@ export const contract = {
       touches: 'unprotected',
       safeguard: 'transient',
       timeline: 'spread the apps over the nodes',
-      input: z.strictObject({ dryRun: z.boolean().default(false) }),
+      input: z.strictObject({
+        only: z.strictObject({ name: serviceName, to: nodeReference }).optional().describe('make this move instead'),
+        dryRun: z.boolean().default(false),
+      }),
       output: spreadMove,
       streams: 'items',
     },

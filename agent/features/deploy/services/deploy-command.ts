@@ -1,7 +1,7 @@
 /** `robonet service run` and `update`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
-import { publishOf } from '#agent/features/deploy/ingress/public/publish-options.ts';
+import { PUBLISH_KEYS, publishOf, withoutPublishKey } from '#agent/features/deploy/ingress/public/publish-options.ts';
 import { type Layout, runDeployment } from './public/deploy.ts';
 import { planDeployment } from './public/deploy-change.ts';
 import { remarksOf } from './public/plan-texts.ts';
@@ -72,8 +72,10 @@ export async function restoreService(invocation: Invocation, context: VerbContex
 }
 
 function without(spec: ServiceSpec, field: string): ServiceSpec {
+  const key = PUBLISH_KEYS.get(field);
+  if (key !== undefined) return { ...spec, publish: spec.publish && withoutPublishKey(spec.publish, key) };
   if (UNSET.has(field)) return { ...spec, containers: containersWithout(spec, field), ...UNSET.get(field) };
-  const known = [...UNSET.keys(), ...Object.keys({ ...spec.env, ...spec.secrets })];
+  const known = [...UNSET.keys(), ...PUBLISH_KEYS.keys(), ...Object.keys({ ...spec.env, ...spec.secrets })];
   if (!known.includes(field))
     throw new Fault(ERROR_CODE.invalidCommandLine, `cannot unset '${field}'; choose from ${known.join(', ')}`);
   const omit = (variables: ServiceSpec['env']): ServiceSpec['env'] =>

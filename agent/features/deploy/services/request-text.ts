@@ -73,7 +73,10 @@ function ofDefinition(name: string, spec: ServiceSpec, effects: readonly Effect[
  */
 function approval(key: string, context: WriteContext, replicas = 0): Explanation {
   const [name = ''] = key.split('/');
-  const spec = isChanged(name, context) ? specIn(context.after(KEYS.definitions + name)) : undefined;
+  const stored = isChanged(name, context)
+    ? definition.safeParse(context.after(KEYS.definitions + name)).data
+    : undefined;
+  const spec = stored && { ...stored.spec, replicas: stored.movingIn?.replicas ?? stored.spec.replicas };
   const placed = context.names(KEYS.placements).includes(name) ? context.after(KEYS.placements + name) : undefined;
   const fallbacks = Object.values(placement.safeParse(placed).data?.versions ?? {});
   const isCovered = (each: ServiceSpec): boolean => key === `${name}/${versionOf(each)}` && replicas <= each.replicas;
@@ -130,7 +133,7 @@ function describeSetting(field: Parameters<typeof describeField>[0], { secrets }
 
 function explainDefinition(
   name: string,
-  { spec, restore }: Definition,
+  { spec, restore, movingIn }: Definition,
   { current, ofAnyFeature, nameOf }: WriteContext,
 ): Explanation {
   const stored = specIn(current(KEYS.definitions + name));
@@ -151,7 +154,16 @@ function explainDefinition(
   return ofDefinition(name, spec, [
     withProgram(danger(`run the service ${name} on ${where} with ${describePrivileges(spec, name)}`), spec),
     ...doubts,
-    ...(spec.replicas === 0 ? [loss(`stop the service ${name} and keep its definition`)] : []),
+    ...(movingIn === undefined
+      ? []
+      : [
+          access(
+            `let ${movingIn.by} on ${nameOf(movingIn.node)} fill its volumes from Docker, and then start ${String(movingIn.replicas)} of it`,
+          ),
+        ]),
+    ...(spec.replicas === 0 && movingIn === undefined
+      ? [loss(`stop the service ${name} and keep its definition`)]
+      : []),
     ...(restore === undefined ? [] : [loss(`return the volumes of ${name} to ${describeRestore(spec, restore)}`)]),
     ...fields.map((field) => detail(describeSetting(field, spec))),
   ]);

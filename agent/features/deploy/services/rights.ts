@@ -2,6 +2,7 @@
 import type { PolicyContext, Touch } from '#agent/platform/contract/effects.ts';
 import type { Touches } from '#agent/platform/feature.ts';
 import { isFromBackupRunner } from '#agent/platform/definitions/backup-runners.ts';
+import { isMovingIn } from '#agent/platform/definitions/protected-services.ts';
 import { describePrincipal } from '#agent/platform/contract/principal.ts';
 import { partsOfId } from './public/operations.ts';
 import type { Parts } from './cluster/parts.ts';
@@ -41,6 +42,8 @@ export function touchesOf({ platform, permissions }: Parts): Touches<'services'>
     'services.private-source': ({ name }, context) =>
       isPlanning(name, context) ? [] : [privateFilesOf(platform, name, context.principal)],
     'services.compare-files': (input, context) =>
-      isPlanning(input.name, context) ? [] : app('read its volumes')(input),
+      isPlanning(input.name, context) || isMovingIn(platform, input.name, context.principal)
+        ? []
+        : app('read its volumes')(input),
   };
 }

@@ -224,7 +224,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         return null;
       },
       'services.set-on-node': (input, { principal }) => setOnNode(parts, input, principal),
-      'services.spread': ({ dryRun }, context) => spreadApps(parts, dryRun, context),
+      'services.spread': (input, context) => spreadApps(parts, input, context),
       ...deploymentMethods(parts, registry, preparations),
       'services.stop': async ({ name }, { principal, signal }) => ({
         unconfirmed: await registry.stop(name, principal, signal),

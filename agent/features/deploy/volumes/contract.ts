@@ -186,7 +186,7 @@ export const contract = {
         acceptLosses,
         dryRun,
       }),
-      output: moved,
+      output: moved.extend({ warnings: z.array(z.string()).readonly().optional().describe('of a dry run') }),
     },
     'volumes.take-over-from': {
       summary:

@@ -5,7 +5,7 @@
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import type { PolicyContext, Touch } from '#agent/platform/contract/effects.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { protect } from '#agent/platform/definitions/protected-services.ts';
+import { isMovingIn, protect } from '#agent/platform/definitions/protected-services.ts';
 import type { Touches } from '#agent/platform/feature.ts';
 import { isFromBackupRunner } from '#agent/platform/definitions/backup-runners.ts';
 import { isAbsent, isOnline, nameOf, type Parts } from './sets/parts.ts';
@@ -40,7 +40,8 @@ export function touchesOf(parts: Parts): Touches<'volumes'> {
     'volumes.export': named('export'),
     'volumes.move': named('move'),
     'volumes.restore': named('replace'),
-    'volumes.import': named('replace'),
+    'volumes.import': (input, { principal }) =>
+      isMovingIn(platform, serviceOf(parts, input.volume), principal) ? [] : named('replace')(input),
     'volumes.dismiss': ({ volume, more = [] }) =>
       [volume, ...more].map((each) => volumesOf(serviceOf(parts, each), 'dismiss a loss in')),
     'volumes.import-all': async ({ service }) => {
@@ -64,7 +65,8 @@ export function touchesOf(parts: Parts): Touches<'volumes'> {
     'volumes.take-over': ({ service, isHolderOff }) => [isHolderOff === true ? TAKEOVER : volumesOf(service, 'move')],
     'volumes.fingerprint-here': ({ service }, context) => unlessBackup(volumesOf(service, 'export'), context),
     'volumes.pack': ({ service }, context) => unlessBackup(volumesOf(service, 'export'), context),
-    'volumes.unpack': ({ service }, context) => unlessBackup(volumesOf(service, 'replace'), context),
+    'volumes.unpack': ({ service }, context) =>
+      isMovingIn(platform, service, context.principal) ? [] : unlessBackup(volumesOf(service, 'replace'), context),
     'volumes.unpack-all': ({ service, takesOver }, context) =>
       unlessBackup(takesOver ? TAKEOVER : volumesOf(service, 'replace'), context),
   };

@@ -1,9 +1,7 @@
 /** `robonet volume list`, `show`, `snapshots`, `retention` and `move`. */
-import { reportingWaits } from '#agent/features/cluster/holds/public/report-waits.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { describeCopies, describeWindow } from './public/describe-copies.ts';
-import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -11,14 +9,13 @@ import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderPairs } from '#core/terminal/table.ts';
-import { SECOND } from '#core/time/time.ts';
 import type { SnapshotView } from './public/schemas.ts';
 import { VOLUME_LIMITS as LIMITS } from './public/limits.ts';
 import { describeLoss, describeRetention, describeSpace, describeState, lossesOf } from './model/describe.ts';
 import { describeSetAside } from './model/set-aside.ts';
 import type { Output } from './requests/requests.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
-import { moveVolumes } from './public/data-changes.ts';
+import { runMove } from './public/move-command.ts';
 import { setRetention } from './changes.ts';
 
 type Exit = Promise<number | undefined>;
@@ -155,15 +152,5 @@ export function moveVolume(invocation: Invocation, context: VerbContext): Exit {
   const to = invocation.text('to') ?? invocation.argument(1);
   if (to === undefined)
     throw new Fault(ERROR_CODE.invalidCommandLine, 'name the new holder: `robonet volume move VOLUME --to NODE`');
-  const input = { volume: invocation.argument(0) ?? '', to, acceptLoss: invocation.flag('acceptLoss') };
-  const [app] = input.volume.split('/');
-  const progress = input.acceptLoss
-    ? `Waiting for ${to} to take over.`
-    : `Bringing the copy on ${to} up to date. The service stops only for the last changes.`;
-  const run: typeof moveVolumes.run = (resolved, runner) => {
-    const timer = systemClock.after(SECOND, () => runner.output.note(progress));
-    const moving = moveVolumes.run(resolved, runner);
-    return reportingWaits(runner.api, app, runner, moving).finally(() => clearTimeout(timer));
-  };
-  return runChange({ ...moveVolumes, run }, input, invocation, context, { document: 'volume-move' });
+  return runMove(invocation.argument(0) ?? '', to, invocation, context);
 }

@@ -118,7 +118,8 @@ async function compare(
     const current = running.find((service) => service.name === name)?.spec;
     const mustRestart = current?.on.some((node) => replacements.includes(node)) === true;
     const generation = mustRestart ? (current.generation ?? 0) + 1 : current?.generation;
-    const request = { name, target: { kind: 'spec', spec: { ...spec, env, generation } }, reason } as const;
+    const target = { kind: 'spec', spec: { ...spec, env, generation }, isFromFile: true } as const;
+    const request = { name, target, reason };
     // Removing another service may free this service's port.
     const displaced = removed
       .filter((other) => spec.port !== undefined && other.spec.port === spec.port)

@@ -189,21 +189,4 @@ export const scenarios: Record<string, Scenario> = {
     assert.deepEqual([migrating.httpStatus, migrating.ending], [503, undefined]);
     assert.match(await statusOf(world), /films is failing/);
   },
-
-  async 'a loopback port gets a name only after a question, and HTTPS names the settings that it affects'(world) {
-    await Owner.setUp(world, 1, 0);
-    const web = { ports: ['127.0.0.1:8081:8080'], environment: { DOMAIN: 'x', DATABASE_URL: 'y' } };
-    const unasked = await up(world, web, {}, '');
-    assert(unasked.code === 0 && unasked.err.includes('gets no link'), unasked.err);
-    assert.doesNotMatch(unasked.out, /films.local/);
-    await world.must('app down films --yes');
-    assert.match((await up(world, web)).err, /Everybody on the LAN/);
-    assert.equal((await up(world, web, {}, '')).code, 0);
-    await sleep(3_000);
-    assert.equal(await visit('films'), null);
-    const { err } = await world.robonet('https local --dry-run');
-    assert.match(err, /films: DOMAIN may have to name https:..films.local[^]*use http:..films.local are redirected/);
-    await up(world);
-    assert.doesNotMatch((await up(world, web)).out, /http:..films.local/);
-  },
 };

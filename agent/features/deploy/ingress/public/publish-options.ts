@@ -3,6 +3,7 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { OptionSpec } from '#core/node/command-line/verb.ts';
+import { isWebPort } from './publication.ts';
 import type { PublishSpec } from './publish-spec.ts';
 
 export const allowOption: OptionSpec = {
@@ -26,6 +27,26 @@ export const publishOptions: readonly OptionSpec[] = [
   { flags: '--forwarded-for <switch>', text: 'whether requests get X-Forwarded-For', choices: ['on', 'off'] },
 ];
 
+/** The key under `publish` that each option sets. */
+export const PUBLISH_KEYS: ReadonlyMap<string, keyof PublishSpec> = new Map([
+  ['name', 'name'],
+  ['publish-port', 'ports'],
+  ['domain', 'domains'],
+  ['address', 'address'],
+  ['allow-from', 'allow'],
+  ['redirect', 'redirect'],
+  ['forwarded-for', 'forwarded_for'],
+]);
+
+/** Returns the entries by which an app shares the ports 80 and 443. Without them, nothing reaches those ports. */
+const sharedPortsOf = ({ ports = [] }: PublishSpec = {}): NonNullable<PublishSpec['ports']> =>
+  ports.filter(({ port, protocol = 'tcp' }) => isWebPort({ port, protocol }));
+
+export function withoutPublishKey(publish: PublishSpec, key: keyof PublishSpec): PublishSpec {
+  const shared = sharedPortsOf(publish);
+  return { ...publish, [key]: key === 'ports' && shared.length > 0 ? shared : undefined };
+}
+
 /** Returns a name in lowercase and without `.local`, so that `Web.local` becomes `web`. */
 export const bareName = (text: string): string => text.toLowerCase().replace(/\.local\.?$/, '');
 
@@ -36,7 +57,8 @@ export const bareName = (text: string): string => text.toLowerCase().replace(/\.
 export function publishOf(base: PublishSpec | undefined, invocation: Invocation): PublishSpec | undefined {
   const name = invocation.text('name');
   const address = invocation.text('address');
-  const ports = invocation.texts('publishPort');
+  const ports = invocation.texts('publishPort').map(forwardedPort);
+  const shared = sharedPortsOf(base).filter(({ port }) => !ports.some((each) => each.port === port));
   const domains = invocation.texts('domain');
   const allow = invocation.texts('allowFrom');
   const redirect = invocation.text('redirect');
@@ -44,7 +66,7 @@ export function publishOf(base: PublishSpec | undefined, invocation: Invocation)
   const given = {
     ...(name !== undefined && { name: bareName(name) }),
     ...(address !== undefined && { address }),
-    ...(ports.length > 0 && { ports: ports.map(forwardedPort) }),
+    ...(ports.length > 0 && { ports: [...ports, ...shared] }),
     ...(domains.length > 0 && { domains: domains.map((domain) => domain.toLowerCase()) }),
     ...(allow.length > 0 && { allow }),
     ...(redirect !== undefined && { redirect: redirect === 'on' }),

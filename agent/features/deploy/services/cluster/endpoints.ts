@@ -1,7 +1,6 @@
 /** The names, addresses and ports by which a service is reached. Pure. */
 import {
   hostsOf,
-  HTTP_PORT,
   HTTPS_PORT,
   isWebPort,
   type OccupiedPort,
@@ -93,6 +92,10 @@ export function addressSettingsOf(name: string, { publish, env, containers = {} 
   return [...new Set(found.map(([key]) => key))];
 }
 
+/** Whether the service has port 80 or 443, to itself or through the proxy. */
+export const usesWebPort = (name: string, spec: ServiceSpec): boolean =>
+  [...occupiedBy(name, spec), ...publicationFor(name, spec).ports].some(isWebPort);
+
 export const describePort = ({ port, protocol }: Port): string => `port ${String(port)}/${protocol}`;
 
 /** Returns the service's host names, its address, and each port that it listens on or that the proxy forwards to. */
@@ -108,24 +111,4 @@ export function endpointsOf(name: string, spec: ServiceSpec): readonly string[] 
     ...(http === undefined ? [] : [describePort({ port: http, protocol: 'tcp' })]),
     ...publication.ports.flatMap((each) => [each, { ...each, port: each.target }].map(describePort)),
   ];
-}
-
-/** Describes how the service's use of port 80 or 443 affects the service and the other publications. */
-export function describeWebPorts(name: string, spec: ServiceSpec, others: readonly Publication[]): string[] {
-  const { name: published, ports } = publicationFor(name, spec);
-  const hosts = others.flatMap((each) => (each.hasHttp ? [`${each.name}.local`] : [])).join(', ');
-  const shared = ports.filter(isWebPort).map(({ port, target }) => {
-    const rival = others.find((other) => other.ports.some((each) => isWebPort(each) && each.port === port));
-    const text = `port ${String(port)} is shared through the proxy: local clients of ${published}.local`;
-    return rival === undefined
-      ? `${text} or of a node's address reach it at port ${String(target)}`
-      : `${text} reach it at port ${String(target)}; ${rival.name} has that port too, and a node's address leads to only one of them`;
-  });
-  const taken = occupiedBy(name, spec)
-    .filter(isWebPort)
-    .map(
-      ({ port }) =>
-        `takes port ${String(port)} from the proxy: its node stops serving ${hosts || 'other names'}${port === HTTP_PORT ? '' : ' over HTTPS'}`,
-    );
-  return [...shared, ...taken];
 }

@@ -17,6 +17,7 @@ import {
 } from '../placement/place.ts';
 import { followedDevicesOf } from '../placement/devices.ts';
 import { reservedBytesOf } from '../placement/memory.ts';
+import { closedAddressWarnings } from '../public/addresses.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { portsOf, isGlobal } from '../public/versions.ts';
@@ -143,8 +144,18 @@ export class Layouts {
     const layouts = place(cluster);
     const plans = new Map<string, VolumePlan>();
     for (const [name, want] of wanted)
-      plans.set(name, { ...want, epoch: states.get(name)?.epoch, layout: layouts.get(appNameOf(name, want))?.volumes });
+      plans.set(name, {
+        ...want,
+        moveWarnings: this.#moveWarningsOf(name, states.get(name)),
+        epoch: states.get(name)?.epoch,
+        layout: layouts.get(appNameOf(name, want))?.volumes,
+      });
     return { cluster, layouts, plans };
+  }
+
+  #moveWarningsOf(name: string, state: VolumeState | undefined): readonly string[] {
+    const spec = this.#records.definitions.local.get(name)?.value.spec;
+    return spec === undefined ? [] : closedAddressWarnings(name, spec, this.#nodes.find(state?.holder ?? ''));
   }
 
   #appOf(name: string, spec: ServiceSpec): App {
@@ -161,6 +172,7 @@ export class Layouts {
       // Until the scheduler has seen the last move, the list may name a node that the owner has just chosen.
       crashedOn: replicas[0]?.node === this.#volumes.holderOf(name, spec)?.node ? (arrival?.crashedOn ?? []) : [],
       dataOn: idsOf(online).filter((node) => lastNodes.includes(node) || this.#records.hasFolder(node, name)),
+      formerNodes: replicas.length === 0 ? this.#records.deploymentsOf(name).formerNodes : undefined,
       wantsVolumes: hasVolumes(spec),
       isGlobal: isGlobal(spec),
     };

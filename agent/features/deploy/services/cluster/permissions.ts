@@ -6,6 +6,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import {
   deviceOf,
+  isMovingIn,
   isPairedManager,
   isProtected,
   isReserved,
@@ -108,8 +109,9 @@ export class Permissions {
     return { kind: 'app', name, action, isProtected: this.isProtected(name) };
   }
 
-  /** Whether the service is protected and the principal is not an admin. */
+  /** Whether the service is protected, and the principal is neither an admin nor moving it in from Docker. */
   isClosedTo(name: string, principal: Principal): boolean {
+    if (isMovingIn(this.#platform, name, principal)) return false;
     return this.isProtected(name) && !this.#platform.authority.actsAsAdmin(principal);
   }
 

@@ -26,7 +26,6 @@ import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import {
   addressSettingsOf,
   describePort,
-  describeWebPorts,
   endpointsOf,
   occupiedBy,
   publicationFor,
@@ -107,7 +106,7 @@ export class Publisher {
     this.#loop.wake();
   }
 
-  async check(name: string, spec: ServiceSpec): Promise<void> {
+  async check(name: string, spec: ServiceSpec, isMovingIn = false): Promise<void> {
     if (spec.publish === undefined) return;
     const wanted = publicationFor(name, spec);
     if (!usesHostNetwork(spec) && !wanted.hasHttp && wanted.ports.length === 0 && portsOf(spec).length === 0)
@@ -121,14 +120,18 @@ export class Publisher {
       )?.port;
       if (port !== undefined) throw refused(`port ${String(port)} is taken by service ${other.key}`, 'Choose another.');
     }
-    await (await this.#load()).check(wanted);
+    // Docker still has the ports of an app that is moving in.
+    const ofDocker = isMovingIn ? [...occupiedBy(name, spec), ...wanted.ports.filter(isWebPort)] : [];
+    const ports = wanted.ports.filter((each) => !ofDocker.some((held) => isSamePort(held, each)));
+    const hasHttp = wanted.hasHttp && !ofDocker.some(({ port }) => port === HTTP_PORT);
+    await (await this.#load()).check({ ...wanted, ports, hasHttp });
   }
 
   /**
    * Returns the parts of a definition that need an admin: newly taking the proxy's ports, or any name, address or port
-   * by which a protected service is reached.
+   * by which a protected service is reached. An app that moves in gets the proxy's ports by an approval instead.
    */
-  touchesOf(name: string, spec: ServiceSpec): readonly Touch[] {
+  touchesOf(name: string, spec: ServiceSpec, isMovingIn = false): readonly Touch[] {
     const before = this.#lastSpecOf(name);
     const had = before === undefined ? [] : endpointsOf(name, before);
     const wanted = endpointsOf(name, spec).filter((each) => !had.includes(each));
@@ -137,7 +140,7 @@ export class Publisher {
       void touches.push({ kind: 'admin', reason, action, excludesAgents: true });
     // A service that already has the real port counts too, because a change could spread it to every node.
     const webPort = [...wanted, ...occupiedBy(name, spec).map(describePort)].find((each) => WEB_PORTS.includes(each));
-    const waitsForApproval = this.#isProtected(name) || isPrivileged(spec);
+    const waitsForApproval = isMovingIn || this.#isProtected(name) || isPrivileged(spec);
     if (webPort !== undefined && !waitsForApproval) add(`all names share ${webPort}`, 'use it');
     const published = publicationFor(name, spec).name;
     if (wanted.includes(`${published}.local`) && this.#secrets.readers(certificateSecret(published)).length > 0)
@@ -149,15 +152,6 @@ export class Publisher {
       if (taken !== undefined) add(`${other} is protected`, `use its ${taken}`);
     }
     return touches;
-  }
-
-  /** Describes, for a deployment's plan, the effects of the service's use of port 80 or 443. */
-  effectsOf(name: string, spec: ServiceSpec): string[] {
-    return describeWebPorts(
-      name,
-      spec,
-      this.#publications().filter(({ service }) => service !== name),
-    );
   }
 
   async drain(name: string): Promise<void> {
@@ -178,7 +172,7 @@ export class Publisher {
   /** Returns the published host names for this node's containers, which may start before the ingress feature does. */
   hosts(): ReturnType<Ingress['hosts']> {
     if (this.#ingress !== undefined) return this.#ingress.hosts();
-    return this.#publications().flatMap(({ name, service }) =>
+    return this.publications().flatMap(({ name, service }) =>
       [`${name}.local`, `${name}.internal`].map((host) => ({ host, service, address: undefined })),
     );
   }
@@ -207,7 +201,7 @@ export class Publisher {
    * that an unresponsive node delays no other.
    */
   async #poll(): Promise<number> {
-    const publications = this.#publications();
+    const publications = this.publications();
     if (publications.length === 0 && this.#platform.store.raw.local.list('ingress/', { limit: 1 }).entries.length === 0)
       return LIMITS.checkMs;
     if (this.#ingress === undefined) await this.#load();
@@ -258,9 +252,17 @@ export class Publisher {
 
   #push(publications?: readonly Publication[]): void {
     if (this.#ingress === undefined) return;
-    const assignments = this.#nodes.assignedTo(this.#platform.members.self().aid);
+    const self = this.#platform.members.self().aid;
+    // The proxy must not take a port between Docker's stop and the app's start, or Docker could not have it back.
+    const arriving = this.#records
+      .all()
+      .filter(({ key, value }) => value.movingIn && this.#records.deploymentsOf(key).formerNodes?.includes(self));
+    const assignments = [
+      ...this.#nodes.assignedTo(self),
+      ...arriving.map(({ key, value }) => ({ name: key, ...value })),
+    ];
     this.#ingress.setServices(
-      publications ?? this.#publications(),
+      publications ?? this.publications(),
       assignments.flatMap(({ name, spec }) => occupiedBy(name, spec)),
       (name) =>
         this.#records.all().flatMap(({ key, value }) => (key === name ? addressSettingsOf(name, value.spec) : [])),
@@ -276,7 +278,7 @@ export class Publisher {
    * Returns the publications of all published services. Replicas at another site are left out, because no proxy reaches
    * them.
    */
-  #publications(): readonly Publication[] {
+  publications(): readonly Publication[] {
     if (isRemote(this.#platform.members.self())) return [];
     // Of two services on port 80, the first gets the node's address, so a new one must not come first.
     const oldestFirst = this.#records.all().toSorted((a, b) => a.created - b.created);

@@ -12,7 +12,7 @@ import {
 import { filesWithPasswords, haveSameValues, withPrivatePasswords } from '../public/compose/private-source.ts';
 import { readRestricted } from '../public/compose/restricted-edit.ts';
 import { SourceTree } from '../public/compose/source-tree.ts';
-import type { PortsInUse } from '../public/compose/translation/publish.ts';
+import { hasWebPort, type PortsInUse } from '../public/compose/translation/publish.ts';
 import { pendingDigest } from '../public/compose/translation/mounts.ts';
 import { isWebPort } from '#agent/features/deploy/ingress/public/publication.ts';
 import { PRIVATE_VALUES } from '../public/containers.ts';
@@ -20,16 +20,19 @@ import type { AppSource } from '../public/source.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import type { ContainerMount, Containers } from '#agent/platform/workloads/container-spec.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { isConfirmedByOwner } from '../preparation/confirmations.ts';
+import { withAvailableName, withLoopbackPort } from './published-name.ts';
 import { withDockerVolumes } from './docker.ts';
 import type { Draft } from './draft.ts';
 import { type ExistingVolumes, planFolders, planReplacedFolders } from './folders.ts';
 import { planImages } from './images.ts';
+import { type FileFacts, predecessorOf, withChosenNodes, withKeptSettings } from './kept-settings.ts';
 import { hostsFor, nodesFor, readersAmong } from './placement.ts';
 import { planPrivateValues } from './private-values.ts';
+import { earlierSourceOf } from './earlier-source.ts';
 import { planSource, type Translation } from './source.ts';
-import { httpPortsOf, occupiedBy, publicationFor, routeTo, usesHostNetwork } from '../cluster/endpoints.ts';
+import { occupiedBy, publicationFor } from '../cluster/endpoints.ts';
 
 async function volumesOf({ acting, name }: Draft): Promise<ExistingVolumes> {
   const { volumes } = await acting.api.call('volumes.inventory', {});
@@ -48,10 +51,15 @@ function readForCaller(
   return { ...readRestricted(restrictedEdit, source, read), tree: new SourceTree(source) };
 }
 
-function portsInUse({ name, current, parts }: Draft): PortsInUse {
+function portsInUse(draft: Draft): PortsInUse {
+  const { name, current, parts, moveIn } = draft;
   const own = current === undefined ? [] : publicationFor(name, current).ports.filter(isWebPort);
   const others = parts.records.all().flatMap(({ key, value }) => (key === name ? [] : occupiedBy(key, value.spec)));
-  return { own: own.map(({ target }) => target), others: others.map(({ port }) => port) };
+  return {
+    own: own.map(({ target }) => target),
+    others: others.map(({ port }) => port),
+    wasDirect: (containers) => moveIn !== undefined || hasWebPort(predecessorOf(draft, containers)?.containers),
+  };
 }
 
 function translate(draft: Draft, source: AppSource, volumes: ExistingVolumes): Translation {
@@ -123,11 +131,15 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const volumes = await volumesOf(draft);
   const translation = translatePrivately(draft, source, volumes);
   const asked = withUsableMode(draft, translation);
-  const app = { ...translation.app, spec: withDockerVolumes(draft, asked, volumes.names) };
+  const { naming } = translation.app;
+  const fromFile = withLoopbackPort(draft, naming, withDockerVolumes(draft, asked, volumes.names));
+  const file = { spec: fromFile, isUnpublished: naming === 'off' };
+  const merged = await withKeptSettings(draft, file, () => earlierFileOf(draft, source, volumes));
+  const app = { ...translation.app, spec: merged };
   draft.renamed = app.renamed;
   draft.privateValues = app.privateValues;
   draft.partlyPrivate = app.partlyPrivate;
-  const named = source.on === undefined || source.on.length === 0 ? app.spec.on : source.on;
+  const named = withChosenNodes(draft, app.spec, source.on);
   const on = await nodesFor(draft, { ...app.spec, on: named }, volumes.holder);
   // Private values must survive the loss of one SD card. If the owner has named the nodes, only confirmed nodes get
   // further copies.
@@ -151,7 +163,9 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const digests = new Map(bundles.map((digest, index) => [pendingDigest(index), digest]));
   const complete = (mount: ContainerMount): ContainerMount => {
     if (mount.type === 'files') return { ...mount, source: digests.get(mount.source) ?? mount.source };
-    return mount.type === 'volume' ? { ...mount, ownerFiles: ownerFiles.get(mount.source) } : mount;
+    // An app that moves in is approved while Docker still writes to its folders, whose files then arrive by import.
+    if (mount.type !== 'volume' || draft.moveIn !== undefined) return mount;
+    return { ...mount, ownerFiles: ownerFiles.get(mount.source) };
   };
   const containers = Object.entries(pinned).map(
     ([key, each]) => [key, { ...each, mounts: each.mounts?.map(complete) }] as const,
@@ -163,19 +177,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
     containers: Object.fromEntries(containers),
     generation: current?.generation,
   };
-  const http = app.isNameOptional || spec.publish !== undefined ? loopbackPortOf(spec, current) : undefined;
-  if (http !== undefined && draft.namesLoopback !== true && current?.publish?.http !== http) {
-    const text = `Port ${String(http)} is published only on 127.0.0.1, so it gets no link. To open it to the LAN, set \`publish: {http: ${String(http)}}\` under x-robonet.`;
-    draft.effects.push({ kind: 'private-port', level: 'notice', subject: name, text });
-    return spec;
-  }
-  const published = http === undefined ? spec : { ...spec, publish: { ...spec.publish, http } };
-  const wanted = app.isNameOptional ? await withoutRefusedName(draft, published) : published;
-  if (http !== undefined && wanted.publish !== undefined && current?.publish?.http !== http) {
-    const text = `Port ${String(http)} is published only on 127.0.0.1, as for a reverse proxy. Everybody on the LAN will reach it at ${wanted.publish.name ?? name}.local. To keep it private, set \`publish: false\` under x-robonet.`;
-    draft.effects.push({ kind: 'port', level: 'confirm', subject: name, text });
-  }
-  return wanted;
+  return withAvailableName(draft, app.naming, spec, fromFile.publish);
 }
 
 /**
@@ -198,31 +200,15 @@ function withUsableMode(draft: Draft, { app }: Translation): Translation['app'][
   return { ...app.spec, mode: undefined };
 }
 
-/**
- * Returns the port to publish under the name of an app whose only web ports are on loopback. Undefined for other apps,
- * and for an app that has been private so far.
- */
-function loopbackPortOf(spec: ServiceSpec, current: ServiceSpec | undefined): number | undefined {
-  const asksForName = current?.publish === undefined && spec.publish !== undefined;
-  const staysPrivate = current !== undefined && !asksForName && routeTo(current, undefined).isLoopbackOnly !== true;
-  if (staysPrivate || httpPortsOf(spec).length > 0 || usesHostNetwork(spec)) return undefined;
-  return httpPortsOf(spec, (address) => address === '127.0.0.1').find((port) => !isWebPort({ port, protocol: 'tcp' }));
-}
-
-async function withoutRefusedName({ parts, name, by, effects }: Draft, spec: ServiceSpec): Promise<ServiceSpec> {
-  if (spec.publish === undefined) return spec;
-  try {
-    parts.platform.policy.check(by, parts.publisher.touchesOf(name, spec));
-    await parts.publisher.check(name, spec);
-    return spec;
-  } catch (error) {
-    if (!isFault(error)) throw error;
-    effects.push({
-      kind: 'port',
-      level: 'notice',
-      subject: name,
-      text: `${name} gets no name of its own: ${error.message}.`,
-    });
-    return { ...spec, publish: undefined };
-  }
+/** Reads the definition that the stored Compose files describe. The new source supplies the private files. */
+async function earlierFileOf(
+  draft: Draft,
+  source: AppSource,
+  volumes: ExistingVolumes,
+): Promise<FileFacts | undefined> {
+  const earlier = await earlierSourceOf(draft);
+  if (earlier === undefined) return undefined;
+  const files = { ...source.files, ...earlier.files };
+  const { app } = readSource(draft.name, { ...source, ...earlier, files }, volumes.names, portsInUse(draft));
+  return app && { spec: app.spec, isUnpublished: app.naming === 'off' };
 }

@@ -1,11 +1,12 @@
 /** The state that the parts of the planner share while they build a deployment's plan. */
 import type { RestrictedEdit } from '../public/compose/restricted-edit.ts';
-import type { DeploymentPlan, DockerVolume, Effect } from '../public/deployment.ts';
+import type { DeploymentPlan, DockerVolume, Effect, MoveIn } from '../public/deployment.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import type { NewSecret } from '#agent/features/security/secrets/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Parts } from '../cluster/parts.ts';
+import type { Overrides } from '../records/overrides.ts';
 import type { SourceReference } from '../records/records.ts';
 
 export interface StepContext {
@@ -27,7 +28,11 @@ export interface Draft {
   readonly effects: Effect[];
   readonly imports: (DeploymentPlan['imports'][number] & { readonly isRequired: boolean })[];
   readonly steps: Step[];
-  namesLoopback?: boolean | undefined;
+  /** True if the source is the stored one, with changes. */
+  isEdit?: boolean;
+  /** The settings from commands that the new definition has. Set only if it is made from a file. */
+  overrides?: Overrides;
+  moveIn?: MoveIn | undefined;
   /** Set if the source has stored private files that `by` may not read. */
   restrictedEdit?: RestrictedEdit;
   /** The app's existing Docker volumes. Set only if the app is moving in from Docker. */

@@ -9,6 +9,7 @@ import { isSelected, matches } from '../cluster/nodes.ts';
 import { preferredNodes, withoutSecret } from '../cluster/rank-nodes.ts';
 import { reservedBytesOf } from '../placement/memory.ts';
 import { formatBytes } from '#core/terminal/size.ts';
+import { addressEffects } from './address-effects.ts';
 import type { Draft } from './draft.ts';
 import { selects, canariesOf } from '../records/node-selectors.ts';
 
@@ -27,7 +28,7 @@ export async function effectsOf(draft: Draft, change: PlannedChange): Promise<re
     ...(await restarts(draft, change)),
     ...(await lackOfNodes(draft, change)),
     ...singleNodes(draft, change),
-    ...ports(draft, change),
+    ...(change.isUnchanged ? [] : addressEffects(draft, change.spec)),
     ...floatingAddress(draft, change),
     ...fallback(draft, change),
     ...outsideFiles(change),
@@ -118,11 +119,6 @@ function excessMemory({ name, parts, newSecret }: Draft, { spec }: PlannedChange
   if (small.length === 0) return [];
   const text = `${name} reserves ${formatBytes(reservedBytes)} of memory, but ${small.join(', and ')}. It may be killed there. Choose another node with --on, or lower the reservation.`;
   return [{ kind: 'source', level: 'notice', subject: name, text }];
-}
-
-function ports({ name, parts }: Draft, { spec, isUnchanged }: PlannedChange): readonly Effect[] {
-  const clauses = isUnchanged ? [] : parts.publisher.effectsOf(name, spec);
-  return clauses.map((text) => ({ kind: 'port', level: 'notice', subject: name, text }));
 }
 
 /** An app gets a floating address for its uptime, which waiting for its node would defeat. */

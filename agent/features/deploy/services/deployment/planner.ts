@@ -2,7 +2,6 @@
 import { APP_LIMITS } from '#agent/lib/compose/limits.ts';
 import { type DeploymentPlan, type DeployRequest, deployTarget } from '../public/deployment.ts';
 import { describeFields, fieldDiffs } from '../public/difference.ts';
-import type { AppSource } from '../public/source.ts';
 import { serviceSpec } from '../public/spec.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { Api, ApiContext, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
@@ -14,11 +13,13 @@ import type { Applied } from '../public/schemas.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { preferredNodes, withoutSecret } from '../cluster/rank-nodes.ts';
 import type { Registry } from './registry.ts';
-import { loadSource } from '../records/stored-source.ts';
 import { changedValues } from './changed-values.ts';
 import { dataEffects, windowEffects } from './data-effects.ts';
 import type { Draft } from './draft.ts';
+import { earlierSourceOf } from './earlier-source.ts';
 import { effectsOf } from './effects.ts';
+import { checkMoveIn, unfinishedMove } from './move-in.ts';
+import { overridesAfter } from './kept-settings.ts';
 import { downloadsOf } from './images.ts';
 import { sourceOf, wantedSpec } from './targets.ts';
 import { reachesBeyondItself } from '../public/versions.ts';
@@ -71,7 +72,10 @@ async function planRequest(
   const existing = await records.definitions.get(name);
   const revision = existing?.revision ?? 0;
   const draft = { ...emptyDraft(parts, name, context), ...undo, current: existing?.value.spec };
-  const given = { ...(await wantedSpec(draft, target)), ...(canary !== undefined && { canary }) };
+  const movesIn = target.kind === 'compose' && target.moveIn !== undefined;
+  if (existing?.value.movingIn !== undefined && !movesIn) throw unfinishedMove(name);
+  const targeted = await wantedSpec(draft, target);
+  const given = { ...targeted, ...(canary !== undefined && { canary }) };
   // Through JSON, so that the definition has no undefined fields, as when it is read from the store.
   const wanted = validate(serviceSpec, JSON.parse(JSON.stringify(given)));
   await parts.volumes.connect(wanted);
@@ -84,11 +88,13 @@ async function planRequest(
     restore: draft.restore,
     ...(undo && { action: 'undone' as const }),
     ifRevision: options.ifRevision ?? revision,
+    moveIn: draft.moveIn,
   };
   const preview = await registry.change({ ...request, spec: wanted, pendingSecret, dryRun: true }, by);
 
   const { spec, applied } = preview;
   const { change, version } = applied;
+  checkMoveIn(draft, spec, existing?.value);
   const isManaged = parts.permissions.isManagedBy(name, by) && !reachesBeyondItself(name, spec);
   const needsApproval = !isManaged && (applied.needsApproval || pendingSecret !== undefined);
   const source = target.kind === 'compose' ? target.source : undefined;
@@ -123,7 +129,8 @@ async function planRequest(
     needsApproval,
   };
   const commit: Planned['commit'] = async (id, awaitApproval) => {
-    const final = { ...request, spec, id, source: draft.source };
+    const overrides = undo === undefined ? overridesAfter(draft, target, targeted, spec) : undefined;
+    const final = { ...request, spec, id, source: draft.source, overrides };
     const store = async (wantedChange: Parameters<Registry['change']>[0]): Promise<Applied> => {
       const { platform } = parts;
       return (await despiteRestarts(platform, platform.signal, () => registry.change(wantedChange, by))).applied;
@@ -172,17 +179,6 @@ function emptyDraft(parts: Parts, name: string, { principal: by, signal }: Conte
     imports: [],
     steps: [],
   };
-}
-
-async function earlierSourceOf({ parts, name }: Draft): Promise<AppSource | undefined> {
-  const reference = parts.records.sourceOf(name);
-  try {
-    return reference && (await loadSource(parts.platform, reference.digest)).source;
-  } catch (error) {
-    // A lost source must not keep the owner from deploying another.
-    if (isFault(error)) return undefined;
-    throw error;
-  }
 }
 
 async function requestOf(

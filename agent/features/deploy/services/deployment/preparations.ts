@@ -177,6 +177,7 @@ export class Preparations {
 }
 
 function requireImports({ plan: { name }, draft }: Planned): void {
+  if (draft.moveIn?.isPreparation === true) return;
   const missing = draft.imports.find(({ isRequired }) => isRequired);
   if (missing !== undefined)
     throw refused(

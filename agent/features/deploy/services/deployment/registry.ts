@@ -1,12 +1,13 @@
 /** Creates, changes and removes services. Each change is one transaction that also extends the history. */
 import { randomUUID } from 'node:crypto';
-import type { DeployRequest, Effect, Target } from '../public/deployment.ts';
+import type { DeployRequest, Effect, MoveIn, Target } from '../public/deployment.ts';
 import { diffOf } from '../public/difference.ts';
 import { packSpec, sizeProblemOf } from '../public/stored-spec.ts';
 import type { Author } from '#agent/platform/authority/author.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
+import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -19,6 +20,7 @@ import type { ServiceSpec } from '../public/spec.ts';
 import { errors, refused } from '../public/errors.ts';
 import { type Change, keptSources, withChange } from '../records/history.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import { usesWebPort } from '../cluster/endpoints.ts';
 import { requireReadable } from '../cluster/spec-format.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { subjectOf } from '../cluster/permissions.ts';
@@ -32,6 +34,7 @@ import {
   KEYS,
   describeRestore,
 } from '../records/records.ts';
+import type { Overrides } from '../records/overrides.ts';
 import { isPrivileged, rolledBack, versionOf } from '../public/versions.ts';
 import { confirmUpdate } from './delegate-updates.ts';
 import { endingOf, putFallback, removedVersion } from './removed-version.ts';
@@ -55,6 +58,9 @@ interface Request extends Omit<DeployRequest, 'target'> {
   readonly pendingSecret?: string | undefined;
   /** The writes that store `pendingSecret` in the same approved transaction. */
   readonly secretWrites?: readonly Write[] | undefined;
+  /** The settings from commands after this change. Undefined keeps the record of them. */
+  readonly overrides?: Overrides | undefined;
+  readonly moveIn?: MoveIn | undefined;
 }
 
 interface Changed {
@@ -133,8 +139,15 @@ export class Registry {
     const onlyScales =
       !isNewVersion && diffOf({ ...before, replicas: spec.replicas, stopped: spec.stopped }, spec).length === 0;
     const exceedsManager = by.isManager === true && !onlyScales && !permissions.isOpenToManagers(name);
+    const isMovingIn = request.moveIn !== undefined;
+    const isPreparation = request.moveIn?.isPreparation === true;
+    const takesWebPort = isPreparation && usesWebPort(name, spec) && !platform.authority.actsAsAdmin(by);
     const needsApproval =
-      request.secretWrites !== undefined || needsGrant || exceedsManager || (delegated === undefined && isClosed);
+      request.secretWrites !== undefined ||
+      needsGrant ||
+      exceedsManager ||
+      takesWebPort ||
+      (delegated === undefined && isClosed);
     if (ifRevision !== undefined && ifRevision !== revision)
       throw ifRevision === 0
         ? refused(`${name} already exists with another definition`, `Use \`robonet service update ${name}\`.`)
@@ -146,8 +159,8 @@ export class Registry {
         'Leave out --replicas; standbys keep the copies.',
       );
     if (isNewVersion) this.#check(name, spec);
-    platform.policy.check(by, this.#parts.publisher.touchesOf(name, spec));
-    await this.#parts.publisher.check(name, spec);
+    platform.policy.check(by, this.#parts.publisher.touchesOf(name, spec, isMovingIn));
+    await this.#parts.publisher.check(name, spec, isMovingIn);
     await requireReadable(this.#parts, name, spec);
     // Reverting an unprotected service must not make it protected, as an admin's giving it volumes would.
     const staysPlain = action === 'undone' && !permissions.isProtected(name) && !isPrivileged(spec);
@@ -161,14 +174,22 @@ export class Registry {
     const removed = removedVersion(this.#parts, name, spec);
     const fallbacks =
       removed === undefined ? [] : [{ spec: removed, author: platform.authority.sign(by, subjectOf(name, removed)) }];
+    const stored = isPreparation ? { ...spec, replicas: 0 } : spec;
     const definition: Definition = {
-      spec,
+      spec: stored,
+      ...(isPreparation && { movingIn: { by: by.name, node: by.node, replicas: spec.replicas } }),
       previous: (isNewVersion ? before : existing?.value.previous) ?? null,
       author: isNewVersion || isAdoption || needsGrant ? author : existing?.value.author,
       attempt: isNewVersion || isRetry || restore !== undefined ? revision : existing?.value.attempt,
       restore,
     };
-    const { checks, writes } = this.#record(name, existing, action ?? this.#actionOf(name, before, spec), spec, author);
+    const { checks, writes } = this.#record(
+      name,
+      existing,
+      action ?? this.#actionOf(name, before, spec),
+      stored,
+      author,
+    );
     writes.push(
       ...(delegated ?? []),
       ...fallbacks.map((fallback) => putFallback(name, fallback)),
@@ -288,7 +309,10 @@ export class Registry {
       return;
     }
     const acceptsUndo = kind !== 'update' && records.undoneTo(name, spec) !== undefined;
-    if (!isNewSource && !acceptsUndo) return;
+    const hasNewOverrides =
+      request.overrides !== undefined &&
+      canonicalJson(request.overrides) !== canonicalJson(records.deploymentsOf(name).overrides ?? null);
+    if (!isNewSource && !acceptsUndo && !hasNewOverrides) return;
     const { succeeded } = await platform.store.transact({
       checks: [{ kind: 'revision', key: KEYS.definitions + name, equals: revision }],
       writes: [this.#putDeployment(request, spec, by)],
@@ -297,7 +321,7 @@ export class Registry {
   }
 
   #putDeployment(
-    { name, id = randomUUID(), kind = 'spec', source: given, isUnattended }: Request,
+    { name, id = randomUUID(), kind = 'spec', source: given, isUnattended, overrides, moveIn }: Request,
     spec: ServiceSpec,
     by: Principal,
   ): Write<unknown> {
@@ -323,12 +347,19 @@ export class Registry {
       },
       replaced: replacedSources(this.#parts, name, source, by),
       sources: keptSources(all, needed, failed),
+      overrides: overrides ?? records.deploymentsOf(name).overrides,
+      formerNodes: moveIn?.node === undefined ? this.#formerNodesOf(name) : [moveIn.node],
     };
     return { kind: 'put', key: KEYS.deployments + name, value };
   }
 
   #hostsOf(name: string): string[] {
     return this.#parts.records.placementOf(name).replicas.map(({ node }) => node);
+  }
+
+  #formerNodesOf(name: string): readonly string[] | undefined {
+    const hosts = this.#parts.records.isGlobal(name) ? [] : this.#hostsOf(name);
+    return hosts.length > 0 ? hosts : this.#parts.records.deploymentsOf(name).formerNodes;
   }
 
   #removal(name: string, by: Principal, action: ChangeAction): Transaction<unknown> {
@@ -357,6 +388,11 @@ export class Registry {
       writes: [
         ...keys.map((key): Write<unknown> => ({ kind: 'delete', key })),
         ...writes,
+        {
+          kind: 'put',
+          key: KEYS.deployments + name,
+          value: { ...records.deploymentsOf(name), formerNodes: this.#formerNodesOf(name) },
+        },
         ...permissions.protect(name, null, by),
       ],
     };

@@ -23,6 +23,7 @@ import {
   wholeSource,
 } from '../records/stored-source.ts';
 import type { Draft } from './draft.ts';
+import { withKeptSettings } from './kept-settings.ts';
 import { movedTag, planImages } from './images.ts';
 import { planKeptData, planRestoredData, planStartAfterFailure, versionWithoutItsData } from './rollback-data.ts';
 
@@ -36,14 +37,20 @@ export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceS
       if (target.kind === 'compose') draft.unbuilt = target.unbuilt;
       if (target.kind === 'compose') draft.images = target.images;
       if (target.kind === 'compose') draft.fromDocker = target.fromDocker;
-      if (target.kind === 'compose') draft.namesLoopback = target.namesLoopback;
+      if (target.kind === 'compose') draft.moveIn = target.moveIn;
+      draft.isEdit = target.kind === 'edit';
       const source = await sourceOf(draft, target);
       const spec = await composeSpec(draft, source, target.kind === 'compose' && target.pull === true);
       const isForRun = (target.kind === 'compose' ? source : target).onDemand !== undefined;
+      // Running a command changes none of the app's settings.
+      if (isForRun) delete draft.overrides;
       return isForRun ? (await import('./on-demand.ts')).withOnDemand(draft, present(), spec, source, target) : spec;
     }
     case 'spec': {
-      const { spec, source } = target;
+      const { source, isFromFile = false } = target;
+      const spec = isFromFile
+        ? await withKeptSettings(draft, { spec: target.spec, isUnpublished: false })
+        : target.spec;
       if (JSON.stringify(spec).includes(`${HIDDEN}"`))
         throw refused(`the definition of ${name} has ${HIDDEN} in place of a value`, 'Read it again as an admin.');
       if (source !== undefined) await (await import('./compose.ts')).attachSource(draft, source, spec);

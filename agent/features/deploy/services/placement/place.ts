@@ -47,6 +47,8 @@ export interface App {
   readonly crashedOn?: readonly string[];
   /** The nodes that have data of the app outside a volume, such as its stopped containers. */
   readonly dataOn: readonly string[];
+  /** The nodes on which an app without a replica ran last. Its clients know their addresses. */
+  readonly formerNodes?: readonly string[] | undefined;
   readonly wantsVolumes: boolean;
   /** True for a global app, whose replicas never move. */
   readonly isGlobal?: boolean;
@@ -108,12 +110,13 @@ export function place(cluster: Cluster): ReadonlyMap<string, Layout> {
 
 /**
  * Sorts hosts for an app, best first. Hosts that await a device come last. Otherwise prefers hosts that have the app's
- * data, then servers, then hosts that can replicate, then the least loaded.
+ * data, then its former nodes, then servers, then hosts that can replicate, then the least loaded.
  */
 export function rank(hosts: readonly Host[], app: App, load: Load): readonly Host[] {
   const drawbacksOf = ({ id, sleeps, isEdge, canReplicate }: Host): number =>
-    8 * Number(lacksDevice(app, id)) +
-    4 * Number(!app.dataOn.includes(id)) +
+    16 * Number(lacksDevice(app, id)) +
+    8 * Number(!app.dataOn.includes(id)) +
+    4 * Number(app.formerNodes?.includes(id) !== true) +
     2 * Number(sleeps || isEdge === true) +
     Number(app.wantsVolumes && !canReplicate);
   const shareOf = (host: Host): number => load.shareOf(host, app.runsOn.includes(host.id) ? 0 : app.memoryBytes);

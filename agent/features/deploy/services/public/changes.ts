@@ -1,6 +1,6 @@
 /** The changes of running services. */
 import * as z from 'zod';
-import { defineChange, methodChange, type Runner } from '#agent/platform/changes/change.ts';
+import { defineChange, methodChange, type Outcome, type Plan, type Runner } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -66,27 +66,52 @@ export const dismissData = methodChange({
   }),
 });
 
+interface Moved {
+  readonly moves: SpreadMove[];
+}
+
 const describeMove = ({ name, from, to, needsCopy }: SpreadMove): string =>
   `${name} from ${from} to ${to}${needsCopy ? ', after copying its volumes there' : ''}`;
+
+async function planMoves(api: ApiCaller, only?: { name: string; to: string }): Promise<Plan<readonly SpreadMove[]>> {
+  const planned = await Array.fromAsync(api.stream('services.spread', { only, dryRun: true }));
+  return {
+    steps: planned.map((move) => `move ${describeMove(move)}`),
+    warnings: planned.flatMap(({ warnings = [] }) => warnings),
+    resolved: planned,
+  };
+}
+
+async function runMoves(planned: readonly SpreadMove[], { operate, output }: Runner): Promise<Outcome<Moved>> {
+  const onData = (data: unknown): void => {
+    const move = data as SpreadMove;
+    if (move.state === 'moving') output.note(`Moving ${describeMove(move)}.`);
+  };
+  const hasMoved = (await operate(spreading, spreadingOf(planned), { onData })) as Record<string, boolean>;
+  const moves = planned.filter(({ name }) => hasMoved[name]).map((move) => ({ ...move, state: 'moved' }) as const);
+  return { message: moves.map(({ name, to }) => `${name} runs on ${to}.`).join(' '), result: { moves } };
+}
 
 export const spreadApps = defineChange({
   name: 'services.spread',
   summary: 'Move apps from crowded nodes to emptier ones. Each app that moves restarts.',
   method: 'services.spread',
   input: z.strictObject({}),
-  async plan(_, { api }) {
-    const planned = await Array.fromAsync(api.stream('services.spread', { dryRun: true }));
-    return { steps: planned.map((move) => `move ${describeMove(move)}`), resolved: planned };
+  plan: (_, { api }) => planMoves(api),
+  async run(planned, runner): Promise<Outcome<Moved>> {
+    if (planned.length > 0) return runMoves(planned, runner);
+    return { message: 'No move of a healthy app would even out the nodes.', result: { moves: [] } };
   },
-  async run(planned, { operate, output }) {
-    if (planned.length === 0)
-      return { message: 'No move of a healthy app would even out the nodes.', result: { moves: [] } };
-    const onData = (data: unknown): void => {
-      const move = data as SpreadMove;
-      if (move.state === 'moving') output.note(`Moving ${describeMove(move)}.`);
-    };
-    const hasMoved = (await operate(spreading, spreadingOf(planned), { onData })) as Record<string, boolean>;
-    const moves = planned.filter(({ name }) => hasMoved[name]).map((move) => ({ ...move, state: 'moved' }));
-    return { message: moves.map(({ name, to }) => `${name} runs on ${to}.`).join(' '), result: { moves } };
+});
+
+export const moveApp = defineChange({
+  name: 'services.move',
+  summary: 'Move an app without volumes to another node. It restarts there.',
+  method: 'services.spread',
+  input: z.strictObject({ name: z.string(), to: z.string() }),
+  plan: (only, { api }) => planMoves(api, only),
+  async run(planned, runner): Promise<Outcome<Moved>> {
+    if (planned.length > 0) return runMoves(planned, runner);
+    return { message: `${runner.input.name} already runs on ${runner.input.to}.`, result: { moves: [] } };
   },
 });

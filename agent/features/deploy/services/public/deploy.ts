@@ -63,7 +63,11 @@ export const APP_LAYOUT: Layout = {
   },
 };
 
-function printDifference({ lines, change }: DeploymentPlan, { target }: DeployRequest, { output }: VerbContext): void {
+export function printDifference(
+  { lines, change }: DeploymentPlan,
+  { target }: DeployRequest,
+  { output }: VerbContext,
+): void {
   output.line(...lines.map(printable));
   if (change === 'created' && target.kind === 'compose') output.note(DIFFERENCES_FROM_DOCKER);
 }
@@ -92,9 +96,7 @@ export function runDeployment(
   let exit: ExitCode | undefined;
   const inputOf = async (isDryRun: boolean): Promise<DeployInput> => {
     const asked = typeof given === 'function' ? await given(isDryRun) : given;
-    const canAsk = invocation.flag('yes') || process.stdin.isTTY;
-    const target = asked.target.kind === 'compose' && canAsk ? { ...asked.target, namesLoopback: true } : asked.target;
-    request = { reason: invocation.text('reason'), canary: invocation.text('canary'), ...asked, target };
+    request = { reason: invocation.text('reason'), canary: invocation.text('canary'), ...asked };
     return { ...requestOf(request), isDetached, ...(leavesPostponed && { leavesPostponed }) };
   };
   const run: typeof deployService.run = async (plan, runner) => {

@@ -13,6 +13,15 @@ export type DockerVolume = Readonly<z.infer<typeof dockerVolume>>;
 
 const someContainers = z.array(containerName).max(64).optional().describe('only these; default: all');
 
+const moveIn = z.strictObject({
+  node: z.string().optional().describe('the identity of the node on which Docker runs it'),
+  isPreparation: z
+    .boolean()
+    .optional()
+    .describe('store it stopped, with every approval; the caller may then fill its volumes and deploy it again'),
+});
+export type MoveIn = Readonly<z.infer<typeof moveIn>>;
+
 export const deployTarget = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('compose'),
@@ -20,8 +29,8 @@ export const deployTarget = z.discriminatedUnion('kind', [
     pull: z.boolean().optional().describe('ask the registries for newer images'),
     unbuilt: z.array(text).optional().describe('only for a plan: the images that would be built first'),
     images: z.record(text, imageReference).optional().describe("by container: an image that replaces the source's"),
-    namesLoopback: z.boolean().optional().describe('a web port that is only on 127.0.0.1 may get a name'),
     fromDocker: z.array(dockerVolume).optional().describe("Docker's volumes, which become the plan's `imports`"),
+    moveIn: moveIn.optional().describe('set if Docker runs the app now'),
   }),
   z
     .strictObject({
@@ -35,6 +44,7 @@ export const deployTarget = z.discriminatedUnion('kind', [
     kind: z.literal('spec'),
     spec: serviceSpec,
     source: appSource.optional().describe('stored with it'),
+    isFromFile: z.boolean().optional().describe('keep the settings that commands have made'),
   }),
   z.strictObject({
     kind: z.literal('update'),
@@ -78,6 +88,7 @@ export type FieldDiff = z.infer<typeof fieldDiff>;
 
 const effect = z.object({
   kind: z.enum([
+    'address',
     'author',
     'data-stays',
     'file-deleted',
@@ -87,6 +98,7 @@ const effect = z.object({
     'grant',
     'host-path',
     'fallback',
+    'kept-setting',
     'no-fallback',
     'no-snapshots',
     'volume-window',

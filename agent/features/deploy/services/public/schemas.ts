@@ -95,6 +95,7 @@ export const serviceView = z.strictObject({
     .string()
     .describe('digest of everything in `spec` but `replicas`, `publish`, and how it is updated and fails over'),
   links: z.array(z.string()).optional().describe('where clients reach it, if it is published'),
+  isMovingIn: z.boolean().optional().describe('it is stopped until its data has arrived from Docker'),
   state: z
     .enum(['healthy', 'starting', 'updating', 'degraded'])
     .describe('`healthy`: it runs as defined, which includes no replica if `spec.replicas` is 0'),
@@ -159,6 +160,7 @@ export const spreadMove = z.object({
   fromId: z.string(),
   toId: z.string(),
   needsCopy: z.boolean().describe('its volumes are first copied whole'),
+  warnings: z.array(z.string()).readonly().optional().describe('of a planned move'),
   state: z.enum(['planned', 'moving', 'moved']),
 });
 export type SpreadMove = z.infer<typeof spreadMove>;

@@ -13,6 +13,7 @@ import { serviceName, type ServiceSpec } from '../public/spec.ts';
 import { errors } from '../public/errors.ts';
 import { type Change, rollbackVersion } from './history.ts';
 import { versionOf, isGlobal, onlyAddsOnDemand } from '../public/versions.ts';
+import { overrides } from './overrides.ts';
 import { describeSnapshot } from '#agent/features/deploy/volumes/public/describe-snapshot.ts';
 
 export const KEYS = {
@@ -42,6 +43,11 @@ export const definition = z.object({
    * node restores.
    */
   restore: z.string().optional(),
+  /**
+   * Set while the app waits, stopped, for its data from Docker. Until the next change, the principal with this name on
+   * this node may fill its volumes, and start `replicas` of it or remove it.
+   */
+  movingIn: z.object({ by: z.string(), node: z.string(), replicas: z.int() }).optional(),
 });
 export type Definition = z.infer<typeof definition>;
 
@@ -164,6 +170,9 @@ export const deployments = z.object({
     .array(undoPoint.extend({ source: versionSource }))
     .readonly()
     .optional(),
+  overrides: overrides.optional(),
+  /** The nodes on which the service ran last, here or under Docker. It starts there again, to keep its address. */
+  formerNodes: names.optional(),
 });
 export type Deployments = z.infer<typeof deployments>;
 

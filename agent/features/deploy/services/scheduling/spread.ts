@@ -1,21 +1,24 @@
 /** Makes the moves that even out the nodes' memory, one app at a time. */
 import { interruptionByMove } from '#agent/features/cluster/holds/public/interruptions.ts';
 import { resultOf } from '#agent/features/cluster/operations/public/client.ts';
-import type { ApiContext } from '#agent/platform/contract/contract.ts';
+import type { Api, ApiContext, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { awaitHealth } from '../status/await-health.ts';
-import { type Move, needsCopy, spread } from '../placement/capacity.ts';
+import { needsCopy, spread } from '../placement/capacity.ts';
 import { type SpreadMove, spreadMove } from '../public/schemas.ts';
 import type { Parts } from '../cluster/parts.ts';
 import type { App } from '../placement/place.ts';
-import { errors } from '../public/errors.ts';
+import { isSelected } from '../cluster/nodes.ts';
+import { closedAddressWarnings } from '../public/addresses.ts';
+import { errors, refused } from '../public/errors.ts';
 import { type PlannedMove, spreading } from '../public/operations.ts';
-import { versionOf } from '../public/versions.ts';
+import { isGlobal, versionOf } from '../public/versions.ts';
 import { KEYS, putPlacement } from '../records/records.ts';
 import { conflict } from '../deployment/registry.ts';
 import { listServices } from '../status/views.ts';
 import { hasVolumes } from '../data/volume-link.ts';
 
+type Move = Omit<PlannedMove, 'from' | 'to'>;
 type Caller = Pick<ApiContext, 'principal' | 'signal'>;
 
 /**
@@ -24,23 +27,21 @@ type Caller = Pick<ApiContext, 'principal' | 'signal'>;
  */
 export async function* spreadApps(
   parts: Parts,
-  dryRun: boolean,
+  { only, dryRun }: ParsedInputOf<Api['services.spread']>,
   { principal, signal }: Caller,
 ): AsyncGenerator<SpreadMove, void> {
-  const { platform, nodes, permissions } = parts;
-  const moves = (await planMoves(parts)).map((move) => ({
-    name: move.app.name,
-    from: nodes.nameOf(move.from.id),
-    to: nodes.nameOf(move.to.id),
-    fromId: move.from.id,
-    toId: move.to.id,
-    needsCopy: needsCopy(move),
-  }));
+  const { platform, nodes, permissions, records } = parts;
+  const chosen = only === undefined ? await planMoves(parts) : await planChosenMove(parts, only.name, only.to);
+  const moves = chosen.map((move) => ({ ...move, from: nodes.nameOf(move.fromId), to: nodes.nameOf(move.toId) }));
+  const planned = (move: PlannedMove): SpreadMove => {
+    const warnings = closedAddressWarnings(move.name, records.find(move.name).value.spec, nodes.find(move.fromId));
+    return { ...move, warnings, state: 'planned' };
+  };
   platform.policy.check(
     principal,
     moves.map(({ name }) => permissions.touchOf(name, 'move it')),
   );
-  if (dryRun || moves.length === 0) return yield* moves.map((move): SpreadMove => ({ ...move, state: 'planned' }));
+  if (dryRun || moves.length === 0) return yield* moves.map(planned);
   const operations = await platform.use('operations');
   const { id } = await operations.start({ kind: spreading.name, input: { moves } }, principal);
   for await (const item of operations.follow(id, signal)) {
@@ -61,7 +62,36 @@ async function planMoves(parts: Parts): Promise<readonly Move[]> {
     const responses = await Promise.all(app.candidates.map(reports));
     return { ...app, candidates: app.candidates.filter((_, index) => responses[index]?.refusal === null) };
   };
-  return spread({ hosts, apps: await Promise.all(apps.map(restrict)) });
+  const moves = spread({ hosts, apps: await Promise.all(apps.map(restrict)) });
+  return moves.map((move) => ({
+    name: move.app.name,
+    fromId: move.from.id,
+    toId: move.to.id,
+    needsCopy: needsCopy(move),
+  }));
+}
+
+/** Plans the move of one app to a node that the owner has chosen. Returns no move if it runs there. */
+async function planChosenMove(
+  { platform, records, nodes }: Parts,
+  name: string,
+  reference: string,
+): Promise<readonly Move[]> {
+  const { spec } = records.find(name).value;
+  const to = platform.members.find(reference);
+  const [replica, second] = nodes.replicasOf(name);
+  const choose = `Choose its nodes with \`robonet app up --on NODE\`.`;
+  if (isGlobal(spec) || second !== undefined) throw refused(`${name} runs on several nodes`, choose);
+  if (replica?.node === to.aid) return [];
+  if (!isSelected(to, spec)) throw refused(`${name} is tied to ${nodes.withNames(spec).on.join(' or ')}`, choose);
+  if (replica === undefined) throw refused(`${name} is not running`, `Run \`robonet app start ${name}\` first.`);
+  if (!nodes.isOnline(replica.node))
+    throw refused(`${nodes.nameOf(replica.node)} is offline`, `${name} moves by itself if that lasts.`);
+  if (records.hasFolder(replica.node, name))
+    throw refused(`${name} keeps data outside a volume on ${nodes.nameOf(replica.node)}`, 'Mount a volume there.');
+  const why = await nodes.whyNone([to], name, spec, nodes.reports());
+  if (why !== null) throw refused(`${name} cannot run on ${why}`, 'Remove the cause, or choose another node.');
+  return [{ name, fromId: replica.node, toId: to.aid, needsCopy: false }];
 }
 
 /** Carries out one planned move, and waits until the app is healthy. Safe to repeat. */

@@ -10,6 +10,7 @@ import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { followedDevicesOf, lackedDevices } from '../placement/devices.ts';
+import { describeClosedAddress } from '../public/addresses.ts';
 import type { DataFolder } from '../public/schemas.ts';
 import { variablesOn } from '../records/node-selectors.ts';
 import { foldersLeftOn } from '../replicas/left-data.ts';
@@ -123,6 +124,10 @@ function appItems(parts: Parts, outlook: Outlook, { app, before, after }: Compar
     outlook.edits.get(from.aid)?.change !== undefined || before.hosts.includes(from.aid);
   const departures = after.departures.filter(isCaused);
   const items = departures.map((departure) => departureItem(outlook, app, departure, after));
+  for (const { from, to } of departures) {
+    const text = to && describeClosedAddress(name, spec, from);
+    if (text !== undefined) items.push({ kind: 'address', name, impact: 'moves', text });
+  }
   for (const { node, reasons } of after.stranded) {
     if (before.stranded.some((each) => each.node.aid === node.aid)) continue;
     const text = `${name} stays on ${node.name}, but cannot be changed or restarted until a node suits it (${node.name}: ${reasons.join(', ')})`;

@@ -103,6 +103,7 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
     revision,
     version,
     links: parts.publisher.linksOf(name, spec, replicas[0]?.page),
+    ...(entry.value.movingIn && { isMovingIn: true }),
     replicas: replicas.sort((a, b) => a.node.localeCompare(b.node)),
     ...(stoppedOn.length > 0 && { stoppedOn: stoppedOn.flatMap((node) => nodes.find(node)?.name ?? []) }),
     ...(pendingOn.length > 0 && { pendingOn: [...pendingOn] }),

@@ -37,6 +37,7 @@ export const moveVolumes = methodChange({
   method: 'volumes.move',
   summary: 'Move a service and its volumes to another node.',
   steps: (move) => [move.from === move.to ? `leave ${move.service} on ${move.to}` : `move ${describeMove(move)}`],
+  warnings: ({ warnings = [] }) => [...warnings],
   // The copy may become newer while the plan is read.
   comparedBy: ({ service, from, to, lostSince }) => [service, from, to, lostSince === null],
   outcome(move) {

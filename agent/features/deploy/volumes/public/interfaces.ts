@@ -51,6 +51,8 @@ export interface VolumePlan {
    */
   readonly candidates: readonly string[];
   readonly awaitingDevice?: readonly string[];
+  /** What a plan must say if it moves the service away from its holder. */
+  readonly moveWarnings?: readonly string[];
   /** The device names that the service follows from node to node. */
   readonly devices?: readonly string[];
   /** The members that may ever run the service, even if they are offline or draining. */

@@ -49,6 +49,7 @@ export class Requests {
     const { aid: to, name } = parts.platform.members.find(reference);
     const result = { service, from: nameOf(parts, record.holder), to: name, lostSince: null };
     if (to === record.holder) return result;
+    const warnings = servicePlanOf(parts, service)?.moveWarnings;
     if (isNodeSet(service)) throw refused(`${service} belongs to ${result.from}`, 'Export its data, and import it.');
     if (!isOnline(parts, to)) throw refused(`${name} is offline`);
     if (!canReplicate(parts, to))
@@ -63,7 +64,7 @@ export class Requests {
         );
       if (servicePlanOf(parts, service)?.awaitingDevice?.includes(to) === true)
         throw refused(`${name} lacks a device of ${service}`, `Plug it into ${name}; the app follows by itself.`);
-      if (dryRun) return result;
+      if (dryRun) return { ...result, warnings };
       await keepUndoPoint(this.#parts, service, this.#principal, 'holder');
       await Array.fromAsync(
         this.#peers.streams.open(record.holder, 'volumes.hand-over', { service, to }, { signal: this.#signal }),
@@ -82,7 +83,7 @@ export class Requests {
     const unaccepted = lostChangesOf({ ...result, lostSince: at }).find(({ id }) => !acceptLosses.includes(id));
     if (!acceptLoss && unaccepted !== undefined)
       throw refused(unaccepted.text, `Bring ${result.from} back, or add --accept-loss.`);
-    if (dryRun) return { ...result, lostSince: at, behindMs };
+    if (dryRun) return { ...result, lostSince: at, behindMs, warnings };
     const lostSince = await this.#peers.rpc.call(to, 'volumes.take-over', { service, epoch: record.epoch });
     this.#record(`the volumes of ${service} were taken over by ${name}`);
     return { ...result, lostSince };

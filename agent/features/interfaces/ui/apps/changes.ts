@@ -41,7 +41,7 @@ export function installAction(
       throw new Fault(ERROR_CODE.invalidCommandLine, `${name} is already installed.`, { next: 'Choose another name.' });
     const { compose, env, warnings: ofCatalog } = await filesOf(name, values);
     const files = { [COMPOSE_FILE]: compose, ...(env.trim() !== '' && { [ENV_FILE]: env }) };
-    const target = { kind: 'compose', source: { files }, namesLoopback: true } as const;
+    const target = { kind: 'compose', source: { files } } as const;
     const request = { name, target, ifRevision: present?.revision ?? 0 };
     const replacement = present === undefined ? [] : [`This replaces the files and lost passwords of ${name}.`];
     warnings.set(request, [...replacement, ...ofCatalog]);

@@ -1,12 +1,7 @@
 /** Translates a Compose project to a service definition. Pure, apart from what it reads through `Host`. */
 import { appName } from './app-name.ts';
 import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/deploy/services/public/spec.ts';
-import {
-  containerName,
-  type Containers,
-  type ContainerSpec,
-  reachablePorts,
-} from '#agent/platform/workloads/container-spec.ts';
+import { containerName, type Containers, type ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
 import { child, entriesOf, type Field, Findings, textOf, toJson } from '#agent/lib/compose/field.ts';
 import type { Project } from '#agent/lib/compose/project.ts';
 import { type Host, RESOURCES } from '#agent/lib/compose/sources.ts';
@@ -15,7 +10,7 @@ import { containerOf } from './container.ts';
 import { Draft } from './draft.ts';
 import { type LocalPath, Mounts } from './mounts.ts';
 import { checkNetworks } from './network.ts';
-import { type PortsInUse, publishApp } from './publish.ts';
+import { type Naming, namingOf, type PortsInUse, publishApp } from './publish.ts';
 import { addReplicas, type Replica, runs } from './replicas.ts';
 import { readSettings } from './settings.ts';
 import { reportUnused } from './unsupported.ts';
@@ -47,8 +42,7 @@ export interface App {
   readonly alwaysPulled: readonly string[];
   /** Containers whose image the mesh must already have. */
   readonly neverPulled: readonly string[];
-  /** True if the file neither has `publish` nor publishes a port that the LAN can reach. */
-  readonly isNameOptional: boolean;
+  readonly naming: Naming;
 }
 
 /**
@@ -156,7 +150,7 @@ export function appOf(
       baseBuilds,
       alwaysPulled,
       neverPulled,
-      isNameOptional: publish === undefined && reachablePorts(containers).length === 0,
+      naming: namingOf(publish && toJson(publish), containers),
     }
   );
 }

@@ -42,3 +42,12 @@ test('two names that point to the same high ports get different ones, and keep t
   expect(portOf('hole', { own: [], others: [taken + 1] })).toBe(taken + 2);
   expect(portOf('hole', { own: [taken + 2], others: [] })).toBe(taken + 2);
 });
+
+test("an app keeps its node's own ports if it has had them, or if its file says so", () => {
+  const containers = { web: { ports } };
+  const direct = { containers, publish: { http: false, address: '10.0.0.9' } };
+  const earlier = { own: [], others: [], wasDirect: () => true };
+  expect(publishApp('proxy', { direct: true, address: '10.0.0.9' }, containers)).toEqual(direct);
+  expect(publishApp('proxy', { address: '10.0.0.9' }, containers, earlier)).toEqual(direct);
+  expect(publishApp('proxy', { direct: false }, containers, earlier)).toEqual(publishApp('proxy', true, containers));
+});

@@ -1,5 +1,6 @@
-/** An app's name, and its ports 80 and 443, which it shares with the other names through the proxy. */
+/** An app's name, and its ports 80 and 443, which it shares with the other names or has to itself. */
 import { createHash } from 'node:crypto';
+import * as z from 'zod';
 import { HTTP_PORT, HTTPS_PORT } from '#agent/features/deploy/ingress/public/publication.ts';
 import { publishSpec } from '#agent/features/deploy/ingress/public/publish-spec.ts';
 import { type Containers, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
@@ -10,6 +11,9 @@ import { type Containers, reachablePorts } from '#agent/platform/workloads/conta
  */
 const MOVED_PORTS = { first: 22_100, pairs: 2_400 } as const;
 
+/** `direct` is no part of a definition, whose ports show it. */
+const fileSettings = z.looseObject({ direct: z.boolean().optional() });
+
 type PortRange = NonNullable<Containers[string]['ports']>[number];
 
 interface Published {
@@ -18,12 +22,35 @@ interface Published {
   readonly publish: unknown;
 }
 
-/**
- * `own` holds the host ports to which the app's ports 80 and 443 were moved earlier. `others` holds all ports of other
- * services.
- */
-export type PortsInUse = Readonly<Record<'own' | 'others', readonly number[]>>;
+export interface PortsInUse {
+  /** The host ports to which the app's ports 80 and 443 were moved earlier. */
+  readonly own: readonly number[];
+  /** All ports of other services. */
+  readonly others: readonly number[];
+  /** Whether an app with these containers has had the node's own ports 80 and 443 so far, here or under Docker. */
+  readonly wasDirect?: (containers: Containers) => boolean;
+}
 const NO_PORTS: PortsInUse = { own: [], others: [] };
+
+/**
+ * What a file says about the app's name. `asked`: it wants a name, even for a port on 127.0.0.1. `given`: it has other
+ * settings under `publish`, for its open ports.
+ */
+export type Naming = 'automatic' | 'asked' | 'given' | 'off';
+
+export function namingOf(given: unknown, containers: Containers): Naming {
+  if (given === undefined) return 'automatic';
+  if (given === false) return 'off';
+  const keys = Object.keys(given ?? {});
+  const namesHost = keys.length === 0 || keys.includes('name') || keys.includes('domains');
+  return namesHost || reachablePorts(containers).length === 0 ? 'asked' : 'given';
+}
+
+/** Whether a container publishes the node's TCP port 80 or 443 on all addresses. */
+export const hasWebPort = (containers: Containers = {}): boolean =>
+  Object.values(containers)
+    .flatMap(({ ports = [] }) => ports)
+    .some((range) => includes(range, HTTP_PORT) || includes(range, HTTPS_PORT));
 
 /**
  * Returns an app's `publish` field and its adjusted containers. `given` is `publish` from the file. An app that the LAN
@@ -31,10 +58,16 @@ const NO_PORTS: PortsInUse = { own: [], others: [] };
  */
 export function publishApp(name: string, given: unknown, containers: Containers, inUse = NO_PORTS): Published {
   if (given === false) return { containers, publish: undefined };
-  if (given !== undefined && given !== true) return behindProxy(name, { containers, publish: given }, inUse);
   const reachable = reachablePorts(containers);
-  if (reachable.some(({ protocol }) => protocol === 'tcp'))
-    return behindProxy(name, { containers, publish: {} }, inUse);
+  const hasSettings = given !== undefined && given !== true;
+  if (hasSettings || reachable.some(({ protocol }) => protocol === 'tcp')) {
+    const settings = fileSettings.safeParse(hasSettings ? given : {}).data;
+    if (settings === undefined) return { containers, publish: given };
+    const { direct = inUse.wasDirect?.(containers) ?? false, ...publish } = settings;
+    // The name of such an app only leads to its node, where the app itself chooses by host name.
+    if (direct && hasWebPort(containers)) return { containers, publish: { http: false, ...publish } };
+    return behindProxy(name, { containers, publish }, inUse);
+  }
   const usesHostNetwork = Object.values(containers).some(({ network }) => network === 'host');
   if (usesHostNetwork || given === true) return { containers, publish: {} };
   return { containers, publish: reachable.length > 0 ? { http: false } : undefined };

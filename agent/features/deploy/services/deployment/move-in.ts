@@ -1,0 +1,39 @@
+/** The checks of an app that moves in from Docker (docs/internals/deployments.md#moving-in). */
+import type { Fault } from '#core/errors/fault.ts';
+import { usesWebPort } from '../cluster/endpoints.ts';
+import { isSelected } from '../cluster/nodes.ts';
+import { withoutSecret } from '../cluster/rank-nodes.ts';
+import { usesNodeAddress } from '../public/addresses.ts';
+import { refused } from '../public/errors.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import { versionOf } from '../public/versions.ts';
+import type { Definition } from '../records/records.ts';
+import type { Draft } from './draft.ts';
+
+export const unfinishedMove = (name: string): Fault =>
+  refused(
+    `${name} has not finished moving in from Docker, so it may lack data`,
+    `Run \`robonet app up --from-docker\` again, or remove it with \`robonet app down ${name}\`.`,
+  );
+
+/** Throws if the app is in the mesh already, has changed since its preparation, or would lose its address unasked. */
+export function checkMoveIn(draft: Draft, spec: ServiceSpec, stored: Definition | undefined): void {
+  const { name, moveIn, parts, newSecret } = draft;
+  if (moveIn === undefined) return;
+  if (stored !== undefined && stored.movingIn === undefined)
+    throw refused(`${name} is in the mesh already`, 'To update it, leave out --from-docker.');
+  const isPrepared = stored !== undefined && versionOf(stored.spec) === versionOf(spec);
+  const isApproved = isPrepared && (usesWebPort(name, stored.spec) || !usesWebPort(name, spec));
+  if (moveIn.isPreparation !== true && !isApproved)
+    throw refused(`the files of ${name} have changed since its move was prepared`, 'Run the command again.');
+
+  const node = parts.nodes.find(moveIn.node ?? '');
+  const hasClients = usesNodeAddress(spec) && spec.publish?.address === undefined;
+  if (node === undefined || !isSelected(node, spec) || !hasClients) return;
+  const obstacles = parts.nodes.obstacles(node, name, withoutSecret(spec, newSecret?.name));
+  if (obstacles.length > 0)
+    throw refused(
+      `clients reach ${name} at the address of ${node.name}, which cannot run it: ${obstacles.join(', ')}`,
+      'Remove that cause, or choose another node with --on and tell the clients.',
+    );
+}
