@@ -9,14 +9,15 @@ import type { RevealRule } from '#agent/platform/contract/effects.ts';
 
 const FIELD_CHARACTERS_MAX = 200;
 const REMEMBERED_MAX = 1_024;
+const NODE_ID = /\brn1[a-z2-7]{52}\b/g;
 
 export class CallRecorder {
-  readonly #node: Pick<MeshNode, 'record'>;
+  readonly #node: Pick<MeshNode, 'record' | 'status'>;
   readonly #clock: Pick<Clock, 'mono'>;
   /** When each frequent call was last recorded, by principal and text. */
   readonly #recordedAt = new Map<string, Millis>();
 
-  constructor(node: Pick<MeshNode, 'record'>, clock: Pick<Clock, 'mono'>) {
+  constructor(node: Pick<MeshNode, 'record' | 'status'>, clock: Pick<Clock, 'mono'>) {
     this.#node = node;
     this.#clock = clock;
   }
@@ -28,7 +29,7 @@ export class CallRecorder {
     if (isDryRun(input)) return;
     const who = describePrincipal(by);
     if (isFrequent && (by.kind === 'agent' || !this.#isDue(`${by.kind} ${who} ${template}`))) return;
-    const action = filledIn(template, input);
+    const action = filledIn(template, input).replace(NODE_ID, (id) => this.#nameOf(id));
     this.#node.record({
       code: 'METHOD_CALLED',
       severity: 'info',
@@ -52,6 +53,10 @@ export class CallRecorder {
       text: printable(`${who} received ${secret}`),
       data: { author: by.name, authorKind: by.kind, authorNode: by.node },
     });
+  }
+
+  #nameOf(id: string): string {
+    return this.#node.status().nodes.find(({ aid }) => aid === id)?.name ?? id;
   }
 
   #isDue(key: string): boolean {

@@ -17,6 +17,8 @@ interface Wording {
   readonly omitted?: readonly string[];
   /** What the approval also covers, although it is not in the request. */
   readonly unseen?: string;
+  /** Replacements for the filled-in template and for each `field: value`. A field that becomes empty is left out. */
+  readonly rewordings?: readonly (readonly [RegExp, string])[];
 }
 
 const FEATURE_OPERATIONS: ReadonlyMap<string, Wording> = new Map([
@@ -37,7 +39,18 @@ const FEATURE_OPERATIONS: ReadonlyMap<string, Wording> = new Map([
   ],
   ['services.prepare-node', { text: 'give {name} what services need', omitted: ['node'] }],
   ['board.change', { text: 'turn hardware interfaces on or off' }],
-  ['disks.use', { text: "keep the node's data on the disk {disk}" }],
+  [
+    'disks.use',
+    {
+      text: "keep the node's data on the disk {disk}",
+      rewordings: [
+        [/the disk system$/, 'the system disk'],
+        [/^replace: false$/, ''],
+        [/^replace: true$/, 'giving up its present disk'],
+        [/^erase: .*/, 'erasing that disk'],
+      ],
+    },
+  ],
   ['disks.mount', { text: 'use the disk {disk} for backups' }],
   ['disks.control', { text: '{action} the move to another disk' }],
   ['images.setup', { text: 'install Podman, btrfs-progs and restic' }],
@@ -73,6 +86,9 @@ const STORE_WRITES: readonly (readonly [RegExp, string | ((write: string, name: 
   [/^put volumes\/(?:approved\/removed-volumes|trusted\/sets)\/([^./]+).*$/, 'delete a volume of $1'],
   [/^put volumes\/approved\/removed-snapshots\/([^./]+).*$/, 'delete a snapshot of $1'],
   [/^put volumes\/approved\/retention\/([^./]+).*$/, 'change how many snapshots of $1 are kept'],
+  [/^\S+ status\/approved\/.*$/, 'change which problems are reported'],
+  [/^\S+ update\/(?:approved|trusted)\/.*$/, 'change the updates of roboNet'],
+  [/^put volumes\/approved\/limits\/.*$/, 'change the size limit of a volume'],
   [/^\S+ autoupdate\/approved\/.*$/, 'change the unattended updates'],
 ];
 
@@ -86,11 +102,14 @@ export function featureText({ name, input }: FeatureArgs, targets: string): stri
   const known = FEATURE_OPERATIONS.get(name);
   const fields = fieldsOf(input);
   if (known === undefined || fields === undefined) return `run ${name} ${input}${on}, which this node CANNOT EXPLAIN`;
-  const text = known.text.replaceAll(/\{(\w+)\}/g, (_placeholder, field: string) => valueText(fields[field]));
+  const reworded = (plain: string): string =>
+    (known.rewordings ?? []).reduce((result, [pattern, words]) => result.replace(pattern, words), plain);
+  const text = reworded(known.text.replaceAll(/\{(\w+)\}/g, (_placeholder, field: string) => valueText(fields[field])));
   const rest = Object.entries(fields)
     .filter(([field]) => !known.text.includes(`{${field}}`) && known.omitted?.includes(field) !== true)
     .map(([field, value]) => `${field}: ${valueText(field === 'secrets' ? withSecretTitles(value) : value)}`)
-    .filter((pair) => !pair.endsWith(': '));
+    .map(reworded)
+    .filter((pair) => pair !== '' && !pair.endsWith(': '));
   const isCut = Object.entries(SHOWN_CHARACTERS).some(([field, max]) => {
     const value = fields[field];
     return typeof value === 'string' && value.length >= max;

@@ -53,7 +53,7 @@ test('MESH-08 of two voters the survivor says what is missing, reads on, and ref
     const { problems } = await statusOf(one);
     const found = problems.find(({ code }) => code === 'QUORUM_UNREACHABLE');
     if (found === undefined) throw new Error(JSON.stringify(problems));
-    expect(found.text).toContain('only 1 of 2 voters are reachable and 2 are needed');
+    expect(found.text).toContain('1 of 2 voters can be reached, and a change needs 2');
     return true;
   });
   expect((await nodesOf(one)).map(({ name }) => name).toSorted()).toEqual(['one', 'two']);

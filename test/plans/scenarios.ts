@@ -69,6 +69,9 @@ async function tryChange(scene: Scene, change, { input: given, options, app }: E
   await options.after?.(scene, app);
   const texts = { client: plan.lines.join('\n'), page: [page.steps, ...page.warnings].join('\n') };
   scene.world.history.detail(texts.client);
+  scene.world.checkWording(
+    [texts.client, ...after.map(({ text, plain }) => `${text}\n${plain?.headline ?? ''}`)].join('\n'),
+  );
   const findings = Object.values(texts).map((text) => [
     ...contradictionsIn(text),
     ...unannouncedIn(text, before, after),

@@ -185,7 +185,7 @@ export class Authority {
     const isOwn = author.node === this.#members.self().aid;
     const removal = credentials.removal(author.node);
     if (author.key === undefined) {
-      const node = author.kind === 'node' ? author.name : this.#nameOf(author.node);
+      const node = author.kind === 'node' ? author.name : (this.#members.get(author.node)?.name ?? "its author's node");
       if (removal !== undefined) return ended(`${node} ${REMOVALS[removal]}`);
       if (this.#members.get(author.node)?.access?.rights.work === false && !isOwn)
         return ended(`${node} may not start work`);

@@ -11,6 +11,9 @@ export function listOf(items: readonly string[], max = 8): string {
   return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1) ?? ''}`;
 }
 
+/** Turns a clause into a sentence. The clause must not begin with a name, which would lose its case. */
+export const sentenceOf = (clause: string): string => `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`;
+
 /** Whether the text has the name as a whole word. */
 export function mentions(text: string, name: string): boolean {
   return new RegExp(`(?<![\\w.-])${name.replaceAll(/[^\w\s-]/g, '\\$&')}(?![\\w-])`).test(text);

@@ -67,7 +67,7 @@ export const OPERATION_PROOF = 'operation:';
 
 /** Returns a principal's display name, such as `kim`, `shed`, `key photos` or `kim (workflow backup)`. */
 export function describePrincipal({ kind, name, via }: Pick<Principal, 'kind' | 'name' | 'via'>): string {
-  const who = kind === 'key' ? `key ${name}` : kind === 'agent' ? `the agent's ${name}` : name;
+  const who = kind === 'key' ? `key ${name}` : kind === 'agent' ? `roboNet's ${name} feature` : name;
   return via === undefined ? who : `${who} (${via})`;
 }
 

@@ -70,7 +70,7 @@ export class Control {
     if (kind.needsAdmin && !isEntitled)
       throw new Fault(
         ERROR_CODE.operatorNotPermitted,
-        `${kind.title(input)} needs an admin; ${describePrincipal(by)} is none`,
+        `${kind.title(input)} needs an admin; ${describePrincipal(by)} is not an admin`,
         {
           next: USE_ADMIN_KEY,
         },

@@ -97,7 +97,7 @@ function onlyAdmins(
   { reason, action, next = USE_ADMIN_KEY, losses }: Omit<Touch & { kind: 'admin' }, 'kind'>,
   by: Principal,
 ): Fault {
-  const rule = `only an admin may ${action}; ${describePrincipal(by)} is none`;
+  const rule = `only an admin may ${action}; ${describePrincipal(by)} is not an admin`;
   return new Fault(ERROR_CODE.operatorNotPermitted, reason === undefined ? rule : `${reason}, so ${rule}`, {
     next,
     losses,

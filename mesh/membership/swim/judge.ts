@@ -201,7 +201,7 @@ export class Judge {
       row,
       'down',
       now,
-      `suspect for ${seconds} s, by ${row.accusers.length} members, without an answer`,
+      `suspect for ${seconds} s, by ${row.accusers.length} ${row.accusers.length === 1 ? 'member' : 'members'}, without an answer`,
     );
   }
 
@@ -215,7 +215,13 @@ export class Judge {
       if (direct) row.heardAt = now;
       // A member raises its counter only to refute an accusation, even one that this node missed.
       if (sameRun) this.#countRefutation(id, row, now);
-      this.#become(id, row, 'up', now, contradicted && sameRun ? 'it refuted the suspicion' : 'heard of');
+      this.#become(
+        id,
+        row,
+        'up',
+        now,
+        contradicted && sameRun ? 'it refuted the suspicion' : 'it is reported to be online',
+      );
     });
     return true;
   }
@@ -234,7 +240,7 @@ export class Judge {
     this.#table.change(id, (row) => {
       if (order > 0) {
         this.#renew(row, version);
-        if (row.state !== 'suspect') this.#become(id, row, 'up', now, 'heard of');
+        if (row.state !== 'suspect') this.#become(id, row, 'up', now, 'it is reported to be online');
       }
       row.accusers = [...row.accusers, by];
       this.#verdicts.toProbe.push(id);

@@ -38,7 +38,7 @@ export function unannouncedIn(plan: string, before, after): string[] {
 }
 
 const GOES_ON = /keep (?:service )?(.+?) running|Moves: (\S+) moves|New: (\S+) starts/g;
-const ENDS = /(?:Stops|Lost): (.+?) (?:ends|does not run)|takes it over: (?:service )?(.+?):/g;
+const ENDS = /(?:Stops|Lost): (.+?) (?:ends|does not run)|takes it over: (?:service )?(.+?)\. /g;
 
 /** Describes each thing that the plan both keeps and ends. */
 export function contradictionsIn(plan: string): string[] {

@@ -31,6 +31,7 @@ export async function press(world, actionOf, values, machine = world.machines[0]
           : operate(api, kind, input, context, options),
       approved: (request) => approved(api, { request, value: null }, context),
     });
+    world.checkWording([...steps, ...(warnings ?? []), message ?? ''].join('\n'));
     return { fields, steps: steps.join(' '), warnings, message, code, download };
   });
   return pressed.finally(() => process.kill());

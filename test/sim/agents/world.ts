@@ -13,6 +13,7 @@ import { SHARED_FOLDER } from './os/files.ts';
 import { Network } from './os/network.ts';
 import { Process } from './os/processes.ts';
 import { now, skip, sleep } from './os/time.ts';
+import { flawIn, sentencesIn } from './wording-check.ts';
 
 const VISIT_MS = 250;
 const IDLE_LOOK_MS = 7;
@@ -121,7 +122,16 @@ export class World {
     const cause = /^robonet: .*/m.exec(printed.err)?.[0] ?? printed.err.trim().split('\n').at(-1);
     if (printed.code !== 0 && !isQuery) this.history.note(`${title}: exit ${printed.code}: ${cause}`);
     this.history.detail(`${title}: exit ${printed.code}\n${printed.out}${printed.err}`);
+    if (words[0] === 'status' || words.includes('--dry-run'))
+      this.checkWording(words.includes('--json') ? sentencesIn(printed.out) : printed.out);
+    this.checkWording(printed.err);
     return printed;
+  }
+
+  /** Fails if a plan, a problem or an error shows internals or garbled grammar. */
+  checkWording(text: string): void {
+    const flaw = flawIn(text);
+    if (flaw !== undefined) this.history.fail('plain-words', flaw);
   }
 
   /** Returns the output, and throws unless the command succeeds. */

@@ -63,7 +63,7 @@ test('CONF-02 an invalid value or key is refused with path, form and nearest key
     ['config rollback 99', /no version 99/],
   ])
     expect(await run(line)).toMatchObject({ code: 65, err: expect.stringMatching(message) });
-  expect(await ok('config set tasks off --dry-run')).toContain('tasks: (unset) -> false');
+  expect(await ok('config set tasks off --dry-run')).toContain('would set tasks to false for the whole mesh');
   expect(await latest()).toEqual(before);
 });
 

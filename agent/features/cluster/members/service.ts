@@ -39,7 +39,7 @@ export async function start(platform: Platform): Promise<Service<'members'>> {
         invitations
           .filter(({ standing }) => standing === 'open')
           .map(({ tokenId, label }) => ({
-            what: `the open invitation ${label ?? tokenId}, if they know it`,
+            what: `the open invitation ${label ?? tokenId}, in case it is known to them`,
             ends: false,
             next: `robonet invite revoke ${tokenId}`,
           })),

@@ -9,7 +9,12 @@ const problemTitle = (code: string): string => `the problem "${code.toLowerCase(
 
 export const rules: readonly WriteRule[] = [
   onPut(ACCEPTED_KEYS, z.array(z.string()), (code, risks) => [
-    { ...change(`stop reporting ${problemTitle(code)} for ${risks.join(', ')}`), managedApps: [] },
+    {
+      ...change(
+        `stop reporting ${problemTitle(code)} for ${risks.map((risk) => (risk === 'mesh' ? 'the mesh' : risk)).join(', ')}`,
+      ),
+      managedApps: [],
+    },
   ]),
   onPut(ABSENCE_KEYS, z.number(), (node, forMs, { nameOf }) => [
     change(`report ${nameOf(node)} as offline only after ${formatDuration(forMs)}`),

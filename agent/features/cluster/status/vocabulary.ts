@@ -54,7 +54,7 @@ export const vocabulary: Vocabulary = {
         const voters = nodes.filter(({ voter }) => voter);
         const leader = voters.find((node) => node.leader)?.name;
         const online = voters.filter(({ self, liveness }) => self || liveness === 'up').length;
-        const lead = node === undefined || voters.some(({ name }) => name === node) ? '' : `${node} is no voter. `;
+        const lead = node === undefined || voters.some(({ name }) => name === node) ? '' : `${node} is not a voter. `;
         return {
           text: `${lead}${leader === undefined ? 'There is no leader' : `${leader} is the leader`}, and the mesh has ${counted(voters.length, 'voter')}: ${listOf(voters.map(({ name }) => name))}; ${String(online)} online, and a quorum needs ${String(Math.floor(voters.length / 2) + 1)}.`,
           rows: voters.map(({ name, self, liveness }) => ({ voter: name, state: self ? 'up' : liveness })),

@@ -1,3 +1,5 @@
+import { volumeTitle } from '#agent/features/deploy/services/public/volume-names.ts';
+import { listOf } from '#agent/platform/contract/answers.ts';
 import * as z from 'zod';
 import { conditionOfStop, stopAndWait } from '#agent/features/deploy/services/public/changes.ts';
 import { defineChange } from '#agent/platform/changes/change.ts';
@@ -11,7 +13,7 @@ export const removeApp = defineChange({
   async plan({ name }, { api }) {
     const { spec, updatedBy } = appNamed(await api.call('services.list', {}), name);
     const volumes = Object.keys(spec.volumes ?? {});
-    const kept = volumes.length === 0 ? '' : `, and keep its volumes ${volumes.join(', ')}`;
+    const kept = volumes.length === 0 ? '' : `, and keep ${listOf(volumes.map((each) => `its ${volumeTitle(each)}`))}`;
     return {
       steps: [`stop and remove ${name}${await conditionOfStop(api, name)}${kept}`],
       warnings: updatedBy === undefined ? [] : [`Removing ${name} also ends its unattended updates.`],

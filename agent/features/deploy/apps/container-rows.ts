@@ -1,5 +1,5 @@
 /** The containers of an app on each of its nodes, as `app list`, `ps` and `stats` show them. Pure. */
-import { portText } from '#agent/features/deploy/services/public/difference.ts';
+import { portText } from '#agent/features/deploy/services/public/field-texts.ts';
 import type { ContainerView, ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 

@@ -264,9 +264,13 @@ export class Library {
 
   unverified(objects: ObjectStore, digest: string, offset: number): AsyncIterable<Uint8Array> {
     if (!objects.has(objectOf(digest)))
-      throw new Fault(errors.imageNotFound, `${digest} is not in the mesh`, {
-        next: 'Fetch the image again with `robonet image pull` or `robonet image push`.',
-      });
+      throw new Fault(
+        errors.imageNotFound,
+        `a part of an image (${digest.slice('sha256:'.length).slice(0, 12)}) is not in the mesh`,
+        {
+          next: 'Fetch the image again with `robonet image pull` or `robonet image push`.',
+        },
+      );
     return objects.read({ name: objectOf(digest) }, offset);
   }
 

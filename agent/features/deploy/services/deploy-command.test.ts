@@ -47,13 +47,13 @@ test('a failed rollback does not suggest another', async () => {
   expect(err).not.toContain('--rollback');
 });
 
-test('a difference uses the names of the options', () => {
+test('a difference names each field in words', () => {
   expect(diffOf({ env: { A: '1', B: '2' } }, { env: { A: '1', C: '' } })).toEqual([
-    'env B: "2" -> (none)',
-    'env C: (none) -> ""',
+    'variable B: removed',
+    'variable C: ""',
   ]);
   expect(diffOf(spec, { ...spec, memoryBytes: 2 ** 28, generation: 188 })).toEqual([
-    'memory: (none) -> 256 MiB',
+    'memory limit: 256 MiB',
     'restart: all replicas',
   ]);
 });

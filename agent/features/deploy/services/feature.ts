@@ -33,7 +33,7 @@ export const services: Feature = {
   undoable: [
     {
       prefix: 'trusted/placements/',
-      what: 'warnings about data left behind, and pinned or stopped nodes',
+      what: 'pins, stops and dismissed warnings of apps',
       hasRoutineWrites: true,
       isPartial: true,
       rules: () => import('./records/undo-dismissal.ts'),

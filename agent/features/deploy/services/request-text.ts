@@ -2,14 +2,8 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { doubtAbout } from '#agent/features/deploy/images/contract.ts';
 import { authorSchema } from '#agent/platform/authority/author.ts';
-import {
-  describePrivileges,
-  describeProgram,
-  describeNodes,
-  nameProgram,
-  PRIVATE_VALUES,
-} from './public/containers.ts';
-import { describeField, fieldDiffs } from './public/difference.ts';
+import { describePrivileges, describeProgram, describeNodes, nameProgram } from './public/containers.ts';
+import { fieldDiffs, fieldStep } from './public/difference.ts';
 import { serviceName, type ServiceSpec } from './public/spec.ts';
 import { isPrivileged, reachesBeyondItself, versionOf } from './public/versions.ts';
 import {
@@ -38,7 +32,7 @@ import {
   describeRestore,
 } from './records/records.ts';
 import { delegation, type Delegation, DELEGATION_KEYS } from './records/delegations.ts';
-import { secretTitle, secretTitles } from '#mesh/approvals/secret-titles.ts';
+import { secretTitles } from '#mesh/approvals/secret-titles.ts';
 
 const FIELDS_IN_SUMMARY = ['on', 'replicas', 'grant'];
 
@@ -93,7 +87,7 @@ function explainFallback(name: string, { replicas, versions }: Placement, contex
   return Object.values(versions).flatMap((spec) =>
     ofDefinition(name, spec, [
       withProgram(access(`if that fails, run ${name} with ${describePrivileges(spec, name)}`), spec),
-      ...fieldDiffs(next, spec).map((field) => detail(`if that fails, ${describeSetting(field, spec)}`)),
+      ...fieldDiffs(next, spec).map((field) => detail(`if that fails, ${fieldStep(field)}`)),
     ]),
   );
 }
@@ -118,17 +112,6 @@ function explainDelegation(key: string, value: Delegation, { current, nameOf }: 
       : []),
     ...pushed.map((image) => access(`accept pushed images under the tag ${image}`)),
   ];
-}
-
-/** Describes one changed field of the definition `spec`. */
-function describeSetting(field: Parameters<typeof describeField>[0], { secrets }: ServiceSpec): string {
-  if (field.field === 'secrets' && field.container === undefined) {
-    const uses = Object.entries(secrets).map(([variable, name]) =>
-      variable === PRIVATE_VALUES ? secretTitle(name) : `${secretTitle(name)} as ${variable}`,
-    );
-    return `change its secrets to ${uses.join(', ') || 'none'}`;
-  }
-  return `set ${field.container === undefined ? '' : `in the container ${field.container}, `}${describeField(field)}`;
 }
 
 function explainDefinition(
@@ -165,7 +148,7 @@ function explainDefinition(
       ? [loss(`stop the service ${name} and keep its definition`)]
       : []),
     ...(restore === undefined ? [] : [loss(`return the volumes of ${name} to ${describeRestore(spec, restore)}`)]),
-    ...fields.map((field) => detail(describeSetting(field, spec))),
+    ...fields.map((field) => detail(fieldStep(field))),
   ]);
 }
 

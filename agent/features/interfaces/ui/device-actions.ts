@@ -86,7 +86,7 @@ export function revokeAction({ api, formatDate }: PanelRequest, operator: Operat
       const others = (await api.call('approvals.operators', {})).filter((each) => each.key !== key);
       const { nodes } = await api.call('status', {});
       const withNodeNames = (line: string): string =>
-        line.replace(NODE_ID, (id) => nodes.find(({ aid }) => aid === id)?.name ?? 'a node that is no member');
+        line.replace(NODE_ID, (id) => nodes.find(({ aid }) => aid === id)?.name ?? 'a node that is not a member');
       const check = `These keep their access: ${others.map((each) => each.name).join(', ')}. Revoke any that you do not know.`;
       return {
         steps: [`${name} loses its access to the mesh.`, ...kept.map(({ what }) => `You take over ${what}.`)],

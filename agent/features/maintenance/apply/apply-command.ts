@@ -71,7 +71,7 @@ interface Difference {
 export function apply(invocation: Invocation, context: VerbContext, features: readonly Feature[]): Promise<number> {
   const plan = async (): Promise<LocalPlan> => {
     const { lines } = await compare(invocation, context, features, 'dry-run');
-    return { steps: lines.map((line) => `apply ${line}`) };
+    return { steps: lines.map((line) => `change ${line}`) };
   };
   const run = async (): Promise<number> =>
     applyDifference(await compare(invocation, context, features, true), invocation, context);

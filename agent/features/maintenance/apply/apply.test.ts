@@ -41,7 +41,7 @@ services:
 
 test('a dry run and a missing confirmation show the difference and change nothing', async () => {
   expect((await apply(FILE, '--dry-run')).out).toMatch(
-    /mesh: tasks_per_user: \(unset\) -> 8\n[^]*service web: memory: \(none\) -> 64 MiB/,
+    /mesh: tasks_per_user: \(unset\) -> 8\n[^]*service web: memory limit: 64 MiB/,
   );
   expect(await apply(FILE)).toMatchObject({
     code: 64,

@@ -1,3 +1,4 @@
+import { secretTitle } from '#mesh/approvals/secret-titles.ts';
 import * as z from 'zod';
 import type { StateKind } from '#agent/platform/feature.ts';
 import { renamedSecret } from './public/app-secrets.ts';
@@ -33,7 +34,7 @@ const secrets: StateKind<z.infer<typeof saved>> = {
       const nodes =
         readers.length === members.length && devices.length === 0 ? null : readers.map((node) => node.name).sort();
       if (readers.length === 0)
-        return { name, value: { nodes }, omitted: [`the secret ${name}, which no node can read`] };
+        return { name, value: { nodes }, omitted: [`${secretTitle(name)}, which no node can read`] };
       // The ephemeral key makes the blob's id unique, because it is new for each value of the secret.
       return {
         name,

@@ -68,7 +68,7 @@ export function start(platform: Platform): Service<'secrets'> {
   const read: Secrets['read'] = async (name, dependant, { allowStale = false, isUse = true } = {}) => {
     const entry = allowStale ? secrets.local.get(name) : await secrets.get(name);
     if (entry === undefined)
-      throw new Fault(errors.secretNotFound, `${dependant} needs the secret ${name}, which was revoked or never set`);
+      throw new Fault(errors.secretNotFound, `${dependant} needs ${secretTitle(name)}, which was revoked or never set`);
     const self = members.self();
     const value = readers(name).includes(self.aid)
       ? unseal(name, shares.ownEnvelope(name, entry.value), nodeKey(platform.state))
@@ -76,7 +76,7 @@ export function start(platform: Platform): Service<'secrets'> {
     if (value === undefined)
       throw new Fault(
         errors.secretNotReadable,
-        `${dependant} needs the secret ${name}, which was not set for ${self.name}`,
+        `${dependant} needs ${secretTitle(name)}, which was not set for ${self.name}`,
       );
     redactor.add(value);
     const use = usesPrefix(self.aid, name) + dependant;

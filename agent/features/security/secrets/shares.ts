@@ -2,6 +2,7 @@
  * Shares, which let further nodes read a secret's current value. A share wraps the key of the approved ciphertext, so
  * it cannot change the value. Any trusted node can write a share, so shares never choose the readers of the next value.
  */
+import { secretTitle } from '#mesh/approvals/secret-titles.ts';
 import type { KeyObject } from 'node:crypto';
 import type * as z from 'zod';
 import { rewrap } from '#agent/lib/secrets/envelope.ts';
@@ -51,7 +52,7 @@ export class Shares {
     const [reader] = await collectReaders(this.#platform, { nodes: [members.find(node)], areNamed: true, known: [] });
     const shared = reader && rewrap(name, this.ownEnvelope(name, approved), privateKey, reader);
     if (shared === undefined)
-      throw new Fault(errors.secretNotReadable, `${members.self().name} cannot read the secret ${name}`);
+      throw new Fault(errors.secretNotReadable, `${members.self().name} cannot read ${secretTitle(name)}`);
     await this.#shares.put(`${name}/${node}`, {
       of: approved.ephemeralKey,
       ephemeralKey: shared.ephemeralKey,

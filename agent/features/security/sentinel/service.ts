@@ -62,7 +62,7 @@ export function start(platform: Platform): Service<'sentinel'> {
     inventory: (outlook) =>
       dependantItems(outlook, ({ node, isBan }) => {
         const name = members.list().find(({ aid }) => aid === node)?.name;
-        const what = 'what it has changed in the mesh';
+        const what = `what ${name ?? 'the node'} has changed in the mesh`;
         return isBan && name !== undefined
           ? [{ what, ends: false, next: `robonet sentinel undo ${name} --since 1d --dry-run` }]
           : [];

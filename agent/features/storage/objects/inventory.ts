@@ -25,9 +25,11 @@ export async function storeInventory(
   if (storage === undefined) return [];
   const key = dependantItems(outlook, ({ node = '', becomesRemote = false }) => {
     const next = becomesRemote
-      ? 'It deletes that key, and new data gets a new one: save `robonet store key` again. A card may keep deleted data, and the old key still opens the earlier files and backups, so use a new card if that matters. For later backups, run `robonet backup key --rotate`.'
-      : 'It can still read the data stored so far, if it gets a copy. New data gets a new key, which `robonet store key` prints. Your recovery key still opens the backups.';
-    return storage.contacts.keyHolders().has(node) ? [{ what: "its copy of the store's key", ends: false, next }] : [];
+      ? 'The node deletes that key, and new data gets a new one: save `robonet store key` again. A card may keep deleted data, and the old key still opens the earlier files and backups, so use a new card if that matters. For later backups, run `robonet backup key --rotate`.'
+      : 'The node can still read the data stored so far, if it gets a copy. New data gets a new key, which `robonet store key` prints. Your recovery key still opens the backups.';
+    return storage.contacts.keyHolders().has(node)
+      ? [{ what: "the node's copy of the store's key", ends: false, next }]
+      : [];
   });
   const outages = outlook.outages.filter(({ change }) => change !== 'readdress');
   const lists = outages.map(async ({ node, change }): Promise<readonly Item[]> => {

@@ -1,3 +1,4 @@
+import { retentionStep } from './public/retention-text.ts';
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { outsideDryRun } from '#agent/platform/control/dry-run.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
@@ -10,7 +11,6 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { REMOTE_KEYS } from '#mesh/admission/remote.ts';
 import { policyOf } from './agent-environment.ts';
@@ -238,8 +238,7 @@ export function start(platform: Platform): Service<'objects'> {
         return { keepMs, purgeGraceMs, folders, freedAt: lastFreedAt(platform) };
       },
       'objects.set-retention': async ({ folder, keepMs, reason }) => {
-        const text =
-          reason ?? `keep old versions in ${folder}/ for ${keepMs === null ? 'the default time' : formatLimit(keepMs)}`;
+        const text = reason ?? retentionStep(folder, keepMs);
         return { request: (await requestRetention(platform, folder, keepMs, text)).request };
       },
       'objects.revert-node': async ({ node: suspect, since, dryRun, includeUnverified }, { principal }) => {

@@ -271,7 +271,7 @@ export const scenarios: Record<string, Scenario> = {
     await world.must('config set interfaces nosuch0 --node b');
     const { code, out, err } = await world.robonet(line);
     assert.equal(code, 2, err);
-    assert.match(err, /Not restored: its name and labels: version 2 was reverted/);
+    assert.match(err, /Not restored: its name and labels: the change was reverted/);
     assert.match(err, /Restoring its packages and secrets/);
     assert.doesNotMatch(out, /has its place back/);
   },

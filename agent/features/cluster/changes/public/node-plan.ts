@@ -1,4 +1,5 @@
 /** The parts that every plan for a node shares. */
+import { sentenceOf } from '#agent/platform/contract/answers.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import type { Dependant } from '#agent/platform/authority/dependants.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
@@ -34,7 +35,9 @@ export async function consequencesOf(
 /** Returns a warning for each definition that ends with the rights of a node or an operator, and for each key to replace. */
 export function dependantWarnings(dependants: readonly Dependant[]): string[] {
   return dependants.map(({ what, ends, next }) => {
-    const heading = ends ? 'This stops, until an admin takes it over' : 'Check this afterwards';
-    return `${heading}: ${what}: ${next}`;
+    const heading = ends ? 'This stops until an admin takes it over' : 'Check this afterwards';
+    // `next` is a bare command, a clause, or whole sentences.
+    const advice = next.startsWith('robonet ') ? `run \`${next}\`` : next.replace(/\.$/, '');
+    return `${heading}: ${what}. ${sentenceOf(advice)}`;
   });
 }

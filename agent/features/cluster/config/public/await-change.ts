@@ -1,5 +1,6 @@
 /** Follows an approved change: the progress of its rollout, and the result on each node. */
 import type { ClientOptions } from '#agent/api/client.ts';
+import { listOf } from '#agent/platform/contract/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Runner } from '#agent/platform/changes/change.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -36,18 +37,19 @@ export async function awaitChange(client: Client, planned: ChangeView, context: 
   if (state !== 'applied') {
     const why =
       state === 'cancelled' ? 'it was cancelled' : reverts.map((revert) => `${revert.node}: ${revert.why}`).join('; ');
-    throw new Fault(errors.configRolloutReverted, printable(`version ${version} was reverted: ${why}`));
+    throw new Fault(errors.configRolloutReverted, printable(`the change was reverted: ${why}`));
   }
   const delivery = await client.call('config.await', { version }, { signal: context.signal, timeoutMs: TIMEOUT_MS });
   await awaitAnnounced(client, planned, delivery, context);
   return { change: { ...planned, state, waitingFor: [] }, ...delivery };
 }
 
-export function resultLines({ change, current, pending, conflicts }: Result): readonly string[] {
+export function resultLines({ change, pending, conflicts }: Result): readonly string[] {
   if (change === null) return ['Nothing to change.'];
   return [
-    `Version ${change.version} has reached ${current.length} of ${current.length + pending.length} nodes.`,
-    ...(pending.length === 0 ? [] : [`Not yet on ${pending.join(', ')}; nodes catch up when they are back.`]),
+    pending.length === 0
+      ? 'Every node has the change.'
+      : `The change has not reached ${listOf(pending)} yet. A node that is offline gets it when it is back.`,
     ...conflicts.map((conflict) => `Conflict on ${conflict}. To override the file, set it with --node.`),
   ].map(printable);
 }

@@ -1,19 +1,23 @@
 import type { Change } from '#agent/platform/changes/change.ts';
+import { listOf, sentenceOf } from '#agent/platform/contract/answers.ts';
 import { awaitChange, type Result, resultLines, UNCHANGED } from './await-change.ts';
-import { diffLines, plannedLines, showValue } from './diff-lines.ts';
+import { editStep, showValue } from './diff-lines.ts';
 import type { ChangeInput, ChangeView } from './schemas.ts';
 import { effectsOf } from '#agent/features/cluster/changes/public/node-plan.ts';
 
-function stepsOf(change: ChangeView): readonly string[] {
-  const { renamings = [], others = [] } = Object.groupBy(change.edits, ({ key, to }) =>
+function stepsOf({ edits, cancels, stages }: ChangeView): readonly string[] {
+  const { renamings = [], others = [] } = Object.groupBy(edits, ({ key, to }) =>
     key === 'name' && typeof to === 'string' ? 'renamings' : 'others',
   );
+  const order = stages.map((stage) => listOf(stage)).join(', then on ');
   return [
+    ...(cancels === null ? [] : ['cancel the change of settings that is being rolled out']),
     ...renamings.map(
       ({ layer, to }) =>
         `rename ${layer} to ${showValue(to)}; apps, workflows and commands that use its old name follow`,
     ),
-    ...plannedLines({ ...change, edits: others }).map((line) => `apply ${line}`),
+    ...others.map(editStep),
+    ...(order === '' ? [] : [`make the change first on ${order}`]),
   ];
 }
 
@@ -29,7 +33,9 @@ export const changeSettings: Change<ChangeInput, ChangeInput, null, Result> = {
   async run(_, context) {
     const { change } = await context.callApproved('config.change', context.input);
     const result = change === null ? UNCHANGED : await awaitChange(context.api, change, context);
-    return { message: '', details: [...(change === null ? [] : diffLines(change)), ...resultLines(result)], result };
+    const edits = (change?.edits ?? []).map((edit) => sentenceOf(editStep(edit)));
+    const cancelled = change?.cancels == null ? [] : ['The change that was being rolled out is cancelled.'];
+    return { message: '', details: [...cancelled, ...edits, ...resultLines(result)], result };
   },
 };
 

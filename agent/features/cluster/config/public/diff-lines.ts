@@ -14,6 +14,18 @@ export function diffLines({ edits, cancels }: Pick<ChangeView, 'edits' | 'cancel
   ];
 }
 
+/** Words one edit as a step, such as "set tasks_per_user to 8 for the whole mesh". The verb is also its past tense. */
+export function editStep({ layer, key, from, to, overrides }: ChangeView['edits'][number]): string {
+  const scope = layer === 'mesh' ? 'the whole mesh' : layer;
+  const subject = key.replace(/^labels\./, 'the label ').replace(/^(?:name|class)$/, 'the $&');
+  const words = (value: unknown): string =>
+    Array.isArray(value) && value.length > 0 ? value.map(showValue).join(', ') : showValue(value);
+  const earlier = from == null ? '' : ` (it was ${words(from)})`;
+  if (to == null) return `unset ${subject} for ${scope}${earlier}`;
+  const overridden = overrides === null ? '' : `, which overrides ${showValue(overrides)} in config.yaml`;
+  return `set ${subject} to ${words(to)} for ${scope}${earlier}${overridden}`;
+}
+
 /**
  * Returns the lines that show a planned change: its differences, and the order in which a staged change reaches the
  * nodes.

@@ -11,6 +11,10 @@ import type { IdentityDocument } from '#mesh/hcth/identity-document.ts';
 import type { ConflictView, NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { barInput, forgetNextKeyInput, unbarInput } from './inputs.ts';
 
+/** An identity that was never a member has its fingerprint as its name. */
+const titleOf = ({ name, fingerprint }: { readonly name: string; readonly fingerprint: string }): string =>
+  name === fingerprint ? name : `${name} (${fingerprint})`;
+
 export const barNode = defineChange({
   name: 'identity.bar',
   summary: 'Ban an identity from the mesh.',
@@ -47,7 +51,7 @@ export const barNode = defineChange({
     const ban = { node: typed.startsWith('rn1') ? typed : aid, reason, ...acceptance };
     const { value: barred } = await context.callApproved('bar', ban);
     return {
-      message: `${barred.name} (${barred.fingerprint}) is banned: ${reason}. Every member refuses it from now on.`,
+      message: `${titleOf(barred)} is banned: ${reason}. Every member refuses it from now on.`,
       hints: [`To lift the ban, run \`robonet node unbar ${barred.name}\`. It restarts at trust 0.`],
       result: { node: barred, reason },
     };
@@ -67,7 +71,7 @@ export const unbarNode = defineChange({
   }),
   async run(_, { input, callApproved }) {
     const { value: node } = await callApproved('unbar', input);
-    return { message: `${node.name} (${node.fingerprint}) may rejoin; it restarts at trust 0.`, result: { node } };
+    return { message: `${titleOf(node)} may rejoin; it restarts at trust 0.`, result: { node } };
   },
 });
 

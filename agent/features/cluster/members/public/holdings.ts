@@ -21,7 +21,7 @@ export function holdingLine({ text, folder, next }: Holding): string {
 /** Returns a dry run's step, such as "leave the data of … behind", for each folder with data that stays on the node. */
 export function wouldLeave(holdings: readonly Holding[], node: string): readonly string[] {
   return holdings.flatMap(({ kind, name, folder }) => {
-    const what = kind === 'snapshot' ? 'the unreplicated changes of' : `the data of ${kind}`;
+    const what = { snapshot: 'the unreplicated changes of', volume: 'the volumes of' }[kind] ?? `the data of ${kind}`;
     return folder === undefined
       ? []
       : [`leave ${what} ${name} behind${folder === name ? '' : ` in ${folder}`} on ${node}`];

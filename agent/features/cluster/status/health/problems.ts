@@ -1,4 +1,5 @@
 /** The problems that follow from a node's view of itself, of the mesh and of each member. Pure. */
+import { counted } from '#agent/platform/contract/answers.ts';
 import { withPublicEffects } from '#agent/lib/requests/for-caller.ts';
 import type { OnlyCopies } from '../plain/data-safety.ts';
 import { hasJustStopped } from '#agent/platform/peers/absence.ts';
@@ -223,7 +224,7 @@ function quorumProblems(status: StatusView, absences: ReadonlyMap<string, Absenc
   const links = { explains: [fact('quorum')], dependsOn: lost.map(({ aid }) => fact('online', aid)) };
   if (margin < 0) {
     const offered = mesh.repairs.find(({ kind }) => kind === 'offered');
-    const text = `only ${mesh.quorum + margin} of ${mesh.voters} voters are reachable and ${mesh.quorum} are needed: the mesh is read-only`;
+    const text = `${mesh.quorum + margin} of ${counted(mesh.voters, 'voter')} can be reached, and a change needs ${mesh.quorum}: the mesh is read-only`;
     const wait = 'Bring a voter back online; until then no service can move or change.';
     const next =
       offered?.next ?? (heir === undefined ? wait : advise`${wait} If the voters are permanently lost, run ${repair}.`);

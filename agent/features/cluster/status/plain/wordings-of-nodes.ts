@@ -193,7 +193,7 @@ export const NODE_WORDINGS: Wordings = {
   CONFIG_CONFLICT: ['{text}', UNAFFECTED],
   CONFIG_ROLLOUT: ['{text}', UNAFFECTED],
   CONFIG_REVERTED: ['{text}', UNAFFECTED],
-  CHANGE_POSTPONED: ['On {nodes}, {text}', UNAFFECTED],
+  CHANGE_POSTPONED: ['{text}', UNAFFECTED],
   OPERATION_RUNNING: ['{text}', UNKNOWN, 'Leave the nodes on until it has finished.'],
   OPERATION_STOPPED: ['{text}', UNKNOWN],
   OPERATION_STUCK: ['{text}', UNKNOWN],

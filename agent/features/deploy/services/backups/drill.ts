@@ -2,6 +2,7 @@
  * Runs a backup drill: starts an isolated copy of an app on data from a backup, checks the copy, and removes it. The
  * copy is not a service of the mesh.
  */
+import { secretTitle } from '#mesh/approvals/secret-titles.ts';
 import { Mutex } from 'async-mutex';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
@@ -132,7 +133,7 @@ export class Drills {
         sealed === undefined
           ? await service.read(secret, 'the drill', { isUse: false })
           : envelope && service.open(drillLabel(secret), envelope);
-      if (value === undefined) throw new Error(`${platform.members.self().name} may not read the secret ${secret}`);
+      if (value === undefined) throw new Error(`${platform.members.self().name} may not read ${secretTitle(secret)}`);
       platform.redactor.add(value);
       values[variable] = value;
     }

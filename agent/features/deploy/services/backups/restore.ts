@@ -37,7 +37,7 @@ export async function planService(item: StateItem<SavedService>, restore: Restor
   );
   const spec = { ...saved, on, replicas };
   if (replicas < saved.replicas) notes.push(`${replicas} of its ${saved.replicas} replicas`);
-  if (spec.mode === 'global') notes.push(`on ${describeNodes(spec)} each with its own data`);
+  if (spec.mode === 'global') notes.push(`on ${describeNodes(spec).replace(/,$/, '')}, each with its own data`);
   else if (spec.volumes !== undefined || on.length > 0) notes.push(`on ${node}`);
 
   const volumes = restore.planVolumes(item.name, Object.keys(spec.volumes ?? {}), node);

@@ -18,7 +18,7 @@ export function checkMode({ platform, volumes }: Parts, name: string, spec: Serv
   const unknown = canariesOf(spec).find((selector) => !hosts.some((node) => selects(selector, node)));
   // A canary that is gone must not block a restore or a rollback. The plan names it.
   if (unknown !== undefined && before !== undefined && before.canary !== spec.canary)
-    throw refused(`the canary ${unknown} is no node of ${name}`, 'Name a node or a label from `robonet nodes`.');
+    throw refused(`the canary ${unknown} is not a node of ${name}`, 'Name a node or a label from `robonet nodes`.');
   if (volumes.setsOf(name).some((set) => isNodeSet(set) !== isGlobal(spec)))
     throw refused(
       `${name} has volumes from another mode, which this one cannot use`,

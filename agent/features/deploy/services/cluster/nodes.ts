@@ -1,4 +1,5 @@
 /** Which members can run a service, and what they report. */
+import { secretTitle } from '#mesh/approvals/secret-titles.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -183,7 +184,7 @@ export class Nodes {
       prohibitions: wouldStandBy
         ? ['is a remote device, which shares no volumes; name it alone with --on']
         : missing.map(
-            (name) => `has no secret ${name}; see \`robonet secret set\` or \`robonet node prepare ${node.name}\``,
+            (name) => `lacks ${secretTitle(name)}; see \`robonet secret set\` or \`robonet node prepare ${node.name}\``,
           ),
     });
   }

@@ -1,9 +1,11 @@
 /** What a change means for an app's data. */
+import { listOf } from '#agent/platform/contract/answers.ts';
 import { effectiveContainers } from '../public/containers.ts';
 import type { Effect } from '../public/deployment.ts';
 import type { AppSource } from '../public/source.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { versionOf, isGlobal } from '../public/versions.ts';
+import { volumePathOf, volumeTitle } from '../public/volume-names.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Draft } from './draft.ts';
 import type { PlannedChange } from './effects.ts';
@@ -51,8 +53,8 @@ export async function windowEffects(
   let remark = '';
   if (demanded < afforded) remark = ' Its own window may exceed the write budget of a card.';
   else if (demanded > afforded && demanded < Infinity) remark = ' Its own window is only an upper limit.';
-  const names = replicated.map(([volume]) => volume).join(', ');
-  const text = `${replicated.length === 1 ? 'The volume' : 'Each of the volumes'} ${names} is ${describeWindow(windowMs)}.${remark}`;
+  const names = listOf(replicated.map(([volume]) => volumePathOf(volume) ?? volume));
+  const text = `${replicated.length === 1 ? `The volume ${names} is` : `The volumes ${names} are`} ${describeWindow(windowMs)}.${remark}`;
   return [{ kind: 'volume-window', level: 'notice', subject: name, text }];
 }
 
@@ -83,7 +85,7 @@ export function withoutSnapshots(spec: ServiceSpec, existing: Existing): readonl
     kind: 'no-snapshots',
     level: 'notice',
     subject,
-    text: `${subject.startsWith('/') ? 'The host path' : 'The local volume'} ${subject} has no snapshots, so its contents stay if an update is undone.`,
+    text: `The ${subject.startsWith('/') ? `host path ${subject}` : `local ${volumeTitle(subject)}`} has no snapshots, so its contents stay if an update is undone.`,
   }));
 }
 
@@ -107,7 +109,7 @@ function changedVolumes(draft: Draft, { spec, source }: PlannedChange, existing:
       kind: 'volume-empty',
       level: 'notice',
       subject,
-      text: `The volume ${subject} starts empty.`,
+      text: `The ${volumeTitle(subject)} starts empty.`,
     }));
   const ofUnused = unused.map((subject): Effect => {
     const onlyOther = added.length === 1 && unused.length === 1 ? added[0] : undefined;
@@ -120,7 +122,7 @@ function changedVolumes(draft: Draft, { spec, source }: PlannedChange, existing:
       kind: 'volume-unused',
       level: isRenamed ? 'confirm' : 'notice',
       subject,
-      text: `The volume ${subject} is no longer used. ${advice}`,
+      text: `The ${volumeTitle(subject)} is no longer used. ${advice}`,
     };
   });
   return [...ofAdded, ...ofUnused, ...changedPaths(earlier, spec, existing)];
@@ -141,7 +143,7 @@ function changedPaths(earlier: ServiceSpec, spec: ServiceSpec, existing: Existin
         (mount) => mount.type === 'volume' && mount.source === old.source && mount.subpath === old.subpath,
       );
       if (moved === undefined) return [];
-      const text = `${container} gets the volume ${old.source} at ${moved.target} instead of ${old.target}. If it still uses the earlier path, it starts without its data, and what it writes there is in no backup.`;
+      const text = `${container} gets the ${volumeTitle(old.source)} at ${moved.target} instead of ${old.target}. If it still uses the earlier path, it starts without its data, and what it writes there is in no backup.`;
       return [{ kind: 'volume-path', level: 'confirm', subject: old.source, text }];
     });
   });

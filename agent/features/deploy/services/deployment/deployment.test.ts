@@ -701,7 +701,7 @@ test('what a plan calls private is not in the stored source, and logs mask its p
   const target = compose(service, files);
   const { lines, spec } = await client.call('services.plan', { name: 'whole', target });
   expect(lines).toContain('  + command: (private) (private) (private)');
-  expect(lines).toContain('  + environment URL: (partly private)');
+  expect(lines).toContain('  + variable URL: (partly private)');
   expect(spec.containers.web.mounts).toMatchObject([{ type: 'files' }, { type: 'text', target: '/conf/app.yml' }]);
   await deploy('whole', target);
   const stored = await client.call('services.source', { name: 'whole' });
@@ -804,7 +804,7 @@ test("a viewer sees no variable's value or argument in a definition, and nor doe
     const spec = { containers: { web: { ...containers.web, environment: { DB_PASSWORD } } }, replicas: 0 };
     return client.call('services.plan', { name: 'older', target: { kind: 'spec', spec } });
   };
-  expect((await planWith('new-quince1')).lines).toContain('  ~ environment DB_PASSWORD: "(hidden)" -> "(hidden)"');
+  expect((await planWith('new-quince1')).lines).toContain('  ~ variable DB_PASSWORD: changed');
   const spec = { containers: { web: { ...containers.web, privileged: true } }, replicas: 0 };
   const started = await b.client.call('services.deploy', { name: 'asked', target: { kind: 'spec', spec } });
   const { request } = await reaches(started, 'approval');

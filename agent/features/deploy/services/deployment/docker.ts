@@ -3,7 +3,7 @@ import type { ContainerMount } from '#agent/platform/workloads/container-spec.ts
 import { lastSpecOf } from './data-effects.ts';
 import type { Draft } from './draft.ts';
 import type { App } from '../public/compose/translation/app.ts';
-import { volumeNameOf } from '../public/compose/translation/mounts.ts';
+import { volumeNameOf } from '../public/volume-names.ts';
 
 /**
  * Returns the name for a volume that only the image declares. No container's name starts with an underscore, so no

@@ -172,10 +172,10 @@ function shellVariables({ source, isUnchanged }: PlannedChange): readonly Effect
 function grants({ name, parts }: Draft, { spec, needsApproval }: PlannedChange): readonly Effect[] {
   if (!needsApproval) return [];
   const where = isGlobal(spec) ? ` on ${describeNodes(parts.nodes.withNames(spec))}` : '';
-  const what = spec.containers === undefined ? `\`${describeProgram(spec)}\` as service ${name}` : name;
+  const what = spec.containers === undefined ? `Service ${name} (\`${describeProgram(spec)}\`)` : name;
   const text =
     spec.replicas === 0
-      ? `About to stop ${name}, which is protected.`
-      : `About to run ${what}${where} with ${describePrivileges(spec, name)}.`;
+      ? `${name} is protected, and will be stopped.`
+      : `${what} will run${where} with ${describePrivileges(spec, name)}.`;
   return [{ kind: 'grant', level: 'confirm', subject: name, text }];
 }

@@ -1,6 +1,7 @@
 /** Plans what happens to the writable folders beside a Compose file: the first copy, and later edits. */
 import { errors } from '../public/compose/errors.ts';
 import { ownerFilesOf } from '../public/containers.ts';
+import { volumeTitle } from '../public/volume-names.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -70,7 +71,7 @@ export async function planFolders(
         kind: 'volume-filled',
         level: 'change',
         subject: volume,
-        text: `volume ${volume}: fill from ${path}`,
+        text: `${volumeTitle(volume)}: fill from ${path}`,
       });
     } else if (isPartial) {
       const unread = listOf(listing.unread.map((each) => (each === '' ? path : `${path}/${each}`)));
@@ -93,7 +94,7 @@ export async function planFolders(
   }
   for (const volume of digests.keys()) {
     if (app.seeds.has(volume) || app.spec.volumes?.[volume] === undefined) continue;
-    const text = `The volume ${volume} keeps its files: an empty or missing folder deletes nothing.`;
+    const text = `The ${volumeTitle(volume)} keeps its files: an empty or missing folder deletes nothing.`;
     effects.push({ kind: 'file-kept', level: 'notice', subject: volume, text });
   }
   return digests;

@@ -118,7 +118,7 @@ export class Registry {
     const acceptsUndo = request.kind !== 'update' && records.undoneTo(name, spec) !== undefined;
     const isClosed = permissions.isClosedTo(name, by);
     if (acceptsUndo && isClosed) note('retry', 'keep: the version from before the failed update');
-    if (isAdoption) note('author', `author: ${existing?.value.author?.name ?? '(none)'} -> ${by.name}`);
+    if (isAdoption) note('author', `new author: ${by.name}`);
     if (restore !== undefined) note('restore', `volumes: return to ${describeRestore(spec, restore)}`);
     const diff = [
       ...diffOf(before === undefined ? {} : nodes.withNames(before), nodes.withNames(spec)),

@@ -1,4 +1,5 @@
 /** What a node lacks to take over the existing services, and the approved operation that supplies it. */
+import { secretTitles } from '#mesh/approvals/secret-titles.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import { AUTHORITY_SECRET } from '#agent/features/deploy/ingress/public/https.ts';
@@ -93,7 +94,7 @@ export class Preparation {
     if (input.node === self) return input.packages ? (await platform.use('images')).setUp() : '';
     const readable = input.secrets.filter((name) => this.#secrets.readers(name).includes(self));
     for (const name of readable) await this.#secrets.share(name, input.node);
-    return [`shared ${readable.join(', ')}`, ...(await this.#shareSources(readable))].join('; ');
+    return [`shared ${secretTitles(readable).join(', ')}`, ...(await this.#shareSources(readable))].join('; ');
   }
 
   /**
@@ -184,7 +185,7 @@ export class Preparation {
     const names = needs.secrets.map(({ name }) => name);
     const [first] = preparationRequests(needs);
     if (names.length === 0 || first === undefined) return [];
-    const text = `it cannot take over every app and backup, because it cannot read ${names.join(', ')}`;
+    const text = `it cannot take over every app and backup, because it cannot read ${secretTitles(names).join(', ')}`;
     const prepare = remedy('repairs', `node prepare ${self.name}`, ['approvals.request', first.operation], {
       role: 'admin-key',
     });

@@ -1,4 +1,5 @@
 /** What a definition means for its containers. Pure. */
+import { counted, listOf } from '#agent/platform/contract/answers.ts';
 import { describeGrant } from '#agent/platform/sandbox/grant.ts';
 import {
   containerGrants,
@@ -120,17 +121,17 @@ export function describeProgram({ command, containers }: ServiceSpec): string {
 export function nameProgram({ command: [program = ''], containers }: ServiceSpec): string {
   return containers === undefined
     ? program
-    : Object.values(containers)
-        .map(({ image }) => image)
-        .join(', ');
+    : [...new Set(Object.values(containers).map(({ image }) => image))].join(', ');
 }
 
 /** Describes the nodes on which an approval lets a service run. `on` must hold node names, not identities. */
 export function describeNodes({ mode, replicas, on, needs }: ServiceSpec): string {
-  if (mode !== 'global') return `${String(replicas)} of ${on.join(', ') || 'all nodes'}`;
+  const named = listOf(on, Infinity);
+  if (mode !== 'global' && on.length === 0) return replicas === 1 ? 'any one node' : counted(replicas, 'node');
+  if (mode !== 'global') return replicas === on.length ? named : `${String(replicas)} of the nodes ${named}`;
   const having = needs === '' ? '' : ` that has ${needs}`;
   return on.length > 0
-    ? `each of ${on.join(', ')}${having}`
+    ? `${on.length === 1 && needs === '' ? '' : 'each of '}${named}${having}`
     : `every node${having}, including nodes that join or match later,`;
 }
 
@@ -144,5 +145,5 @@ export function describePrivileges({ grant, secrets, containers }: ServiceSpec, 
     describeGrant(grant),
     ...Object.values(secrets).map(describeSecret),
   ];
-  return privileges.filter(Boolean).join(', ') || 'its protected data';
+  return listOf(privileges.filter(Boolean), Infinity) || 'its protected data';
 }

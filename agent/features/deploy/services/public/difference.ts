@@ -1,29 +1,30 @@
 /** The difference between two definitions, as data and as text. Pure. */
-import type { ContainerMount, ContainerSpec, ContainerValue } from '#agent/platform/workloads/container-spec.ts';
+import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
 import type { FieldDiff } from './deployment.ts';
-import { SERVICE_FIELDS, type ServiceField, VALUE_KINDS } from './fields.ts';
+import {
+  fieldText,
+  mountText,
+  nounOf,
+  type PartlyPrivate,
+  portText,
+  publishText,
+  secretsText,
+  shortDigest,
+  valueText,
+  volumesText,
+} from './field-texts.ts';
 import { withHiddenValues } from './hidden-values.ts';
 import { serviceSpec, type ServiceSpec } from './spec.ts';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 
-type Port = NonNullable<ContainerSpec['ports']>[number];
-
-const NONE = '(none)';
-
-const shortDigest = (digest: string): string => digest.slice('sha256:'.length, 'sha256:'.length + 12);
-
-/** The keys of the private values of which the stored Compose file has a part. */
-type PartlyPrivate = ReadonlySet<string> | undefined;
-
-function valueText(value: ContainerValue, partly?: PartlyPrivate): string {
-  if (typeof value === 'string') return JSON.stringify(value);
-  return partly?.has(value.key ?? '') === true ? '(partly private)' : '(private)';
+interface Fact extends Pick<FieldDiff, 'field' | 'key'> {
+  readonly text: string;
+  /** Compared in place of `text`, which may be rounded or leave out a generated name. */
+  readonly exact?: string;
 }
 
-type Fact = Pick<FieldDiff, 'field' | 'key'> & { readonly text: string };
-
-const show = (value: unknown): string => canonicalJson(value ?? '').replace(/^(?:""|\[\]|\{\})$/, NONE);
-const optionOf = (field: string): ServiceField | undefined => SERVICE_FIELDS.find((each) => each.field === field);
+/** Returns a value as JSON, or the empty string if it is absent or empty. */
+const exactOf = (value: unknown): string => canonicalJson(value ?? '').replace(/^(?:""|\[\]|\{\})$/, '');
 
 /** Returns the fields that differ. Their texts show no password, so a changed one has the same text on both sides. */
 export function fieldDiffs(
@@ -68,25 +69,30 @@ function compare(before: readonly Fact[], after: readonly Fact[]): FieldDiff[] {
     new Map(facts.map((fact) => [`${fact.field} ${fact.key ?? ''}`, fact]));
   const old = index(before);
   const wanted = index(after);
+  const comparedOf = (fact: Fact | undefined): string | undefined => fact?.exact ?? fact?.text;
   return [...new Map([...wanted, ...old])]
+    .filter(([id]) => comparedOf(old.get(id)) !== comparedOf(wanted.get(id)))
     .map(([id, { field, key }]) => ({
       field,
       key,
       before: old.get(id)?.text ?? null,
       after: wanted.get(id)?.text ?? null,
-    }))
-    .filter((diff) => diff.before !== diff.after);
+    }));
 }
 
-function serviceFacts({ containers: _containers, env = {}, ...rest }: Partial<ServiceSpec>): Fact[] {
-  const facts = Object.entries(rest).map(([field, value]) => {
-    const { format } = VALUE_KINDS[optionOf(field)?.kind ?? 'number'];
-    // An empty `publish` stands for the defaults.
-    if (field === 'publish' && canonicalJson(value) === '{}') return { field, text: 'yes' };
-    return { field, text: typeof value === 'number' && format !== undefined ? format(value) : show(value) };
-  });
-  const variables = Object.entries(env).map(([key, value]) => ({ field: 'env', key, text: valueText(value) }));
-  return [...facts.filter(({ text }) => text !== NONE), ...variables];
+function serviceFacts({ containers: _containers, env = {}, publish, ...rest }: Partial<ServiceSpec>): Fact[] {
+  const ownTexts: Readonly<Record<string, string>> = {
+    secrets: secretsText(rest.secrets ?? {}),
+    volumes: volumesText(rest.volumes ?? {}),
+  };
+  return [
+    ...Object.entries(rest)
+      .filter(([, value]) => exactOf(value) !== '')
+      .map(([field, value]) => ({ field, text: ownTexts[field] ?? fieldText(field, value), exact: exactOf(value) })),
+    // An empty `publish` stands for the defaults, so it differs from none.
+    ...(publish === undefined ? [] : [{ field: 'publish', text: publishText(publish), exact: canonicalJson(publish) }]),
+    ...Object.entries(env).map(([key, value]) => ({ field: 'env', key, text: valueText(value) })),
+  ];
 }
 
 function containerFacts(container: ContainerSpec | undefined, partly?: PartlyPrivate): Fact[] {
@@ -95,7 +101,7 @@ function containerFacts(container: ContainerSpec | undefined, partly?: PartlyPri
   return [
     { field: 'image', text: pin === undefined ? image : `${image} (${shortDigest(pin.digest)})` },
     ...Object.entries({ entrypoint, command }).flatMap(([field, words]) =>
-      words === undefined ? [] : { field, text: words.map((word) => valueText(word, partly)).join(' ') },
+      words === undefined ? [] : { field, text: fieldText(field, words, partly) },
     ),
     ...(ports.length === 0 ? [] : [{ field: 'ports', text: ports.map(portText).join(', ') }]),
     ...Object.entries(environment).map(([key, value]) => ({
@@ -105,38 +111,46 @@ function containerFacts(container: ContainerSpec | undefined, partly?: PartlyPri
     })),
     ...mounts.map((mount) => ({ field: 'mounts', key: mount.target, text: mountText(mount, partly) })),
     ...Object.entries(rest).flatMap(([field, value]) =>
-      value === undefined ? [] : { field, text: canonicalJson(value) },
+      value === undefined ? [] : { field, text: fieldText(field, value, partly), exact: canonicalJson(value) },
     ),
   ];
 }
 
 export function labelOf({ field, key }: FieldDiff): string {
-  const label = field === 'mounts' ? 'mount' : (optionOf(field)?.name ?? field);
-  return key === undefined ? label : `${label} ${key}`;
+  return key === undefined ? nounOf(field) : `${nounOf(field)} ${key}`;
 }
 
-/** Formats one changed field, such as "replicas: 1 -> 3". */
-export function describeField(diff: FieldDiff): string {
-  if (diff.field === 'generation') return 'restart: all replicas';
-  if (diff.field === 'stopped') return describeStops(diff);
-  if (diff.field === 'onDemand') return `only for \`app run\`: ${namesIn(diff.after).join(', ') || 'no container'}`;
-  return `${labelOf(diff)}: ${diff.before ?? NONE} -> ${diff.after ?? NONE}`;
+/** Formats one changed field, such as "number of replicas: 1 -> 3". */
+function describeField(diff: FieldDiff): string {
+  const { field, before, after } = diff;
+  if (field === 'generation') return 'restart: all replicas';
+  if (after === null) return `${labelOf(diff)}: ${field === 'stopped' ? 'none' : 'removed'}`;
+  if (before === null) return `${labelOf(diff)}: ${after}`;
+  return `${labelOf(diff)}: ${before === after ? 'changed' : `${before} -> ${after}`}`;
 }
 
-const namesIn = (text: string | null): readonly string[] => JSON.parse(text ?? '[]') as string[];
+export const subjectOf = (diff: FieldDiff): string =>
+  `the ${labelOf(diff)}${diff.container === undefined ? '' : ` of ${diff.container}`}`;
 
-function describeStops({ before, after }: FieldDiff): string {
-  const text = (names: readonly string[]): string => names.join(', ') || 'none';
-  return `stopped containers: ${text(namesIn(before))} -> ${text(namesIn(after))}`;
+/** Words one changed field as a step, such as "change the image of web from a to b". */
+export function fieldStep(diff: FieldDiff): string {
+  const { field, before, after } = diff;
+  if (field === 'generation') return 'restart all replicas';
+  if (after === null && field === 'stopped') return `start ${before ?? ''} again`;
+  if (after === null) return `remove ${subjectOf(diff)}`;
+  if (before === null) return `set ${subjectOf(diff)} to ${after}`;
+  return `change ${subjectOf(diff)} ${before === after ? '' : `from ${before} `}to ${after}`;
 }
 
 /** Formats the changed fields as lines, grouped under their containers. */
 export function describeFields(fields: readonly FieldDiff[]): string[] {
   const marked = (diff: FieldDiff): string => {
-    if (diff.before === null) return `  + ${labelOf(diff)}: ${diff.after ?? ''}`;
-    return diff.after === null ? `  - ${labelOf(diff)}: ${diff.before}` : `  ~ ${describeField(diff)}`;
+    if (diff.after === null) return `  - ${labelOf(diff)}: ${diff.before ?? ''}`;
+    return `  ${diff.before === null ? '+' : '~'} ${describeField(diff)}`;
   };
-  return [...Map.groupBy(fields, ({ container }) => container)].flatMap(([container, diffs]) => {
+  // New private values have a line among the plan's effects.
+  const shown = fields.filter(({ field, before, after }) => field !== 'secrets' || before !== after);
+  return [...Map.groupBy(shown, ({ container }) => container)].flatMap(([container, diffs]) => {
     if (container === undefined) return diffs.map(describeField);
     const image = diffs.find(({ field }) => field === 'image');
     if (image?.after === null) return `- ${container}`;
@@ -144,52 +158,23 @@ export function describeFields(fields: readonly FieldDiff[]): string[] {
   });
 }
 
-/**
- * Returns one line for each changed field, for the result of `services.apply`. Compares containers exactly, as JSON.
- */
+/** Returns one line for each changed field, for the result of `services.apply`. It is empty only if nothing differs. */
 export function diffOf(before: Partial<ServiceSpec>, after: Partial<ServiceSpec>): string[] {
-  const own = fieldDiffs(before, after).filter(({ container }) => container === undefined);
-  return [...containerLines(before.containers, after.containers), ...own.map(describeField)];
+  const diffs = Map.groupBy(fieldDiffs(before, after), ({ container }) => container);
+  const ofContainers = Object.keys({ ...before.containers, ...after.containers }).flatMap((name) =>
+    containerLines(name, before.containers?.[name], after.containers?.[name], diffs.get(name) ?? []),
+  );
+  return [...ofContainers, ...(diffs.get(undefined) ?? []).map(describeField)];
 }
 
-type Fields = Readonly<Record<string, Readonly<Record<string, unknown>> | undefined>>;
+type Fields = Readonly<Record<string, unknown>> | undefined;
 
-function containerLines(before: Fields = {}, after: Fields = {}): string[] {
-  return Object.keys({ ...before, ...after }).flatMap((name) => {
-    const from = before[name];
-    const to = after[name];
-    if (from === undefined || to === undefined)
-      return `container ${name}: ${show(from?.['image'])} -> ${show(to?.['image'])}`;
-    const changed = Object.keys({ ...from, ...to }).filter((field) => show(from[field]) !== show(to[field]));
-    return changed.map((field) =>
-      `container ${name}, ${field}: ${show(from[field])} -> ${show(to[field])}`.replace(/(sha256:\w{12})\w{52}/g, '$1'),
-    );
-  });
-}
-
-export function portText({ address, host, container, count = 1, protocol }: Port): string {
-  const range = (first: number): string =>
-    count === 1 ? String(first) : `${String(first)}-${String(first + count - 1)}`;
-  return `${address === undefined ? '' : `${address}:`}${host === undefined ? 'any' : range(host)}:${range(container)}${protocol === 'udp' ? '/udp' : ''}`;
-}
-
-function mountText(mount: ContainerMount, partly: PartlyPrivate): string {
-  if (mount.type === 'tmpfs')
-    return mount.sizeBytes === undefined ? 'tmpfs' : `tmpfs of ${String(mount.sizeBytes)} bytes`;
-  if (mount.type === 'text') return `file with ${valueText(mount.content, partly)}`;
-  if (mount.type === 'share') {
-    const access = mount.readOnly === true ? ', read-only' : '';
-    return `${mount.fileSystem} share ${mount.server}:${mount.source} with ${valueText(mount.options, partly)}${access}`;
-  }
-  const source =
-    mount.type === 'files'
-      ? `copied files (${shortDigest(mount.source)})`
-      : `${mount.type === 'host' ? 'host path' : 'volume'} ${mount.source}`;
-  const details = [
-    mount.type === 'volume' && mount.subpath !== undefined && `folder ${mount.subpath}`,
-    mount.type === 'volume' && mount.ownerFiles !== undefined && `your files (${mount.ownerFiles})`,
-    mount.type === 'host' && mount.propagation,
-    mount.readOnly === true && 'read-only',
-  ];
-  return [source, ...details].filter(Boolean).join(', ');
+function containerLines(name: string, from: Fields, to: Fields, diffs: readonly FieldDiff[]): string[] {
+  if (to === undefined) return [`container ${name}: removed`];
+  if (from === undefined) return [`container ${name}: added, with the image ${String(to['image'])}`];
+  const changed = Object.keys({ ...from, ...to }).filter((field) => exactOf(from[field]) !== exactOf(to[field]));
+  if (changed.length === 0) return [];
+  // `diffs` leaves out some details, such as the order of mounts.
+  const texts = diffs.length > 0 ? diffs.map(describeField) : changed.map((field) => `${nounOf(field)}: changed`);
+  return texts.map((text) => `container ${name}, ${text}`);
 }

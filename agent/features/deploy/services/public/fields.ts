@@ -1,16 +1,15 @@
 /**
- * The options of a service that each set one field of its definition. The flag, `--unset`, the keys of apply files and
- * of x-robonet, and the label in a plan all derive from this table. Command declarations load it, so it imports no schema.
+ * The options of a service that each set one field of its definition. The flag, `--unset`, and the keys of apply files
+ * and of x-robonet all derive from this table. Command declarations load it, so it imports no schema.
  */
-import { formatLimit, parseDuration } from '#core/terminal/duration.ts';
+import { parseDuration } from '#core/terminal/duration.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
-import { formatBytes, parseBytes } from '#core/terminal/size.ts';
+import { parseBytes } from '#core/terminal/size.ts';
 import type { ServiceSpec } from './spec.ts';
 
 interface ValueKind {
   /** Parses the option's value to a number. Absent for the kinds that stay text. */
   readonly parse?: (text: string) => Parsed<number>;
-  readonly format?: (value: number) => string;
 }
 
 const parseWhole = (text: string): Parsed<number> =>
@@ -20,8 +19,8 @@ type KindName = 'number' | 'duration' | 'size' | 'text' | 'path' | 'command';
 
 export const VALUE_KINDS: Readonly<Record<KindName, ValueKind>> = {
   number: { parse: parseWhole },
-  duration: { parse: parseDuration, format: formatLimit },
-  size: { parse: parseBytes, format: formatBytes },
+  duration: { parse: parseDuration },
+  size: { parse: parseBytes },
   text: {},
   path: {},
   command: {},

@@ -1,30 +1,32 @@
 /** Words the plan of a deployment. Pure. */
 import type { Plan } from '#agent/platform/changes/change.ts';
+import { sentenceOf } from '#agent/platform/contract/answers.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { DeploymentPlan, DeployRequest, Effect, FieldDiff } from './deployment.ts';
+import { fieldStep, subjectOf } from './difference.ts';
 
 /** Matches the fields that a plan does not list, because its first sentence already covers them. */
 const IMPLIED_FIELDS = /^(?:generation|secrets?)$/;
 
 const NEEDS_APPROVAL = "Unless you are an admin, this waits for an admin's approval.";
 
-const FIELD_WORDS: Readonly<Record<string, string>> = {
-  env: 'variable',
-  environment: 'variable',
-  mounts: 'folder',
-  on: 'choice of nodes',
-  publish: 'published name',
-  restart: 'restart policy',
-};
-
 /** Replacement sentences, by kind, for the effects whose own text is a line of a diff or is written for a terminal. */
 const EFFECT_SENTENCES: Readonly<Record<string, string>> = {
   author: 'You become its author.',
-  retry: 'Try the version that failed again.',
   'private-values': 'Its private values are stored encrypted.',
   restore: 'Its volumes return to a snapshot.',
   'writes-set-aside': 'What it has written since then is set aside as a snapshot, so you can undo this.',
 };
+
+/** The same for the effects of the kind `retry`, by the word with which their text begins. */
+const RETRY_SENTENCES: Readonly<Record<string, string>> = {
+  keep: 'It keeps the version from before the failed update.',
+  retry: 'The version that failed is tried again.',
+  start: 'It starts again, after it was stopped for its disk space.',
+};
+
+const effectSentence = ({ kind, text }: Effect): string =>
+  (kind === 'retry' ? RETRY_SENTENCES[text.split(':')[0] ?? ''] : EFFECT_SENTENCES[kind]) ?? text;
 
 export const textsOf = ({ effects }: DeploymentPlan, level: Effect['level']): string[] =>
   effects.filter((effect) => effect.level === level).map(({ text }) => printable(text));
@@ -36,9 +38,11 @@ export const remarksOf = ({ effects }: DeploymentPlan): string[] =>
 export function planOf(request: DeployRequest, plan: DeploymentPlan): Plan<DeploymentPlan> {
   const { revision, fields, effects, lines, needsApproval } = plan;
   const { kind } = request.target;
+  // A stop clears the record of a failed version, but tries nothing.
+  const relevant = effects.filter((effect) => kind !== 'stop' || effect.kind !== 'retry');
   const sentencesOf = (isWarning: boolean): string[] => {
-    const chosen = effects.filter(({ level }) => (level === 'confirm') === isWarning);
-    return [...new Set(chosen.map((effect) => EFFECT_SENTENCES[effect.kind] ?? effect.text))];
+    const chosen = relevant.filter(({ level }) => (level === 'confirm') === isWarning);
+    return [...new Set(chosen.map(effectSentence))];
   };
   const changedFields = kind === 'stop' || kind === 'start' ? [] : fieldSentences(plan);
   const steps =
@@ -109,16 +113,11 @@ function newFieldSentence({ container, field, key, after }: FieldDiff): string |
   return field === 'mounts' ? `Container ${container} gets ${key} from ${after}.` : undefined;
 }
 
-export function fieldSentence({ container, field, key, before, after }: FieldDiff): string {
-  // The values of a service's own fields carry their unit.
-  const withoutUnit = container === undefined ? field.replace(/(?:Ms|Bytes)$/, '') : field;
-  const words = FIELD_WORDS[field] ?? withoutUnit.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
-  const subject = [words, key, container && `of ${container}`].filter(Boolean).join(' ');
+export function fieldSentence(diff: FieldDiff): string {
+  const { field, before, after } = diff;
   const withoutDigests = (value: string | null): string | undefined => value?.replace(/ \([\da-f]{12,}\)/g, '');
-  if (field === 'image' && after !== null && withoutDigests(before) === withoutDigests(after))
-    return `Change the ${subject} to another build of ${after}.`;
-  if (field === 'mounts' && after !== null && withoutDigests(before) === withoutDigests(after))
-    return `Change the files in the ${subject}.`;
-  if (after === null) return `Remove the ${subject}.`;
-  return before === null ? `Set the ${subject} to ${after}.` : `Change the ${subject} from ${before} to ${after}.`;
+  const looksAlike = after !== null && withoutDigests(before) === withoutDigests(after);
+  if (field === 'image' && looksAlike) return `Change ${subjectOf(diff)} to another build of ${after}.`;
+  if (field === 'mounts' && looksAlike) return `Change the files in ${subjectOf(diff)}.`;
+  return sentenceOf(fieldStep(diff));
 }

@@ -1,4 +1,5 @@
 /** Wording and options that the agent, the commands and the web page share. */
+import { counted } from '#agent/platform/contract/answers.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { VolumeSpace, VolumeView } from '../public/schemas.ts';
@@ -27,7 +28,7 @@ export function describeLoss({ node, since, maxMs, until, isUnsynced }: LostWrit
   if (until === null) return `lacks any changes made on ${node} after ${formatTimestamp(since)} by its clock`;
   if (until !== undefined)
     return `lacks the changes made on ${node} between ${formatTimestamp(since)} and ${formatTimestamp(until)} by its clock`;
-  const extent = `up to ${String(Math.ceil(maxMs / 1_000))} seconds`;
+  const extent = `up to ${counted(Math.ceil(maxMs / 1_000), 'second')}`;
   const origin = `those made on ${node} after ${formatTimestamp(since)} by its clock`;
   return isUnsynced === true
     ? `has everything that it had synced, but may lack ${extent} of other changes, ${origin}`

@@ -126,7 +126,7 @@ test('the owner is told whether a service would fail over, and why not', async (
   expect(await whyNoFailover(partsWith().parts, 'db')).toContain('everything that it has saved');
   expect(await whyNoFailover(partsWith({ offline: ['c'] }).parts, 'db')).toContain('too few voters');
   const { parts } = partsWith({ plan: { volumes: { data: { copies: 1 } } } });
-  expect(whyPinned(parts, 'db', { ...RECORD, ...LOCAL })).toBe('data has opted out of copies');
+  expect(whyPinned(parts, 'db', { ...RECORD, ...LOCAL })).toBe('its volume data is set to have no copies');
 });
 
 describe('a takeover', () => {

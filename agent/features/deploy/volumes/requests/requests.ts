@@ -85,7 +85,7 @@ export class Requests {
       throw refused(unaccepted.text, `Bring ${result.from} back, or add --accept-loss.`);
     if (dryRun) return { ...result, lostSince: at, behindMs, warnings };
     const lostSince = await this.#peers.rpc.call(to, 'volumes.take-over', { service, epoch: record.epoch });
-    this.#record(`the volumes of ${service} were taken over by ${name}`);
+    this.#record(`the volumes of ${service} were failed over to ${name}`);
     return { ...result, lostSince };
   }
 

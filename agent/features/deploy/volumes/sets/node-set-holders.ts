@@ -61,7 +61,7 @@ export function newHolderOf(parts: Parts, set: string, chosen: string | undefine
   const namesake = namesakeOf(parts, set);
   const node = chosen ?? (isNodeSet(set) ? namesake : members.self())?.aid;
   if (node === undefined)
-    throw refused(`the node of ${set} is no online member`, 'Add it, or choose another with --on.');
+    throw refused(`the node of ${set} is not an online member`, 'Add it, or choose another with --on.');
   // A replacement may have begun a set of its own before it got the name of the lost node.
   if (node !== namesake?.aid || parts.sets.local.get(set) === undefined) requireOnlySet(parts, set, node);
   return node;

@@ -103,7 +103,8 @@ export function whyPinned(parts: Parts, service: string, record: VolumeSet): str
     return `it moves only with ${devices.join(' and ')}`;
   if (local === undefined && record.standbys.length > 0) return record.isPinned ? whyStandbysWait(parts, record) : null;
   if (local === undefined) return whyNoStandby(parts, service, record);
-  if (servicePlanOf(parts, service)?.volumes[local]?.copies === 1) return `${local} has opted out of copies`;
+  if (servicePlanOf(parts, service)?.volumes[local]?.copies === 1)
+    return `its volume ${local} is set to have no copies`;
   return canReplicate(parts, record.holder)
     ? `${local} is local until the service restarts and btrfs can be mounted`
     : `${local} is local, because ${nameOf(parts, record.holder)} lacks btrfs-progs or systemd`;

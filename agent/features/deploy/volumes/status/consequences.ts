@@ -1,5 +1,5 @@
 /** What happens to the volumes that a node holds or copies when it is taken out. */
-import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
+import { listOf } from '#agent/platform/contract/answers.ts';
 import { type Consequence, isPermanent, type NodeChange } from '#agent/platform/health/consequence.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -88,10 +88,10 @@ function standbyConsequence(parts: Parts, names: readonly string[], node: NodeVi
   const standby = { kind: 'standby', name: node.name, impact: 'degrades' } as const;
   const staying = parts.platform.members.list().filter((member) => member.aid !== node.aid && !isRemote(member));
   if (change !== 'stop' && staying.length === 1) {
-    const text = `the volumes of ${namesOf(names)} keep only one copy, because no node remains for a second`;
+    const text = `the volumes of ${listOf(names)} keep only one copy, because no node remains for a second`;
     return { ...standby, text, next: 'Add a node, or make sure that you have a backup.' };
   }
   const until = change === 'stop' ? `${node.name} returns` : 'another node has received one';
-  const text = `the volumes of ${namesOf(names)} have one copy fewer until ${until}`;
+  const text = `the volumes of ${listOf(names)} have one copy fewer until ${until}`;
   return { ...standby, text };
 }

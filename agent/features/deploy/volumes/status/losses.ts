@@ -1,4 +1,5 @@
 /** The problems of changes that a failover has lost: one for each loss, with its date and its snapshot. */
+import { counted } from '#agent/platform/contract/answers.ts';
 import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
@@ -47,7 +48,7 @@ function problemOf(parts: Parts, lost: ServiceLoss, alike: readonly ServiceLoss[
   const node = nameOf(parts, loss.node);
   const since = formatTimestamp(Math.min(...alike.map((each) => each.loss.since)));
   const seconds = Math.ceil(Math.max(...alike.map((each) => each.loss.maxMs)) / 1_000);
-  const extent = alike.some((each) => each.loss.until === null) ? '' : `, up to ${String(seconds)} seconds of them`;
+  const extent = alike.some((each) => each.loss.until === null) ? '' : `, up to ${counted(seconds, 'second')} of them`;
   const hasSyncedAll = loss.isUnsynced === true;
   const outcome = hasSyncedAll ? 'with everything that was synced, but may lack other' : 'and may lack the';
   const place = kept === undefined ? '' : `. They are in ${describeSetAside(kept)}`;

@@ -43,7 +43,7 @@ export async function takeOverFrom(
     }
     const request = { service, epoch: record.epoch, isHolderOff: true };
     const lostSince = await platform.as(principal).rpc.call(copy.node, 'volumes.take-over', request);
-    const text = `${lost.name} was declared off, and the volumes of ${service} were taken over by ${to}`;
+    const text = `${lost.name} was declared off, and the volumes of ${service} were failed over to ${to}`;
     platform.authority.record(principal, { code: 'VOLUME_MOVED', text });
     result.moved.push({ service, from: lost.name, to, lostSince });
   }

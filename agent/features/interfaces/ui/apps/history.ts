@@ -9,6 +9,7 @@ import { stepSentences } from '#agent/features/cluster/changes/public/wording.ts
 import { fieldSentence } from '#agent/features/deploy/services/public/plan-texts.ts';
 import { hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
 import { fieldDiffs } from '#agent/features/deploy/services/public/difference.ts';
+import { volumePathOf } from '#agent/features/deploy/services/public/volume-names.ts';
 import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { Action, PanelRequest, Row, Table } from '#agent/platform/contract/panel.ts';
 import { nodeLink } from '../panels/shared.ts';
@@ -29,7 +30,7 @@ export async function volumesTable({ api }: PanelRequest, { name }: ServiceView)
   ]);
   const rows = volumes.map((volume): Row => ({
     cells: [
-      volume.name,
+      volumePathOf(volume.name) ?? volume.name,
       { text: volume.state, tone: volume.state === 'ready' ? 'good' : 'warning' },
       { value: sizes?.[volume.name] ?? null, unit: 'bytes' },
       nodeLink(volume.holder),
@@ -108,7 +109,7 @@ function describeChange(history: readonly HistoryEntry[], at: number | null): st
     diffs.map((each) => (/^secrets?$/.test(each.field) ? 'Store new private values.' : fieldSentence(each))),
   );
   const more = all.size > CHANGES_SHOWN ? ` And ${all.size - CHANGES_SHOWN} more.` : '';
-  const withoutLongValues = [...all].map((text) => text.replace(/ (?:from|to) (?:.{160,}|.*"rn1.*)/, '.'));
+  const withoutLongValues = [...all].map((text) => text.replace(/ (?:from|to) (?:.{160,}|.*\brn1.*)/, '.'));
   // Hidden values look alike.
   const otherwise = before.generation === after.spec.generation ? 'Change its variables.' : 'Restart it.';
   return withoutLongValues.slice(0, CHANGES_SHOWN).join(' ') + more || otherwise;

@@ -18,17 +18,6 @@ test.each([
   ['steps', 'Restore the snapshot of today (3-41-1798442098-undo).', 'Restore the snapshot of today.'],
   ['warnings', 'Change the secret app.notes.7f0c40b1d103.', 'Change the passwords of notes.'],
   ['steps', 'Update the packages at "0 2 * * 0" (UTC).', 'Update the packages every Sunday at 02:00 (UTC).'],
-  [
-    'steps',
-    'This will apply node a: class: (unset) -> edge.',
-    'This will change the setting "class" of node a to edge.',
-  ],
-  [
-    'steps',
-    'This will apply mesh: tasks: false -> (unset).',
-    'This will remove the setting "tasks" of the mesh, which is false.',
-  ],
-  ['note', 'shed: has no secret app.notes.7f0c40b1d103', 'shed: lacks the passwords of notes'],
   ['message', 'a did not answer disks.report in time', 'a did not answer a request in time'],
   [
     'text',

@@ -14,7 +14,7 @@ import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import { backup } from './backup-command.ts';
 import type { Destination, UnrecordedRun } from '../model/schemas.ts';
-import { ANY_NODE, secretOf } from '../model/keys.ts';
+import { ANY_NODE } from '../model/keys.ts';
 import { ALWAYS_OMITTED } from '../reports/coverage.ts';
 import { excludesOf, includeOf } from './content-options.ts';
 import { describeLoss, newLosses } from '../reports/history-report.ts';
@@ -228,8 +228,7 @@ async function setSchedule(scheduled: Scheduled, everyMs: number, address: Addre
     if (!resolved.hasWarnings) output.note(...resolved.inclusions.map((step) => printable(`About to ${step}.`)));
     await handOverKey(client, context, credentials === undefined ? {} : { [path]: JSON.stringify(credentials) });
     const { message, result: { readers = [] } = {} } = await scheduleBackup.run(resolved, runner);
-    if (readers.length > 0)
-      output.note(printable(`the credentials are in the secret ${secretOf(path)}, for ${readers.join(', ')}`));
+    if (readers.length > 0) output.note(printable(`the credentials are stored as a secret, for ${readers.join(', ')}`));
     output.line(printable(message));
     exit = await followRun(scheduled, before);
     return { message: '' };

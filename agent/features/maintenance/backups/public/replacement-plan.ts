@@ -1,7 +1,7 @@
 /** Plans a replacement. */
 import type { ClientOptions } from '#agent/api/client.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { diffLines } from '#agent/features/cluster/config/public/diff-lines.ts';
+import { editStep } from '#agent/features/cluster/config/public/diff-lines.ts';
 import { errors } from '#agent/features/cluster/config/public/errors.ts';
 import { lossesOfDeparture } from '#agent/features/cluster/members/public/only-copies.ts';
 import { confirmationWrite, definitionWrite } from '#agent/features/deploy/services/public/restored-writes.ts';
@@ -61,7 +61,7 @@ export async function planReplacement(api: ApiCaller<ClientOptions>, reference: 
     `give ${machine.name} (${machine.fingerprint}) the name, labels, settings${wasVoter ? ', vote' : ''} and secrets of ${name}, and trust it with the passwords of all apps, also pinned ones`,
     ...adoptions.map(({ what }) => `keep ${what} running with your rights, since it was set up on ${name}`),
     ...(former ? [`permanently close the former identity of ${name} (${former.fingerprint})`] : []),
-    ...(change ? diffLines(change).map((line) => `apply ${line}`) : []),
+    ...(change?.edits ?? []).map(editStep),
     ...(dataDisk === undefined ? [] : ['use its data disk again, which must be connected']),
     ...apps.map((app) => describeApp(app, board, lost)),
     ...sets.map((set) => describeNodeSet(set, board)),

@@ -1,4 +1,5 @@
 /** The change that runs or continues a restore which a node has planned with `backups.plan-restore`. */
+import { withoutSecretNames } from '#mesh/approvals/secret-titles.ts';
 import * as z from 'zod';
 import { SESSION_MS, signSession } from '#agent/platform/authority/session.ts';
 import { defineChange } from '#agent/platform/changes/change.ts';
@@ -25,7 +26,7 @@ export const startRestore = defineChange({
       ],
       warnings: [
         ...(newer === null ? [] : [`A newer backup is in ${newer.where}.`]),
-        ...failed.map(({ name, error }) => `Cannot restore ${name}: ${error}`),
+        ...failed.map(({ name, error }) => withoutSecretNames(`Cannot restore ${name}: ${error}`)),
       ],
       resolved: summary,
     };
@@ -52,7 +53,7 @@ export const startRestore = defineChange({
       },
       signal: new AbortController().signal,
     });
-    const details = failed.slice(0, 3).map(({ name, error }) => `Not restored: ${name}: ${error}.`);
+    const details = failed.slice(0, 3).map(({ name, error }) => withoutSecretNames(`Not restored: ${name}: ${error}.`));
     const message =
       failed.length === 0 ? 'The restore is complete.' : `The restore is incomplete (${failed.length} failed).`;
     return { message, details, hasFailed: failed.length > 0, result: { at: summary.at } };

@@ -1,4 +1,5 @@
 /** When each app was last backed up and last restored in a drill, and what a restore has left out. Pure. */
+import { withoutSecretNames } from '#mesh/approvals/secret-titles.ts';
 import { quoteWord } from '#core/terminal/quoting.ts';
 import type { OverviewItem, Problem } from '#agent/platform/feature.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -165,7 +166,7 @@ export function restoreProblem(
       code: 'RESTORE_INCOMPLETE',
       severity: 'warning',
       scope: 'mesh',
-      text: `the restore from ${from} ${isFinished ? `left out ${list}` : 'has not finished'}`,
+      text: `the restore from ${from} ${isFinished ? `left out ${withoutSecretNames(list)}` : 'has not finished'}`,
       ...advise`Run it again (in a script, with --yes). To do without the rest, run ${remedy('dismisses', 'backup restore --dismiss', ['backups.record-restore', dismissed], { role: 'admin-key' })}.`,
     },
   ];

@@ -1,4 +1,5 @@
 /** Plans and applies the restore of the features' state. It creates what the mesh lacks, and replaces only an app that is lost. */
+import { withoutSecretNames } from '#mesh/approvals/secret-titles.ts';
 import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import { findNode } from '#agent/cli/find-node.ts';
@@ -133,8 +134,7 @@ export async function planRestore(sources: Sources, context: WorkContext): Promi
     if (current !== undefined && !isReplaced) {
       if (attempt !== undefined && kind === SERVICE)
         plan.steps.push({ item, step: { ...NO_STEP, verify }, isLast: false });
-      else if (!isDeepStrictEqual(current.value, item.value))
-        plan.notes.push(`${titleOf(item)} exists, and stays as it is`);
+      else if (!isDeepStrictEqual(current.value, item.value)) plan.notes.push(keptNote(item));
       continue;
     }
     try {
@@ -238,7 +238,7 @@ async function readPrivate(
 
 export function describeStep({ item, step: { grants = [], notes = [] } }: Planned): string {
   const rights = grants.length === 0 ? '' : `, with ${grants.join(', ')}`;
-  return [`restore ${titleOf(item)}${rights}`, ...notes].join('; ');
+  return [`restore ${wordsFor(item)}${rights}`, ...notes].join('; ');
 }
 
 /**
@@ -268,7 +268,7 @@ export async function applySteps(
         await planned.step.apply();
         applied.push(planned);
         onApplied?.(keyOf(planned.item));
-        context.output.line(printable(`restored ${titleOf(planned.item)}`));
+        context.output.line(printable(`restored ${wordsFor(planned.item)}`));
       });
   };
   await apply(false);
@@ -425,4 +425,14 @@ function withoutDeadline(client: AgentClient, context: WorkContext): ApiCaller {
     call: (method, input, options) => client.call(method, input, { ...patient(context), ...options }),
     stream: (method, input, options) => client.stream(method, input, { ...patient(context), ...options }),
   };
+}
+
+/** Names an item after a verb. Its title is also stored and compared, so that keeps a secret's generated name. */
+function wordsFor(item: SavedItem): string {
+  return withoutSecretNames(titleOf(item));
+}
+
+function keptNote(item: SavedItem): string {
+  const words = wordsFor(item);
+  return words === titleOf(item) ? `${words} exists, and stays as it is` : `the mesh keeps ${words} unchanged`;
 }

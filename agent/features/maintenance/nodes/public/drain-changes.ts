@@ -191,7 +191,11 @@ function withWaits({ consequences, warnings }: NodeEffects, holdings: readonly H
 function stepsForHoldings(holdings: readonly Holding[], node: string): readonly string[] {
   const running = holdings.filter(({ kind, folder }) => kind !== 'task' && kind !== 'objects' && folder === undefined);
   return [
-    ...running.map(({ kind, name, blocks }) => `${blocks ? 'wait for' : 'not move'} ${kind} ${name}`),
+    ...running.map(({ kind, name, blocks }) =>
+      blocks
+        ? `wait for ${kind === 'volume' ? 'the volumes of' : kind} ${name}`
+        : `leave ${kind} ${name} on ${node}, because it cannot move`,
+    ),
     ...wouldLeave(holdings, node),
   ];
 }

@@ -29,7 +29,9 @@ export function verifyManifest({ manifest, signatures }: SignedManifest, keys: r
     );
   const { data } = manifestSchema.safeParse(jsonOf(manifest));
   if (data === undefined)
-    throw new Fault(ERROR_CODE.releaseForAnotherMachine, 'that is no manifest of a roboNet release', { next: NEXT });
+    throw new Fault(ERROR_CODE.releaseForAnotherMachine, 'that is not the manifest of a roboNet release', {
+      next: NEXT,
+    });
   return data;
 }
 

@@ -1,7 +1,7 @@
+import { retentionStep } from './retention-text.ts';
 import * as z from 'zod';
 import { defineChange, methodChange } from '#agent/platform/changes/change.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
-import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 
 const kind = z.enum(['old-versions', 'purged', 'uploads']);
@@ -80,9 +80,9 @@ export const rebuildIndex = methodChange({
   method: 'objects.rebuild',
   summary: "Try to complete this node's index of the file store.",
   steps: ({ complete, objects }, { acceptLoss = false }) =>
-    complete || !acceptLoss ? [] : [`declare the index complete with ${objects} objects`],
+    complete || !acceptLoss ? [] : [`declare the index complete with ${counted(objects, 'object')}`],
   outcome({ complete, waitingFor, objects }) {
-    if (complete) return { message: `the index is complete, with ${objects} objects` };
+    if (complete) return { message: `the index is complete, with ${counted(objects, 'object')}` };
     const cause = waitingFor.length > 0 ? `it waits for ${waitingFor.join(', ')}` : 'no node has a complete copy';
     return {
       message: `the index is incomplete, with ${objects} objects so far: ${cause}`,
@@ -103,7 +103,7 @@ export const setRetention = defineChange({
   }),
   isDirect: true,
   plan: ({ folder, keepMs }) => ({
-    steps: [`keep old versions in ${folder}/ for ${keepMs === null ? 'the default time' : formatLimit(keepMs)}`],
+    steps: [retentionStep(folder, keepMs)],
     resolved: null,
   }),
   async run(_, { api, input, callApproved }) {

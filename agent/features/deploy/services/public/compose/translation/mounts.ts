@@ -1,6 +1,6 @@
 /** Decides what each mount becomes: a volume, files that travel with the app, a host path, a tmpfs or a text. */
-import { hash } from 'node:crypto';
 import { basename, dirname, join, relative } from 'node:path/posix';
+import { volumeNameOf } from '../../volume-names.ts';
 import type { ContainerMount, ContainerValue } from '#agent/platform/workloads/container-spec.ts';
 import type { Position } from '#core/node/user-files/problem.ts';
 import { child, entriesOf, type Field, FieldError, itemsOf, textOf } from '#agent/lib/compose/field.ts';
@@ -388,18 +388,6 @@ export class Mounts {
     if (earlier !== undefined) this.renamed.set(own, name);
     return name;
   }
-}
-
-/**
- * Returns a valid volume name for a Compose volume or a path. The name depends only on the arguments, so that no edit
- * of another mount gives a container different data.
- */
-export function volumeNameOf(origin: string, prefix: string): string {
-  const plain = prefix + origin.replaceAll('/', '.');
-  const isFaithful =
-    /^[a-z\d][\w.-]{0,62}$/i.test(plain) && (prefix === '' ? !/^(?:dir|anon)\./.test(plain) : !origin.includes('.'));
-  const digest = hash('sha256', prefix + origin, 'hex').slice(0, 8);
-  return isFaithful ? plain : `${plain.replace(/[^\w.-]|^[_.-]/g, 'x').slice(0, 54)}-${digest}`;
 }
 
 function lastByTarget(mounts: readonly (readonly [Field, ContainerMount])[]): (readonly [Field, ContainerMount])[] {
