@@ -39,11 +39,11 @@ export function composeFile(mode: string, host: string): string {
       stdin_open: true,
       tmpfs: ['/data', '/sized:size=1m,mode=700', '/programs:exec'],
       volumes: ['seeded:/readonly:ro', { type: 'volume', source: 'empty', target: '/www', volume: { nocopy: true } }],
-      configs: [{ source: 'note', target: '/etc/note', uid: '70' }],
+      configs: [{ source: 'note', target: '/etc/note' }],
     },
     locked: {
       read_only: true,
-      configs: [{ source: 'note', target: '/run/note' }],
+      volumes: ['seeded:/run/data'],
       network_mode: 'none',
       user: '1000',
       cap_drop: ['ALL'],
@@ -219,7 +219,7 @@ export const AFTER_START: Probes = {
   locked: {
     read_only: flags('/'),
     '/tmp under read_only': can('touch /tmp/x'),
-    'a file under /run with read_only': 'cat /run/note',
+    '/run under read_only': `${can('touch /run/x')}; ls /run/data | wc -l`,
     'shared memory under read_only': can('touch /dev/shm/x'),
     'no network': 'ls /sys/class/net',
     'group of a user without one': status('Gid'),

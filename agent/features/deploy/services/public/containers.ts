@@ -35,11 +35,11 @@ export function secretValuesOf({
 
 /**
  * Returns the containers with the service-wide settings applied. The service's variables, memory limit and grant apply
- * to each container, and so do the secrets that no container refers to.
+ * to each container, and so do the secrets that no container refers to, except the app's private values.
  */
 export function effectiveContainers(spec: ServiceSpec): Containers {
   const { containers = {}, env, secrets, memoryBytes, grant = {}, port } = spec;
-  const referred = secretValuesOf(spec).map(({ secret }) => secret);
+  const referred = [PRIVATE_VALUES, ...secretValuesOf(spec).map(({ secret }) => secret)];
   const shared = Object.fromEntries(
     Object.keys(secrets).flatMap((secret) => (referred.includes(secret) ? [] : [[secret, { secret }]])),
   );

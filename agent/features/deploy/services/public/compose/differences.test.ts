@@ -1,5 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { secretValuesOf } from '#agent/features/deploy/services/public/containers.ts';
+import {
+  effectiveContainers,
+  PRIVATE_VALUES,
+  secretValuesOf,
+} from '#agent/features/deploy/services/public/containers.ts';
 import { Findings } from '#agent/lib/compose/field.ts';
 import { isRepeated } from '#agent/lib/compose/warnings.ts';
 import { mountsOf } from '#agent/platform/workloads/container-mounts.ts';
@@ -70,6 +74,8 @@ test('a mounted folder shows an inner folder that has a volume of its own', () =
 test('an app whose volume gets .env has private values, which protect it', () => {
   const { app } = read({ 'compose.yaml': web('volumes: [.:/app]'), '.env': 'KEY=hunter1' });
   expect([...app.privateValues.values()]).toEqual(['KEY=hunter1']);
+  const deployed = { ...app.spec, secrets: { [PRIVATE_VALUES]: 'app.my-shop.0' } };
+  expect(effectiveContainers(deployed).web.environment).toEqual({});
 });
 
 describe('a network share', () => {
