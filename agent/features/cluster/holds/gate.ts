@@ -1,7 +1,7 @@
 /** Decides whether a change may interrupt this node now, and records which changes wait for which holds. Pure. */
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { Instant, Millis } from '#core/time/time.ts';
-import { describeHold } from './describe.ts';
+import { describeHold } from './public/describe.ts';
 import type { Hold } from './hold.ts';
 import { HOLD_LIMITS as LIMITS } from './limits.ts';
 import type { HoldView, Interruption, Postponement } from './public/schemas.ts';

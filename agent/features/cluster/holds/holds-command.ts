@@ -3,7 +3,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { describeNode } from './describe.ts';
+import { describeNode } from './public/describe.ts';
 
 export async function show(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const nodes = await clientFor(invocation).call('holds.list', {}, { signal });

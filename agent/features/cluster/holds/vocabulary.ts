@@ -1,6 +1,6 @@
 /** Sentences about holds. */
 import { commandFrame, frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
-import { describeNode } from './describe.ts';
+import { describeNode } from './public/describe.ts';
 
 export const vocabulary: Vocabulary = {
   topic: 'nodes',

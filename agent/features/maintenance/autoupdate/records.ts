@@ -1,4 +1,5 @@
 /** The feature's keys in the key-value store. */
+import { NODE_INTERRUPTIONS } from '#agent/features/cluster/holds/public/interruptions.ts';
 import * as z from 'zod';
 import { AUTO_UPDATE_PREFIX } from '#agent/features/work/workflows/public/schedule-draft.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -14,7 +15,7 @@ export const NODES_KEY = 'approved/nodes';
 export const NODES_WORKFLOW = `${AUTO_UPDATE_PREFIX}nodes`;
 
 /** What `status` calls an update that waits for a hold. */
-export const UPDATE_OF_PACKAGES = 'the update of packages';
+export const UPDATE_OF_PACKAGES = NODE_INTERRUPTIONS.packages;
 
 /** The voters' standing approval for the nodes to update themselves. */
 export const nodePolicy = z.object({

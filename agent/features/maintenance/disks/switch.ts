@@ -2,6 +2,7 @@
  * The steps of a stored move. The former disk stays whole until a single write switches to the new disk, so each step
  * can be repeated.
  */
+import { NODE_INTERRUPTIONS } from '#agent/features/cluster/holds/public/interruptions.ts';
 import { dirname } from 'node:path';
 import type { Rescue } from '#agent/features/deploy/volumes/public/relocation.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -92,7 +93,7 @@ export async function copyAndSwitch(
   // The replacement of a failed disk is a repair, and its apps are down already.
   if (move.kind === 'copy') {
     const holds = await platform.use('holds');
-    await holds.wait(platform.members.self().aid, { what: 'the switch to the new disk' }, { signal });
+    await holds.wait(platform.members.self().aid, { what: NODE_INTERRUPTIONS.disk }, { signal });
   }
 
   let vacated: readonly string[] = [];

@@ -1,3 +1,4 @@
+import { NODE_INTERRUPTIONS } from '#agent/features/cluster/holds/public/interruptions.ts';
 import type { Postponement } from '#agent/features/cluster/holds/public/schemas.ts';
 import type { OperationSteps } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -51,7 +52,7 @@ const steps: OperationSteps<ChangeInput, Observed, Step, Outcomes> = {
     const { name } = platform.members.find(step.node);
     const holds = await platform.use('holds');
     const onWait = ({ text }: Postponement): void => emit({ kind: 'progress', text: `${name} waits for ${text}` });
-    await holds.wait(step.node, { what: 'the network change' }, { signal, onWait });
+    await holds.wait(step.node, { what: NODE_INTERRUPTIONS.network }, { signal, onWait });
     await platform.rpc.call(step.node, 'network.try', { ...step, change, password }, { signal, timeoutMs: MINUTE });
     emit({ kind: 'progress', text: `${name} is testing its new settings` });
   },

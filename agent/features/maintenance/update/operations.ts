@@ -1,4 +1,5 @@
 /** The feature's operations, among them the rollout of `update --everywhere`. */
+import { NODE_INTERRUPTIONS } from '#agent/features/cluster/holds/public/interruptions.ts';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { approvedSteps } from '#agent/features/cluster/members/public/rollout/approved.ts';
@@ -50,7 +51,7 @@ export function nextBatch(ready: readonly Participant[]): readonly Participant[]
 const pushSteps = requestedSteps<Input, number>({
   kind: agentUpdate,
   verb: 'updating',
-  what: 'the update of roboNet',
+  what: NODE_INTERRUPTIONS.release,
   nodesOf: ({ nodes }) => nodes,
   batchOf: (_, ready) => nextBatch(ready),
   callFor: ({ release }, nodes) => ({ method: 'push-agent', input: { nodes, release } }),

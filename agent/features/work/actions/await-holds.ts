@@ -1,4 +1,5 @@
 /** Delays an approved action while a program on this node keeps a hold. */
+import { NODE_INTERRUPTIONS } from '#agent/features/cluster/holds/public/interruptions.ts';
 import { overrideCommand } from '#agent/features/cluster/holds/public/describe-wait.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -8,11 +9,11 @@ import { ACTION_LIMITS as LIMITS } from './public/limits.ts';
 import type { OwnAction } from './public/registry.ts';
 import type { ActTarget } from './public/request.ts';
 
-const REBOOT = 'the reboot';
+const REBOOT = NODE_INTERRUPTIONS.reboot;
 const INTERRUPTIONS: Readonly<Partial<Record<string, string>>> = {
   reboot: REBOOT,
-  shutdown: 'the shutdown',
-  'restart-service': 'the restart of a system service',
+  shutdown: NODE_INTERRUPTIONS.shutdown,
+  'restart-service': NODE_INTERRUPTIONS.serviceRestart,
 } satisfies Partial<Record<OwnAction['name'], string>>;
 
 /** Describes the hold that would delay the action now, for the action's preview. Returns undefined if there is none. */

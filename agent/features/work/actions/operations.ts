@@ -1,3 +1,4 @@
+import { NODE_INTERRUPTIONS } from '#agent/features/cluster/holds/public/interruptions.ts';
 import { requestedSteps } from '#agent/features/cluster/members/public/rollout/requested.ts';
 import type { OperationKind } from '#agent/platform/contract/operation.ts';
 import type { OperationSteps } from '#agent/platform/feature.ts';
@@ -24,6 +25,6 @@ function stepsOf(kind: OperationKind<RolloutInput>, action: string, verb: string
 }
 
 export const operations: readonly OperationSteps[] = [
-  stepsOf(packageRollout, 'update-packages', 'updating', 'the update of packages'),
-  stepsOf(rebootRollout, 'reboot', 'rebooting', 'the reboot'),
+  stepsOf(packageRollout, 'update-packages', 'updating', NODE_INTERRUPTIONS.packages),
+  stepsOf(rebootRollout, 'reboot', 'rebooting', NODE_INTERRUPTIONS.reboot),
 ];

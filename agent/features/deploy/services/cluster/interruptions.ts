@@ -1,5 +1,5 @@
 /** How an update of an app is described to the holds of its node (docs/internals/holds.md). */
-import { interruptionByRestart } from '#agent/features/cluster/holds/public/interruptions.ts';
+import { interruptionByNewVersion, interruptionByRestart } from '#agent/features/cluster/holds/public/interruptions.ts';
 import type { Interruption } from '#agent/features/cluster/holds/public/schemas.ts';
 import type { Records } from '../records/records.ts';
 
@@ -8,5 +8,5 @@ export function interruptionByUpdate(records: Records, name: string, version: st
   const { last } = records.deploymentsOf(name);
   const deployment = last?.version === version ? last : undefined;
   if (deployment?.kind === 'restart') return { ...interruptionByRestart(name), id: version };
-  return { what: `the update of ${name}`, id: version, app: name, isUnattended: deployment?.isUnattended === true };
+  return { ...interruptionByNewVersion(name), id: version, isUnattended: deployment?.isUnattended === true };
 }

@@ -2,7 +2,7 @@
 import { isOnline, quorumSurvives } from '#agent/features/cluster/members/public/rollout/rule.ts';
 import type { Consequence, NodeChange } from '#agent/platform/health/consequence.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { describeUpdate } from './describe.ts';
+import { describeUpdate } from '#agent/features/cluster/holds/public/interruptions.ts';
 import { hasFailed, isActive, isKnownOutdated } from './participants.ts';
 import type { Situation } from './report.ts';
 

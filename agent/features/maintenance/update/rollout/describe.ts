@@ -2,6 +2,7 @@
  * Descriptions of rollouts and release channels that several clients show. `describeRollout` and `describeChannel`
  * complete "Would …".
  */
+import { describeUpdate } from '#agent/features/cluster/holds/public/interruptions.ts';
 import type { Channel, Source } from '../public/schemas.ts';
 import type { Rollout } from './records.ts';
 
@@ -20,8 +21,6 @@ export function describeChannel(channel: Channel | null): string {
     ? `look for a new release of roboNet at ${url} once a day, and report it`
     : `install each new release of roboNet from ${url} at ${JSON.stringify(cron)} (${timezone})`;
 }
-
-export const describeUpdate = (version: string): string => `the update to roboNet ${version}`;
 
 /**
  * Describes why a rollout has stopped at the nodes in `names`. Without a `failure`, those nodes went offline and have

@@ -18,7 +18,7 @@ import type { ReleaseExchange } from '../install/release-exchange.ts';
 import { whyNotInstalled } from '../install/rollout-step.ts';
 import { trustedKeys } from '../install/trusted-keys.ts';
 import { expectedOf } from '../install/update.ts';
-import { describeUpdate } from './describe.ts';
+import { describeUpdate } from '#agent/features/cluster/holds/public/interruptions.ts';
 import { agentInstall } from './operation.ts';
 import { hasFailed, isActive } from './participants.ts';
 import { readRecords, type Rollout } from './records.ts';

@@ -11,7 +11,8 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
-import { describeStop, describeUpdate } from './describe.ts';
+import { describeStop } from './describe.ts';
+import { describeUpdate } from '#agent/features/cluster/holds/public/interruptions.ts';
 import { isActive, isOutdated, participantsOf, RELEASE_POLICY, turnsOf } from './participants.ts';
 import { PROGRESS_KEY, readRecords, type Records, type Turn } from './records.ts';
 

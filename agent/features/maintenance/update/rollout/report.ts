@@ -16,7 +16,8 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { quoteWord } from '#core/terminal/quoting.ts';
 import { CHECK_FAILURES_MAX, DOWNLOAD_FAILING_MS, INSTALL_MS_MAX } from '../public/limits.ts';
 import type { NodeState, Source, UpdateStatus } from '../public/schemas.ts';
-import { describeSource, describeStop, describeUpdate } from './describe.ts';
+import { describeSource, describeStop } from './describe.ts';
+import { describeUpdate } from '#agent/features/cluster/holds/public/interruptions.ts';
 import {
   hasFailed,
   isActive,

@@ -1,12 +1,12 @@
 /** Holds in words, for the terminal and for sentences. */
 import { formatDuration } from '#core/terminal/duration.ts';
-import type { HoldsRow, HoldView } from './public/schemas.ts';
+import type { HoldsRow, HoldView } from './schemas.ts';
 
 export function describeHold({ app, holder }: Pick<HoldView, 'app' | 'holder'>): string {
   return app === null ? holder : `${app} (${holder})`;
 }
 
-function describeState({ state, endsInMs }: HoldView): string {
+export function describeState({ state, endsInMs }: HoldView): string {
   if (state === 'expired') return ', which has passed its limit';
   if (state === 'overridden') return ', which an admin has overridden';
   return endsInMs === null ? '' : `, which counts for another ${formatDuration(endsInMs)}`;
