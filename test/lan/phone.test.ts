@@ -57,6 +57,7 @@ let unwatched;
 const dialog = () => page.getByRole('dialog');
 const click = (name, within = page) => within.getByRole('button', { name, exact: true }).first().click();
 const follow = (name) => page.getByRole('link', { name }).first().click();
+const section = (name) => page.getByRole('navigation', { name: 'Sections' }).getByRole('link', { name }).click();
 const shows = (text, within = page) => within.getByText(text).first().waitFor({ timeout: 180_000 });
 const visit = async (route, on = page) => {
   await on.evaluate(`location.hash = '#/${route}'`);
@@ -301,7 +302,11 @@ describe.each([
     await confirmPlan('Install');
     await reports('notes is running');
     await serves('hello');
+    await shows('Memory');
+    await inspect('app');
+    await section('Log');
     await shows(/web +started/);
+    await inspect('app-log');
     await follow('helper');
     await expect
       .poll(() => page.getByRole('group', { name: 'Log' }).innerText(), { timeout: 30_000 })
@@ -309,6 +314,7 @@ describe.each([
   });
 
   test('a variable is edited, and unsaved text is kept unless its writer says so', async () => {
+    await section('Settings');
     await click('Variables');
     await fill({ GREETING: 'welcome' });
     for (const leave of [
@@ -336,7 +342,8 @@ describe.each([
     await inspect('editor');
     await editor.fill(text.replace('echo started', 'echo broken >/data/index.html; exit 1'));
     await click('Show the plan');
-    await confirmPlan('Apply');
+    expect(await dialog().locator('del, ins').first().innerText()).toMatch(/^- +echo started/);
+    await confirmPlan('Apply', 'difference');
     await reports('undone');
     await shows('Keep this version');
     await inspect('undone');
@@ -350,6 +357,9 @@ describe.each([
   test('a snapshot is restored', async () => {
     await read('notes.local/cgi-bin/mistake');
     await serves('hello\nwelcome\nmistake');
+    await section('Data');
+    await shows('Snapshots');
+    await inspect('app-data');
     const marked = page.getByRole('row', { name: /before an update/ });
     for (let turns = 0; turns < 4 && (await marked.count()) === 0; turns += 1) await click('Next');
     await click(/^Restore /, marked);
@@ -364,14 +374,29 @@ describe.each([
     await confirmPlan('Run a drill');
     await reports('notes passed the drill');
     await read('notes.local/cgi-bin/mistake');
+    await inspect('backups');
     await click('Restore notes');
+    await dialog().getByLabel('Backup').waitFor();
+    await inspect('restore-dates');
+    await click('Show the plan');
     await confirmPlan('Restore');
     await reports('back from the backup');
     await serves('hello\nwelcome');
   });
 
+  test('a question names what has no copy or no backup', async () => {
+    await click('Ask');
+    await page.keyboard.type('Is my data safe?\n');
+    await shows(isAlone ? /No copy on a second node.*of notes/ : /All data is on at least two nodes/);
+    await inspect('answer');
+    await click('Close');
+    await click('Ask');
+  });
+
   test('an app is rolled back with its data', async () => {
-    await visit('apps/notes');
+    await visit('apps/notes?section=settings');
+    await shows('Versions');
+    await inspect('app-settings');
     await click(/^Roll back with data/);
     await confirmPlan('Roll back with data');
     await reports('notes is running');
@@ -389,7 +414,7 @@ describe.each([
   });
 
   test("an admin's phone changes the app's password, and changes it back", async () => {
-    await useDevice(admin, 'apps/notes');
+    await useDevice(admin, 'apps/notes?section=settings');
     for (const value of ['Quince2031x', password]) {
       await click('Variables');
       await fill({ ADMIN_PASSWORD: value });
@@ -465,6 +490,8 @@ describe.each([
     for (const route of [
       'apps',
       'apps/notes',
+      'apps/notes?section=data',
+      'apps/notes?section=settings',
       'catalog/notes',
       'files',
       'backups',
@@ -552,7 +579,7 @@ describe.each([
   });
 
   test.skipIf(isAlone)('a second node dies with the app, and the phone takes over without a quorum', async () => {
-    await visit('apps/notes');
+    await visit('apps/notes?section=data');
     const survivors = nodes.filter((name) => lan.host(name).isOn);
     const holder = await page
       .locator('td[data-label=On]')

@@ -10,6 +10,8 @@ export interface Link {
   readonly panel: string;
   readonly item?: string | undefined;
   readonly query?: string | undefined;
+  /** One of the page's `Sections`. Undefined for the first. */
+  readonly section?: string | undefined;
 }
 
 export interface LabelledLink extends Link {
@@ -20,6 +22,12 @@ export interface LabelledLink extends Link {
 
 /** `time` is Unix milliseconds, shown as "3 min ago"; `date` as "today 07:14". `percent` is 0 to 100, shown as a bar. */
 export type Unit = 'bytes' | 'bytes/s' | 'percent' | 'ms' | 'time' | 'date' | 'celsius' | 'watts' | 'volts' | 'count';
+
+/** The changed lines of a file. Each line begins with `+`, `-` or a space, as in a unified diff, or is `…`. */
+export interface Difference {
+  readonly file: string;
+  readonly lines: readonly string[];
+}
 
 /**
  * A value shown on the page, always as text and never as HTML. A tone draws a status dot. Only an HTTP or HTTPS `url`
@@ -37,6 +45,8 @@ export type Cell =
       readonly code?: boolean;
       /** From 0 to 1, drawn as a bar under the text. */
       readonly progress?: number;
+      /** Changed files, shown in a collapsed section under the text. */
+      readonly differences?: readonly Difference[];
     }
   | { readonly value: number | null; readonly unit: Unit };
 
@@ -76,7 +86,10 @@ export interface Preview {
   /** Identifies the previewed plan. The confirmation sends it back. */
   readonly id?: string;
   readonly steps: readonly string[];
+  /** What is lost for good. These sentences are shown before everything else. */
+  readonly losses?: readonly string[];
   readonly warnings?: readonly string[];
+  readonly differences?: readonly Difference[];
   readonly errors?: readonly FieldError[];
   /** Text to copy or type. */
   readonly code?: string;
@@ -134,6 +147,8 @@ export interface ActionLook {
   readonly fields?: readonly Field[] | undefined;
   readonly danger?: boolean | undefined;
   readonly primary?: boolean | undefined;
+  /** The ID of a node that cannot run the action. If it serves the page, the browser first switches to another node. */
+  readonly avoidedNode?: string | undefined;
 }
 
 export interface ActionSteps {
@@ -291,6 +306,8 @@ export interface Notice<Button = Action> {
   readonly actions?: readonly Button[];
   /** Names what the notice's buttons act on, for a screen reader. */
   readonly subject?: string;
+  /** True if the notice needs no action. All such notices are collapsed into one line. */
+  readonly isMinor?: boolean;
 }
 
 export interface Notices<Button = Action> {
@@ -307,7 +324,14 @@ export interface Toolbar<Button = Action> {
   readonly upload?: string | undefined;
 }
 
+/** The tabs of a page. The blocks after it are the section that the panel got as `section`. */
+export interface Sections {
+  readonly kind: 'sections';
+  readonly sections: readonly { readonly id: string | undefined; readonly label: string }[];
+}
+
 export type Block<Button = Action> =
+  | Sections
   | Figures
   | Table<Button>
   | Graph
@@ -323,6 +347,8 @@ export interface PanelRequest {
   readonly api: ApiCaller;
   /** The item to show, from the `Link` that was followed. Undefined on the panel's main page. */
   readonly item: string | undefined;
+  /** The chosen one of the page's `Sections`. Undefined for the first. */
+  readonly section?: string | undefined;
   /** The time range to chart. The page offers a choice whenever it shows a chart. */
   readonly sinceMs: number;
   /** The text in the search box, or an empty string if there is none. */
@@ -336,6 +362,8 @@ export interface Panel {
   /** The panel's unique id, which is part of the page's URL, such as `services`. */
   readonly id: string;
   readonly title: string;
+  /** A sentence on what the panel is about, shown under its title and with its entry under More. */
+  readonly summary?: string;
   /** The id of the panel that links to this one. A panel with a parent has no menu entry. */
   readonly parent?: string;
   /** The label of a search box, if the panel wants one. */

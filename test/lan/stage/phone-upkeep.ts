@@ -84,6 +84,32 @@ export function upkeepSteps({ lan, nodes, site, folder, phone }) {
     await reports('meter is stopped');
   });
 
+  test("a node's page shows a hold, and cancels the shutdown that waits for it", async () => {
+    await sh(lan.host(last), 'systemd-run --unit=survey systemd-inhibit --who=survey sleep 1000');
+    await open(`nodes/${last}`);
+    await shows('keeps a hold');
+    await click('Shut down');
+    await confirmPlan('Shut down', 'held', { staysOpen: true });
+    await shows('The shutdown waits for');
+    await open(`nodes/${last}`);
+    await shows('The shutdown waits for');
+    await inspect('hold');
+    await click('Cancel the shutdown');
+    await click('Cancel the shutdown', dialog());
+    await page().getByText('The shutdown waits for').waitFor({ state: 'detached' });
+    await sh(lan.host(last), 'systemctl stop survey');
+  });
+
+  test('the node that serves the page has a plan for its removal, which another node makes', async () => {
+    await open('nodes');
+    const serving = (await page().locator('.brand small').innerText()).replace('via ', '');
+    await follow(serving);
+    await click(`Remove ${serving}`);
+    await shows('remove it from the mesh for good', dialog());
+    await inspect('plan-remove');
+    await click('Back');
+  });
+
   test('a node is checked, and a support bundle is downloaded', async () => {
     await open(`nodes/${last}`);
     await click('Check');

@@ -18,7 +18,7 @@ export async function press(world, actionOf, values, machine = world.machines[0]
     const context = { env, signal: new AbortController().signal, output: new Output(silent, silent, {}, {}) };
     const action = await actionOf(api);
     const fields = await action.form?.();
-    const { id: plan, steps, warnings } = await action.preview(values);
+    const { id: plan, steps, losses = [], warnings } = await action.preview(values);
     const { message, code, download } = await action.run({
       api,
       values,
@@ -31,8 +31,8 @@ export async function press(world, actionOf, values, machine = world.machines[0]
           : operate(api, kind, input, context, options),
       approved: (request) => approved(api, { request, value: null }, context),
     });
-    world.checkWording([...steps, ...(warnings ?? []), message ?? ''].join('\n'));
-    return { fields, steps: steps.join(' '), warnings, message, code, download };
+    world.checkWording([...losses, ...steps, ...(warnings ?? []), message ?? ''].join('\n'));
+    return { fields, steps: steps.join(' '), warnings: [...losses, ...warnings], message, code, download };
   });
   return pressed.finally(() => process.kill());
 }
@@ -42,8 +42,8 @@ export function preview(actionOf, values, machine): Promise<string> {
   const process = machine.spawn();
   const shown = process.run(async () => {
     const api = clientFor(new Invocation([], { socket: SOCKET_PATH }, { HOME: SHARED_FOLDER }));
-    const { steps, warnings = [] } = await (await actionOf(api)).preview(values);
-    return [...steps, ...warnings].join('\n');
+    const { steps, losses = [], warnings = [] } = await (await actionOf(api)).preview(values);
+    return [...losses, ...steps, ...warnings].join('\n');
   });
   return shown.finally(() => process.kill());
 }

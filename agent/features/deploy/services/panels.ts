@@ -1,7 +1,7 @@
 /** Services on the web page. */
 import type { Action, Values, Block, Cell, Panel, PanelRequest } from '#agent/platform/contract/panel.ts';
 import { describeProgram } from './public/containers.ts';
-import { deployAction, logBlock, stateCell, stopOrStartAction, toneCell } from './public/panel-parts.ts';
+import { deployAction, logBlock, stateCell, stopOrStartAction, toneCell, usageCells } from './public/panel-parts.ts';
 import type { ServiceView } from './public/schemas.ts';
 import { replicasWanted } from './public/state-words.ts';
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
@@ -47,7 +47,7 @@ export const panels: readonly Panel[] = [
           actions: [stopOrStartAction(api, service)],
         };
       });
-      const empty = 'No services yet. See `robonet service run --help`.';
+      const empty = 'No services yet. Each app that you install is listed here too.';
       return [
         {
           kind: 'table',
@@ -119,19 +119,6 @@ function containersTable({ spec: { containers }, replicas }: ServiceView): reado
       rows,
       empty: 'No container has started.',
     },
-  ];
-}
-
-/** Returns the CPU and memory cells, summed over the replicas that report those values. */
-function usageCells(replicas: ServiceView['replicas']): readonly Cell[] {
-  const sum = (field: 'cpuPercent' | 'memoryBytes'): number | null =>
-    replicas.reduce<number | null>(
-      (total, { [field]: value }) => (value === undefined ? total : (total ?? 0) + value),
-      null,
-    );
-  return [
-    { value: sum('cpuPercent'), unit: 'percent' },
-    { value: sum('memoryBytes'), unit: 'bytes' },
   ];
 }
 

@@ -1,5 +1,6 @@
 /** Volumes on the web page. */
 import { describeCopies } from './public/describe-copies.ts';
+import { serviceOfSet } from './public/node-sets.ts';
 import type { Cell, Panel } from '#agent/platform/contract/panel.ts';
 import { describeLoss, describeSpace, describeState, lossesOf } from './model/describe.ts';
 
@@ -9,12 +10,13 @@ export const panels: readonly Panel[] = [
   {
     id: 'volumes',
     title: 'Volumes',
+    summary: 'The folders in which apps keep their own data, such as a database.',
     async load({ api }) {
       const space = await api.call('volumes.space', {}).catch(() => []); // the list is useful without sizes
       const rows = (await api.call('volumes.list', {})).map((volume) => {
         const { service, name, holder, state } = volume;
         const cells: Cell[] = [
-          `${service}/${name}`,
+          { text: `${service}/${name}`, link: { panel: 'apps', item: serviceOfSet(service), section: 'data' } },
           { text: holder, link: { panel: 'nodes', item: holder } },
           ...describeSpace(space, volume),
           describeCopies(volume),
@@ -23,7 +25,7 @@ export const panels: readonly Panel[] = [
         ];
         return { cells };
       });
-      const empty = 'No volumes yet. See `robonet volume --help`.';
+      const empty = 'No volumes yet. They appear when you install an app that keeps data.';
       return [
         {
           kind: 'table',

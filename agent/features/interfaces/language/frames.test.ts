@@ -193,7 +193,8 @@ describe('an answer', () => {
     const { graph, intent } = await readOnNamedMesh(sentence);
     const call = async (method) => {
       if (outputs[method] instanceof Fault) throw outputs[method];
-      return { 'status.checked': { problems: [] }, ...outputs }[method];
+      const none = { 'volumes.list': [], 'services.definitions': [], 'backups.list': [], 'backups.apps': [] };
+      return { 'status.checked': { problems: [] }, ...none, ...outputs }[method];
     };
     const api = {
       call,

@@ -60,6 +60,7 @@ const route = z.object({
   panel: text,
   item: text.optional(),
   query: text.optional(),
+  section: text.optional(),
   timeZone: text.optional(),
   isByAddress: z.boolean().optional(),
   sinceMs: z

@@ -77,6 +77,12 @@ const visit = async (route, on = page) => {
 // `SCREENSHOTS=FOLDER` saves the pages, to look at them.
 const screenshot = (name, on = page) =>
   process.env.SCREENSHOTS && on.screenshot({ path: join(process.env.SCREENSHOTS, `${name}.png`) });
+async function openPhone(route) {
+  const { page: phone } = await openPage(browser, ui.url, { ...PHONE, viewport: { width: 390, height: 664 } });
+  onTestFinished(() => phone.close());
+  await visit(route, phone);
+  return phone;
+}
 const unsignedRequest = async (admission) => (await attic.client.call('set-admission', { admission })).request;
 const phaseOf = async (request) => (await attic.client.call('request', { request })).phase;
 
@@ -134,7 +140,7 @@ test('commands, output and alerts are shown as text', async () => {
   expect(await page.locator('main img, main b').count()).toBe(0);
 });
 
-test('a sentence is drawn as a plan and runs only when told to', async () => {
+test('a question is answered at once, and a change runs only when told to', async () => {
   const type = async (sentence) => {
     await page.getByLabel('Question or command').fill(sentence);
     await page.keyboard.press('Enter');
@@ -146,8 +152,10 @@ test('a sentence is drawn as a plan and runs only when told to', async () => {
   await page.getByRole('button', { name: 'Confirm and run' }).waitFor();
   expect(attic.node.status().approvals).toEqual([]);
   await type('how much memory is free?');
-  await click(/^Run$/);
   await page.getByRole('table', { name: 'Result' }).getByText('cellar').waitFor();
+  expect(await page.getByRole('list', { name: 'Plan' }).isVisible()).toBe(false);
+  await page.getByText('How this was answered').click();
+  await page.getByRole('list', { name: 'Plan' }).waitFor();
   expect(await accessibilityViolations(page)).toEqual([]);
   await screenshot('sentence');
   await click('Close');
@@ -216,6 +224,75 @@ test('a running task is cancelled, and a service is inspected and stopped', asyn
   await eventually(async () => expect(await attic.client.call('services.list', {})).toEqual([]));
 });
 
+test("a removed app's page reinstalls it, and an app's page has sections", async () => {
+  const phone = await openPhone('apps/clock');
+  await shows('Volumes kept', phone);
+  await screenshot('app-removed', phone);
+  await click('Reinstall', phone);
+  await click('Reinstall', phone.getByRole('dialog'));
+  await phone
+    .locator('.details')
+    .getByText(/\d ?[KM]i?B/)
+    .waitFor();
+  await screenshot('app-overview', phone);
+  for (const [section, text] of [
+    ['Log', 'tick'],
+    ['Data', 'clock keeps no data.'],
+    ['Settings', 'Versions'],
+  ]) {
+    await phone.getByRole('link', { name: section, exact: true }).click();
+    await shows(text, phone);
+    expect(await accessibilityViolations(phone), section).toEqual([]);
+    await screenshot(`app-${section}`, phone);
+  }
+  await visit('apps', phone);
+  await shows(/^\d notices?:/, phone);
+  expect(await phone.getByText('Open Set-up').first().isVisible()).toBe(false);
+  expect((await phone.getByRole('link', { name: 'clock' }).boundingBox()).y).toBeLessThan(250);
+  await screenshot('start', phone);
+  await visit('apps/clock?section=settings', phone);
+  await click('Remove', phone);
+  await click('Remove', phone.getByRole('dialog'));
+  await shows('Volumes kept', phone);
+});
+
+test('More leaves the advanced pages to one entry', async () => {
+  const phone = await openPhone('more');
+  const entries = (name) => phone.getByRole('navigation', { name }).getByRole('link').allInnerTexts();
+  expect((await entries('More pages')).length).toBeLessThanOrEqual(16);
+  await phone.getByRole('link', { name: /^Advanced/ }).click();
+  await expect
+    .poll(() => entries('Advanced pages'))
+    .toEqual(
+      expect.arrayContaining([
+        'Trust',
+        'Services',
+        'Pools',
+        'Workflows',
+        'Tasks',
+        'Models',
+        'Plugins',
+        'Configuration',
+      ]),
+    );
+});
+
+test('an alert receiver is removed by its button', async () => {
+  const rules = join(mesh.folder, 'receivers.yaml');
+  writeFileSync(rules, 'receivers:\n  - webhook: http://127.0.0.1:1/a\n  - webhook: http://127.0.0.1:1/b\n');
+  expect(await attic.robonet(['alerts', 'apply', rules])).toMatchObject({ code: 0 });
+  const phone = await openPhone('receivers');
+  await screenshot('receivers', phone);
+  await click(/^Remove .* #1$/, phone);
+  await click('Remove', phone.getByRole('dialog'));
+  await shows('is removed', phone);
+  expect((await attic.client.call('alerts.source', {})).source).toBe('receivers:\n  - webhook: http://127.0.0.1:1/b\n');
+  await click(/^Remove .*:1$/, phone);
+  await shows('nobody will hear', phone);
+  await click('Remove', phone.getByRole('dialog'));
+  await shows('None yet', phone);
+});
+
 test('an upload names the files that it replaced, and a partial listing says what its filter covers', async () => {
   for (const name of ['docs/a.txt', 'docs/b.txt']) await attic.client.call('objects.put', { name }, { body: 'old' });
   await attic.client.call('objects.remove', { name: 'docs/b.txt' });
@@ -232,6 +309,24 @@ test('an upload names the files that it replaced, and a partial listing says wha
   await page.locator('input[type=file]').setInputFiles(files);
   await page.getByText('Uploaded 3 files. This replaced a.txt. Open').waitFor();
   await click('Dismiss');
+});
+
+test('leaving during an upload asks first, and a failure says what was replaced', async () => {
+  const phone = await openPhone('files/docs%2F');
+  const failure = Promise.withResolvers();
+  await phone.route(/step=put&name=docs%2Fb/, async (route) => {
+    await failure.promise;
+    await route.fulfill({ status: 422, json: { error: { message: 'the disk is full', next: 'Free some space.' } } });
+  });
+  const files = ['a.txt', 'b.txt', 'c.txt'].map((name) => ({ name, mimeType: 'text/plain', buffer: Buffer.from('3') }));
+  await phone.locator('input[type=file]').setInputFiles(files);
+  await shows('Uploading b.txt', phone);
+  const asks = () => phone.evaluate("!dispatchEvent(new Event('beforeunload', { cancelable: true }))");
+  expect(await asks()).toBe(true);
+  failure.resolve();
+  await shows(/b.txt failed: the disk is full.*This replaced a.txt.*Not uploaded: c.txt/, phone);
+  await screenshot('upload', phone);
+  expect(await asks()).toBe(false);
 });
 
 test('an alert is acknowledged and silenced', async () => {
@@ -278,6 +373,9 @@ test.each([
   expect((await phone.locator('h1').boundingBox()).y).toBeLessThan(90);
   expect(await phone.evaluate('document.documentElement.scrollWidth')).toBe(width);
 
+  const tab = await phone.getByRole('link', { name: 'Nodes', exact: true }).boundingBox();
+  expect(Math.round(tab.y + tab.height)).toBe(height);
+
   await click(/^Ask$/, phone);
   await phone.keyboard.type('reboot cellar\n');
   await phone.getByRole('button', { name: 'Confirm and run' }).waitFor();
@@ -296,6 +394,7 @@ test("a problem's buttons accept a risk and remove a dead voter", async () => {
   onTestFinished(() => phone.close());
   const codes = async () => (await attic.client.call('status.checked', {})).problems.map(({ code }) => code);
   await visit('nodes', phone);
+  await phone.getByText(/^\d notices?:/).click();
   await click('Accept', phone.locator('.notice', { hasText: 'no alert receiver' }));
   await click('Accept', phone.getByRole('dialog'));
   await eventually(async () => expect(await codes()).not.toContain('ALERT_RECEIVER_MISSING'));

@@ -77,5 +77,5 @@ test('an app whose catalogue cannot be asked is not shown as current', async () 
   const app = { name: 'a', replicas: [], spec: { containers: { web: { image: 'a:1', pin: { digest: 'd' } } } } };
   const call = async (method) =>
     method === 'images.newest' ? { 'a:1': { state: 'known', digest: 'd' } } : Promise.reject(new Error('no answer'));
-  expect((await readFacts({ call }, [app])).checkFailureOf(app)).toBe('no answer');
+  expect((await readFacts({ api: { call } }, [app])).checkFailureOf(app)).toBe('no answer');
 });

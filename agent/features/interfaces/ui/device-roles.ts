@@ -29,6 +29,7 @@ const MANAGER_METHODS: readonly (keyof Api)[] = [
   'volumes.restore',
   'volumes.dismiss',
   'backups.run',
+  'backups.dates',
   'backups.restore-app',
   'status.accept',
 ];

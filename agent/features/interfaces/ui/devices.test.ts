@@ -239,11 +239,12 @@ test('a new comment is saved, and a dialog that was opened earlier cannot overwr
   await attic.robonet(['image', 'push', archive]);
   const compose = 'services: {web: {image: "localhost/tiny:1"}}\nx-robonet: {replicas: 0}\n';
   await admin.press({ panel: 'apps' }, 'Paste a Compose file', { 'app name': 'notes', 'compose.yaml': compose });
-  const route = { panel: 'apps', item: 'notes' };
+  const route = { panel: 'apps', item: 'notes', section: 'settings' };
   const { id } = (await manager.buttons(route)).find(({ label }) => label === 'Compose file');
   const preview = (text) => manager.post('preview', { route, id, values: { 'compose.yaml': text } });
   expect((await preview(compose)).steps).toEqual([]);
   expect((await preview(`${compose}# one`)).steps).toEqual(['This will save compose.yaml, and restart nothing.']);
+  expect((await preview(`${compose}# one`)).differences[0].lines.at(-1)).toBe('+# one');
 
   const files = { 'compose.yaml': `${compose}# two` };
   await manager.press(route, 'Compose file', files);
@@ -307,7 +308,9 @@ test('an invalid app name is refused without advice for the terminal', async () 
 test('a manager rolls a service back, removes it and reinstalls it', async () => {
   for (const seconds of ['1', '2'])
     await attic.client.call('services.apply', { name: 'nap', spec: { command: ['sleep', seconds], replicas: 0 } });
-  expect(await manager.press({ panel: 'apps', item: 'nap' }, 'Roll back')).toEqual({ message: 'nap is stopped.' });
+  expect(await manager.press({ panel: 'apps', item: 'nap', section: 'settings' }, 'Roll back')).toEqual({
+    message: 'nap is stopped.',
+  });
   expect(await manager.press({ panel: 'apps', item: 'nap' }, 'Remove')).toMatchObject({ message: 'Removed nap.' });
   await manager.press({ panel: 'catalog' }, 'Reinstall');
   expect(await attic.client.call('services.list', { name: 'nap' })).toMatchObject([

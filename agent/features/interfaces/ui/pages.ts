@@ -26,13 +26,27 @@ import { tasksPanel } from './panels/tasks.ts';
 import { trustPanel } from './panels/trust.ts';
 import { formatDate, knownTimeZone } from './panels/dates.ts';
 import { noticeOf, problemNotices } from './panels/problems.ts';
-import { type Button, MORE_PANEL, type Page, type PageBlock, type Route, START_PANEL } from './panels/protocol.ts';
+import {
+  ADVANCED_PANEL,
+  type Button,
+  MORE_PANEL,
+  type Page,
+  type PageBlock,
+  type Route,
+  START_PANEL,
+} from './panels/protocol.ts';
 import { FLEET_PANELS } from './panels/nearby.ts';
 import { recent } from './recent.ts';
 import { operatorText, type Session } from './session.ts';
 
-/** The More menu. It has no content of its own, because the browser draws it from the list of panels. */
+/** The menus have no content of their own, because the browser draws them from the list of panels. */
 const morePanel: CorePanel = { id: MORE_PANEL, title: 'More', load: () => Promise.resolve([{ kind: 'toolbar' }]) };
+const advancedPanel: CorePanel = {
+  ...morePanel,
+  id: ADVANCED_PANEL,
+  title: 'Advanced',
+  summary: 'Services, automation, trust between nodes and raw settings. Running apps needs none of these.',
+};
 const setupPanel: CorePanel = { id: 'setup', title: 'Set-up', load: ({ checklist }) => checklist() };
 const CHECKLIST = ['devices', 'disks', 'backups', 'receivers', 'releases', 'recovery'];
 
@@ -51,6 +65,7 @@ const CORE_PANELS = [
   logsPanel,
   devicesPanel,
   morePanel,
+  advancedPanel,
 ];
 
 export class Pages {
@@ -84,8 +99,8 @@ export class Pages {
       this.#load(route, snapshot, signal).catch((error: unknown) => [failureBlock(error)]),
     );
     // Without apps, the start page has the checklist, which shows these itself.
-    const hasNoApps = blocks.some((block) => block.kind === 'cards' && block.cards.length === 0);
-    const hidden = hasNoApps ? ['ALERT_RECEIVER_MISSING', 'DISK_UNUSED'] : [];
+    const hasChecklist = blocks.some(({ kind }) => kind === 'checklist');
+    const hidden = hasChecklist ? ['ALERT_RECEIVER_MISSING', 'DISK_UNUSED'] : [];
     const { mesh, self, problems } = snapshot.status;
     return {
       mesh: mesh?.name ?? 'No mesh',
@@ -94,6 +109,7 @@ export class Pages {
       panels: this.#panels.map((panel) => ({
         id: panel.id,
         title: panel.title,
+        summary: panel.summary,
         parent: panel.parent,
         search: panel.search,
         badge: panel.badge?.(snapshot) ?? 0,
@@ -143,7 +159,7 @@ export class Pages {
   }
 
   async #load(
-    { panel, item, query = '', sinceMs = HOUR, timeZone: asked, isByAddress }: Route,
+    { panel, item, section, query = '', sinceMs = HOUR, timeZone: asked, isByAddress }: Route,
     snapshot: Snapshot,
     signal: AbortSignal,
   ): Promise<readonly PageBlock<Action>[]> {
@@ -163,7 +179,7 @@ export class Pages {
       ).flat();
     const timeZone = knownTimeZone(asked);
     const dateOf = (at: number): string => formatDate(at, systemClock.wall(), timeZone);
-    const request = { ...snapshot, api, item, query, sinceMs, timeZone, formatDate: dateOf };
+    const request = { ...snapshot, api, item, section, query, sinceMs, timeZone, formatDate: dateOf };
     const parts = CHECKLIST.flatMap((id) => this.#panels.filter((each) => each.id === id));
     const checklist = async (): Promise<Blocks> => {
       const steps = parts.map(async (each) => (await each.checklist?.(request).catch(failureBlock)) ?? []);
@@ -230,8 +246,8 @@ function partsWithActions(block: PageBlock<Action>): readonly HasActions[] {
 }
 
 function buttonOf(action: Action): Button {
-  const { label, confirm, submit, fields, danger, primary, form, preview } = action;
-  const look = { label, confirm, submit, fields, danger, primary };
+  const { label, confirm, submit, fields, danger, primary, avoidedNode, form, preview } = action;
+  const look = { label, confirm, submit, fields, danger, primary, avoidedNode };
   return { ...look, id: idOf(action), hasForm: form !== undefined, hasPreview: preview !== undefined };
 }
 

@@ -18,6 +18,7 @@ import {
   asArchive,
   count,
   destination,
+  datedBackup,
   fileListing,
   fileRequest,
   lastRestore,
@@ -448,8 +449,19 @@ export const contract = {
       input: z.strictObject({ node: nodeReference.optional(), path, drill: withDrill, dryRun }),
       output: running,
     },
+    'backups.dates': {
+      summary: "The scheduled backups to which `backups.restore-app` can return an app's volumes, newest first.",
+      role: 'admin',
+      risk: 'read',
+      touches: 'unprotected',
+      input: z.strictObject({ name: setName }),
+      output: z.object({
+        backups: z.array(datedBackup),
+        unread: z.array(z.object({ target: path, cause: z.string() })).describe('the targets whose dates are missing'),
+      }),
+    },
     'backups.restore-app': {
-      summary: "Return an existing app's volumes to its newest scheduled backup. Their present contents are kept.",
+      summary: "Return an existing app's volumes to a scheduled backup. Their present contents are kept.",
       role: 'admin',
       risk: 'write',
       touches: { app: 'name', action: 'restore its data' },
@@ -457,6 +469,10 @@ export const contract = {
       timeline: 'restore {name} from its backup',
       input: z.strictObject({
         name: setName,
+        from: datedBackup
+          .pick({ at: true, target: true })
+          .optional()
+          .describe('of `backups.dates`; default: the newest'),
         ifAt: time.optional().describe('the `at` of a dry run; refuses if the newest backup is now another'),
         dryRun,
       }),

@@ -1,22 +1,21 @@
 /** Backups on the web page. */
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { backupDiskActions } from '#agent/features/maintenance/disks/public/actions.ts';
-import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Block, Action, Cell, Entries, Panel, PanelRequest, Row } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { disproofOf, problemOf } from './reports/report.ts';
 import type { AppBackup, Destination } from './model/schemas.ts';
 import { filesPanel } from './page/files-panel.ts';
+import { dateOfRun } from './model/newest-copy.ts';
 import { describePolicy } from './model/history.ts';
 import { scheduleByTime } from './reports/history-report.ts';
 import { backUpNow, endBackups } from './public/changes.ts';
-import { restoreAppAction } from './page/restore-app-action.ts';
+import { backupDateCell, restoreAppAction } from './public/panel-parts.ts';
 import { restoreMeshAction, resumeAction } from './page/restore-actions.ts';
 import { keyAction, scheduleAction } from './page/set-up-actions.ts';
 import { contentsAction } from './page/contents-form.ts';
 import { gapProblems } from './reports/gaps.ts';
 
-const NEVER: Cell = { text: 'never', tone: 'warning' };
 const MISSING: Cell = { text: 'not yet', tone: 'warning' };
 
 export const panels: readonly Panel[] = [
@@ -52,8 +51,8 @@ export const panels: readonly Panel[] = [
         {
           kind: 'table',
           title: 'Targets',
-          columns: ['Target', 'Last run', 'Last complete run', 'Size', 'Every', 'Keeps', 'Made by', 'Note'],
-          rows: destinations.map((backup) => targetRow(api, backup)),
+          columns: ['Target', 'Last run', 'Last backup', 'Size', 'Every', 'Keeps', 'Made by', 'Note'],
+          rows: destinations.map((backup) => targetRow(request, backup)),
           empty: 'Nothing is backed up. Schedule a backup under Set-up.',
         },
         {
@@ -105,7 +104,8 @@ function outcomeOf(backup: Destination): Cell {
   return hasProblem ? { text: 'needs attention', tone: 'warning', link } : { text: 'succeeded', tone: 'good' };
 }
 
-function targetRow(api: ApiCaller, backup: Destination): Row {
+function targetRow(request: PanelRequest, backup: Destination): Row {
+  const { api } = request;
   const { host, path, schedule, lastGood, lastFailure } = backup;
   const name = backup.disk ?? path;
   const start = (label: string, drill: boolean): Action =>
@@ -115,7 +115,7 @@ function targetRow(api: ApiCaller, backup: Destination): Row {
     cells: [
       name,
       outcomeOf(backup),
-      lastGood === null ? NEVER : { value: lastGood.at, unit: 'time' },
+      backupDateCell(request, lastGood && dateOfRun(lastGood)),
       { value: lastGood?.bytes ?? null, unit: 'bytes' },
       schedule === null ? 'not scheduled' : { value: schedule.everyMs, unit: 'ms' },
       schedule && describePolicy(schedule),
@@ -153,9 +153,9 @@ function appRow(
   const omission: Cell = isPartial ? { text: 'Backed up only in part', tone: 'warning' } : null;
   return {
     cells: [
-      { text: name, link: { panel: 'apps', item: name } },
-      backedUpAt === null ? NEVER : { value: backedUpAt, unit: 'time' },
-      { value: since, unit: 'time' },
+      { text: name, link: { panel: 'apps', item: name, section: 'data' } },
+      backupDateCell(request, backedUpAt),
+      since === null ? null : backupDateCell(request, since),
       drill === null
         ? 'never'
         : {

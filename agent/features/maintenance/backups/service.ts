@@ -22,7 +22,7 @@ import {
 } from './model/schemas.ts';
 import { ANY_NODE, RECOVERY_KEY, secretOf, SERVICE_DEFINITIONS as DEFINITIONS } from './model/keys.ts';
 import { errors } from './storage/errors.ts';
-import { restoreApp } from './operations/app-restore.ts';
+import { backupDates, restoreApp } from './operations/app-restore.ts';
 import { readDisk } from './target/backup-disk.ts';
 import { FILES } from './model/holds.ts';
 import type { Bucket } from './model/generations.ts';
@@ -328,7 +328,8 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
           throw new Fault(errors.backupNotFound, `no online node has a schedule and the credentials for ${input.path}`);
         return platform.as(principal).rpc.call(runner, 'backups.run-here', input, { signal });
       },
-      'backups.restore-app': (input, { principal }) => restoreApp(shared, input, principal),
+      'backups.dates': ({ name }, context) => backupDates(shared, name, context),
+      'backups.restore-app': (input, context) => restoreApp(shared, input, context),
       'backups.forget': async ({ dryRun, ...place }, { principal }) => {
         const where = whereOf(place);
         const backup = registry.find(where);

@@ -1,5 +1,6 @@
 /** Sentences about backups. */
 import { FILE } from '#agent/features/storage/objects/public/file-names.ts';
+import { DATA, STORE } from '#agent/features/storage/objects/public/status-answer.ts';
 import { counted, isWithin, listOf, momentWords, withLead } from '#agent/platform/contract/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import {
@@ -20,6 +21,8 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { appsAnswer } from './reports/apps-answer.ts';
+import { dateOfRun } from './model/newest-copy.ts';
+import { safetyAnswer } from './reports/safety-answer.ts';
 import type { Destination } from './model/schemas.ts';
 import { isOverdue, problemOf, startOf } from './reports/report.ts';
 
@@ -88,7 +91,7 @@ async function overview(backups: readonly Destination[], { api, now }: AnswerCon
     const good =
       lastGood === null
         ? 'has never succeeded'
-        : `last ${failedDrills === undefined ? 'succeeded' : 'finished'} on ${momentWords(lastGood.at)} (${formatBytes(lastGood.bytes)})`;
+        : `last ${failedDrills === undefined ? 'succeeded' : 'finished'} on ${momentWords(dateOfRun(lastGood))} (${formatBytes(lastGood.bytes)})`;
     const faults = [
       ...(lastFailure === null ? [] : [`failed on ${momentWords(lastFailure.at)} (${lastFailure.cause})`]),
       ...(isOverdue(backup, now) ? ['is overdue'] : []),
@@ -205,6 +208,20 @@ const asOf = (time?: number): readonly string[] => (time === undefined ? [] : ['
 export const vocabulary: Vocabulary = {
   topic: 'backups',
   frames: [
+    frame({
+      method: 'objects.status',
+      commands: ['store status'],
+      examples: ['is my data safe', 'are [all] my files (safe|replicated|okay)'],
+      nouns: [
+        `safe, replicated, replication, under-replicated, underreplicated, redundant, redundancy, protected, intact, at risk, degraded, enough copies, copies, lose, lost, corrupt,
+          corrupted, corruption, bit rot, bitrot, damaged, rebuild, rebuilding, repairing, being repaired, repair progress, rebalancing, enough replicas, secure enough, duplicated, twice, survive, in danger, spare copies, redundantly, safely stored,
+        fully replicated, on more than one, in more than one, on only one, only on one, at least 2 copies, 2 copies, 3 copies`,
+      ],
+      coversNegation: true,
+      also: `${STORE}, ${ABOUT_STATE}, ${DATA}, storage, enough, missing, kept, only, single, fewer than, too few, finished, done, all, saved, stored, place, more than one, second,
+        extra, keep, anything, if disk died, if disk dies, if disk fails, if node died, if node dies, if node fails, was, were, risk, danger, properly`,
+      answer: (store, _, context) => safetyAnswer(store, context),
+    }),
     frame({
       method: 'backups.list',
       commands: ['backup list'],

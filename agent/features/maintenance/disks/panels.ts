@@ -11,6 +11,7 @@ export const panels: readonly Panel[] = [
   {
     id: 'disks',
     title: 'Disks',
+    summary: 'The drives and cards in your nodes. Volumes and files are kept on them.',
     async checklist({ api }) {
       const reports = await disksOfMesh(api);
       const actions = reports

@@ -1,5 +1,6 @@
 /** Alert receivers on the web page. The buttons edit the stored rules file, so its other lines stay. */
 import { isSeq, parseDocument } from 'yaml';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, ActionResult, Block, Panel, PanelRequest, Values } from '#agent/platform/contract/panel.ts';
 import { awaitDeliveries, sendTest, settingsIn, TEST_MESSAGE, type TestResult } from './client-actions.ts';
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
@@ -9,9 +10,39 @@ import type { AlertSettings } from './records.ts';
 const FILE = 'alerts.yaml';
 const SERVICES = ['ntfy', 'Discord', 'Slack', 'Gotify', 'Webhook'];
 
-export const panels: readonly Panel[] = [{ id: 'receivers', title: 'Alert receivers', load, checklist: load }];
+export const panels: readonly Panel[] = [{ id: 'receivers', title: 'Alert receivers', load, checklist: summary }];
 
-async function load({ api }: PanelRequest): Promise<readonly Block[]> {
+async function load(request: PanelRequest): Promise<readonly Block[]> {
+  const { api } = request;
+  const { receivers, suspended } = await api.call('alerts.rules', {});
+  // Like adding one, removing a receiver would resume the suspended others.
+  const rows = receivers.map((name) => ({
+    cells: [name],
+    actions: suspended === undefined ? [removeAction(api, name, receivers)] : [],
+  }));
+  const table: Block = { kind: 'table', title: 'Receivers', columns: ['Receiver'], rows, empty: '' };
+  return [...(await summary(request)), ...(rows.length === 0 ? [] : [table])];
+}
+
+/** `names` are those of all receivers, in the order of the file. */
+function removeAction(api: ApiCaller, name: string, names: readonly string[]): Action {
+  const withoutReceiver = async (): Promise<{ settings: AlertSettings }> => {
+    const document = parseDocument((await api.call('alerts.source', {})).source);
+    document.deleteIn(['receivers', names.indexOf(name)]);
+    return { settings: await settingsIn(api, FILE, document.toString()) };
+  };
+  return changeAction(api, applyRules, withoutReceiver, {
+    label: 'Remove',
+    subject: name,
+    state: names,
+    danger: true,
+    show: () => ({ steps: [`Remove the receiver ${name}. The rules stay as they are.`] }),
+    warnings: names.length === 1 ? ['It is the only receiver, so nobody will hear of a failure.'] : [],
+    after: () => ({ message: `The receiver ${name} is removed.` }),
+  });
+}
+
+async function summary({ api }: PanelRequest): Promise<readonly Block[]> {
   const { receivers, suspended } = await api.call('alerts.rules', {});
   const read = async (): Promise<string> => (await api.call('alerts.source', {})).source;
   const rulesIn = async (text: string): Promise<{ settings: AlertSettings }> => ({
@@ -61,6 +92,9 @@ function describeTest({ receivers, pending }: TestResult): ActionResult {
   if (receivers.length === 0)
     return { message: 'Nothing was sent: alerts are silenced or suspended.', tone: 'warning' };
   if (failures.length > 0)
-    return { message: `${reached} ${failures.join('; ')}. Correct or remove that under Edit.`, tone: 'warning' };
+    return {
+      message: `${reached} ${failures.join('; ')}. Correct that with Edit, or remove it under Alert receivers.`,
+      tone: 'warning',
+    };
   return { message: 'The test message was delivered. Check that you have it.' };
 }

@@ -9,6 +9,7 @@ const PARTIAL_NOTE = 'This folder is too large to list at once. Filtering and so
 export const filesPanel: Panel = {
   id: 'files',
   title: 'Files',
+  summary: 'What you upload to the mesh yourself. The data of apps is in their volumes instead.',
   async load(request) {
     const { item = '' } = request;
     return item === '' || item.endsWith('/') ? folderPage(request, item) : filePage(request, item);

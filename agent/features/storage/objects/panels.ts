@@ -5,7 +5,7 @@ import { repairState, STATE_WORDS } from './wording.ts';
 export const panels: readonly Panel[] = [
   filesPanel,
   deletedPanel,
-  { id: 'store', title: 'Storage', load: ({ api }) => overview(api) },
+  { id: 'store', title: 'File store', load: ({ api }) => overview(api) },
 ];
 
 const bytes = (value: number): Cell => ({ value, unit: 'bytes' });

@@ -27,10 +27,11 @@ import {
 } from '#agent/platform/contract/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import type { Listing, ScrubReport, StoreStatus } from './contract.ts';
+import type { Listing, ScrubReport } from './contract.ts';
 import { currentNames, deletedNames, FILE } from './public/file-names.ts';
 import type { ObjectInfo } from './public/object-info.ts';
-import { redundancy, refusalOfWrites, repairState, STATE_WORDS as DISK_WORDS, summary } from './wording.ts';
+import { DATA, STORE, statusAnswer } from './public/status-answer.ts';
+import { redundancy } from './wording.ts';
 
 /**
  * The stored files that a sentence may delete without the word "store". Only listed files qualify: any other name may
@@ -51,9 +52,6 @@ const FOLDER: NameType = {
   unlisted: /^[^/.].*\/$|^[^/.][^.]*\/[^.]*$/,
 };
 const TOP_FOLDER: NameType = { nouns: FOLDER.nouns, list: (api) => FOLDER.list(api), isExact: true };
-const STORE =
-  'store, object store, stored, mesh storage, object storage, shared storage, file store, file storage, distributed storage, cluster storage, storage pool, data store';
-const DATA = 'data, file, object, document, stuff, photo, picture, paper, family photos, videos';
 const name = { type: FILE, isRequired: true, after: 'file, object' } as const;
 
 const FILE_ORDERS = {
@@ -251,28 +249,6 @@ function scrubAnswer(reports: readonly ScrubReport[]): Answer {
   };
 }
 
-function statusAnswer(status: StoreStatus): Answer {
-  const refusal = refusalOfWrites(status);
-  const disks = status.nodes
-    .filter(({ state }) => state !== 'ok')
-    .map(({ name, state }) => `${name} (${DISK_WORDS[state]})`);
-  return {
-    text: [
-      `The store has ${summary(status)}.`,
-      ...(refusal === undefined ? [] : [`New writes are ${refusal}.`]),
-      ...(disks.length === 0 ? [] : [`Disks that are not ok: ${listOf(disks)}.`]),
-      ...(status.settled ? [] : [`Repair: ${repairState(status)}.`]),
-      ...(status.conflicts === 0 ? [] : [`It has ${counted(status.conflicts, 'conflict')}.`]),
-    ].join(' '),
-    rows: status.nodes.map(({ name, state, usedBytes, freeBytes }) => ({
-      node: name,
-      state: DISK_WORDS[state],
-      used: formatBytes(usedBytes),
-      free: formatBytes(freeBytes),
-    })),
-  };
-}
-
 export const vocabulary: Vocabulary = {
   topic: 'stored files',
   frames: [
@@ -326,20 +302,6 @@ export const vocabulary: Vocabulary = {
       also: `${ABOUT_STATE}, ${DATA}, take up, taken, disk, total, much more, many more, for more, any more, enough, remaining, low, out of, nearly, almost, storing, gb, gigabytes, hold, storage, per, node,
         each node, available, occupied, spare, keep, remain, consumed, percent, disks, utilization`,
       precedes: true,
-      answer: statusAnswer,
-    }),
-    frame({
-      method: 'objects.status',
-      commands: ['store status'],
-      examples: ['is my data safe', 'are [all] my files (safe|replicated|okay)'],
-      nouns: [
-        `safe, replicated, replication, under-replicated, underreplicated, redundant, redundancy, protected, intact, at risk, degraded, enough copies, copies, lose, lost, corrupt,
-          corrupted, corruption, bit rot, bitrot, damaged, rebuild, rebuilding, repairing, being repaired, repair progress, rebalancing, enough replicas, secure enough, duplicated, twice, survive, in danger, spare copies, redundantly, safely stored,
-        fully replicated, on more than one, in more than one, on only one, only on one, at least 2 copies, 2 copies, 3 copies`,
-      ],
-      coversNegation: true,
-      also: `${STORE}, ${ABOUT_STATE}, ${DATA}, storage, enough, missing, kept, only, single, fewer than, too few, finished, done, all, saved, stored, place, more than one, second,
-        extra, keep, anything, if disk died, if disk dies, if disk fails, if node died, if node dies, if node fails, was, were, risk, danger, properly`,
       answer: statusAnswer,
     }),
     frame({

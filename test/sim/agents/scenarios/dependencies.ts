@@ -94,9 +94,9 @@ async function nodeButton(api, label) {
 
 const addressButton = async (api) => (await networkPanels[0].load({ api, item: 'c' }))[0].actions[0];
 
-/** The page has no button for retiring or banning, and removes only an offline node. */
+/** The page has no button for banning. Its Remove retires a node that is online. */
 const WAYS = {
-  retire: { change: 'remove', line: 'node retire c' },
+  retire: { change: 'remove', line: 'node retire c', button: (api) => nodeButton(api, /^Remove c/) },
   reboot: {
     change: 'stop',
     line: 'reboot --on c',

@@ -41,9 +41,9 @@ async function linesOf(action): Promise<string[]> {
   );
   // A dialog that needs typed text shows an error instead of its plan.
   const plan = await action.preview?.(values).catch(({ message, next }) => ({ message, next }));
-  const { steps = [], warnings = [], details = [], message, next } = forPage(plan ?? {}, new Set());
+  const { steps = [], losses = [], warnings = [], details = [], message, next } = forPage(plan ?? {}, new Set());
   const labels = fields.flatMap(({ label, hint, choices = [] }) => [label, hint, ...choices.map((each) => each.label)]);
-  return [action.confirm, ...labels, ...steps, ...warnings, ...details, message, next].filter(Boolean);
+  return [action.confirm, ...labels, ...losses, ...steps, ...warnings, ...details, message, next].filter(Boolean);
 }
 
 /** Follows the links from every panel, and returns the dialogs, the problems and the requests of those pages. */
@@ -62,6 +62,9 @@ function readPages(machine): Promise<Dialog[]> {
       // The pages of the many settings are alike.
       const links = partsWith('panel', blocks).filter(({ panel, item }) => item !== undefined && panel !== 'config');
       for (const { panel, item } of links) routes.set(`${panel}/${item}`, { panel, item });
+      for (const { id: section } of partsWith('sections', blocks).flatMap(({ sections }) => sections))
+        if (section !== undefined && route.section === undefined)
+          routes.set(`${place}/${section}`, { ...route, section });
       for (const notice of partsWith('notices', blocks).flatMap(({ notices }) => notices)) {
         const { text, next, effects = [], details = [] } = place === 'approvals' ? notice : forPage(notice, new Set());
         // The last detail of a request is the ID that the terminal shows for it.
@@ -123,7 +126,7 @@ export const scenarios: Record<string, Scenario> = {
     checkNames(world, dialogs);
     assert.match(textOf(dialogs, /^approvals: Approve/), /passwords of app1[^]*run the service vault/);
     assert.match(textOf(dialogs, /: Make it a remote device/), /the passwords of app1/);
-    assert.match(textOf(dialogs, /^apps\/app1: Restore/), /the snapshot of /);
+    assert.match(textOf(dialogs, /^apps\/app1\/data: Restore/), /the snapshot of /);
     assert(dialogs.length > 50, `only ${dialogs.length} dialogs`);
   },
 

@@ -13,7 +13,7 @@ import { BACKUP, Owner } from '../owner.ts';
 import type { Scenario } from '../world.ts';
 import { inFeature } from '../remote-device.ts';
 import { isOpen } from '#agent/platform/operations/view.ts';
-import { restoreAppAction } from '#agent/features/maintenance/backups/page/restore-app-action.ts';
+import { restoreAppAction } from '#agent/features/maintenance/backups/public/panel-parts.ts';
 import { press } from '../page.ts';
 
 /** A mesh in which all is well has these too. */

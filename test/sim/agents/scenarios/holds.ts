@@ -1,11 +1,14 @@
 /** Programs that postpone changes with a hold, and the weekly window. */
 import assert from 'node:assert/strict';
+import { nodePage } from '#agent/features/interfaces/ui/nodes/node.ts';
 import { IMAGE } from '../app.ts';
 import { inject } from '../faults.ts';
 import { GlobalApp } from '../global-app.ts';
 import type { SimMachine } from '../machine.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
+import { press } from '../page.ts';
+import { inFeature } from '../remote-device.ts';
 import type { Scenario, World } from '../world.ts';
 
 const MINUTE = 60_000;
@@ -64,6 +67,47 @@ export const scenarios: Record<string, Scenario> = {
     await world.must('node holds override c --app sensor');
     assert.match(await succeeds(deploying), /3 of 3 replicas.*On b, the update of sensor waits for the hold/s);
     assert.doesNotMatch(await status(world), /waits for/);
+  },
+
+  async "a node's page names its hold, and cancels the shutdown or the update that waits"(world) {
+    const { owner, app } = await globalApp(world, 2);
+    const [a, b] = world.machines;
+    const stateOf = async (api) => {
+      const none = async () => [];
+      const request = {
+        api,
+        status: await api.call('status', {}),
+        sinceMs: MINUTE,
+        query: '',
+        metrics: none,
+        apps: none,
+      };
+      return (await nodePage(request, 'b'))[0];
+    };
+    const shown = async () => JSON.stringify(await inFeature(a, 'ui', ({ api }) => stateOf(api)));
+    const release = holdHost(b);
+    const shutdown = world.robonet('shutdown --on b --yes', a);
+    await sleep(15_000);
+    assert.match(await shown(), /a change waits.*Cancel the shutdown.*Continue now.*survey.*The shutdown waits for/);
+    const [{ input }] = JSON.parse(await shown()).actions;
+    await world.must(`requests cancel ${input.request}`, a);
+    await shutdown;
+    release();
+
+    const hold = holdApp(b, 'sensor');
+    app.image = 'localhost/tiny:2';
+    await owner.pushImage(app.image, 'second');
+    const deploying = app.deploy();
+    await reaches(world, app, '2,1');
+    await sleep(30_000);
+    const cancel = async (api) =>
+      (await stateOf(api)).actions.find(({ label }) => label === 'Cancel the update of sensor');
+    await press(world, cancel, {}, a);
+    await deploying;
+    await reaches(world, app, '1,1');
+    await sleep(30_000);
+    assert(hold.isKept());
+    assert.doesNotMatch(await shown(), /waits/);
   },
 
   async 'a hold that begins during the download stops the update, and gives its stage to the next node'(world) {

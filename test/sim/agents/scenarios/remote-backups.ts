@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
-import { restoreAppAction } from '#agent/features/maintenance/backups/page/restore-app-action.ts';
+import { restoreAppAction } from '#agent/features/maintenance/backups/public/panel-parts.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import { App } from '../app.ts';
 import { archiveOf } from '../fakes/volume-archives.ts';

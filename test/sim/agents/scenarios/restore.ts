@@ -7,10 +7,10 @@ import { joinParts } from '#agent/platform/codec/parts-stream.ts';
 import { App, HEAD_FILE } from '../app.ts';
 import { archiveOf } from '../fakes/volume-archives.ts';
 import { inFeature } from '../remote-device.ts';
-import { sleep } from '../os/time.ts';
+import { now, sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
 import type { Scenario, World } from '../world.ts';
-import { restoreAppAction } from '#agent/features/maintenance/backups/page/restore-app-action.ts';
+import { restoreAppAction } from '#agent/features/maintenance/backups/public/panel-parts.ts';
 import { press } from '../page.ts';
 
 const LOCAL_FILES = 'x-robonet: {volumes: {files: {copies: 1}}}\n';
@@ -86,6 +86,46 @@ export const scenarios: Record<string, Scenario> = {
     assert(steps.includes(String(at)), steps);
     assert.match(message, new RegExp(`Nothing was done. The new plan: .*${newer.at}`));
     await assert.rejects(machine.api('backups.restore-app', { name: app.name, ifAt: at }), /newest backup .* is now/);
+  },
+
+  async 'Restore offers every backup under the date that it had as the newest, and returns to that one'(world) {
+    const { app } = await backedUp(world, 1);
+    const [machine] = world.machines;
+    const runs = [];
+    for (const line of [`backup run ${BACKUP} --on a --every 1d --system-disk`, 'backup run', 'backup run']) {
+      const notBefore = now();
+      await world.must(line);
+      const [{ backedUpAt }] = await machine.api('backups.apps');
+      runs.push({ at: backedUpAt, notBefore, notAfter: now() });
+      await sleep(120_000);
+    }
+    const { at, ...span } = runs[1];
+    const button = (api) => restoreAppAction({ api, formatDate: String }, app.name, false);
+    const rewind = { askedAt: now(), notBefore: span.notBefore - 2_000, notAfter: span.notAfter, isConfirmed: false };
+    app.rewinds.add(rewind);
+
+    const { fields, steps, message } = await press(world, button, { backup: `${at} ${BACKUP}` });
+
+    const dates = runs.map((run) => String(run.at)).reverse();
+    assert.deepEqual(fields[0].choices.map(({ label }) => label).slice(0, 3), dates);
+    assert(steps.includes(String(at)) && message.includes(String(at)), steps + message);
+    assert(await world.until(() => world.serves(app) && app.rewinds.size === 0, 20_000), 'the data did not return');
+    const { times } = await machine.api('backups.files', { path: app.name });
+    assert.deepEqual(times.map(String).reverse().slice(0, 3), dates);
+    const expired = { name: app.name, from: { at: at + 1, target: BACKUP } };
+    await assert.rejects(machine.api('backups.restore-app', expired), /has no backup of app1 from/);
+  },
+
+  async 'the question whether data is safe names what has no copy or no backup'(world) {
+    const owner = await Owner.setUp(world, 2, 0);
+    const app = world.addApp();
+    app.extras = LOCAL_FILES;
+    assert(await owner.deploy(app));
+    await sleep(30_000);
+    const ask = () => world.must('do is my data safe');
+    assert.match(await ask(), /at risk\.\s+No copy[^:]*: the volume files of app1\.\s+No backup: app1/);
+    await world.must(`backup run ${BACKUP} --system-disk`);
+    assert.doesNotMatch(await ask(), /No backup|All data/);
   },
 
   async 'a backup without objects counts its volumes'(world) {

@@ -18,7 +18,7 @@ import { isFault } from '#core/errors/fault.ts';
 import { applyChange } from './apply.ts';
 import { idOf } from './plan-id.ts';
 import { planChange, withoutTimeLimit } from './plan.ts';
-import { cautionsOf, outcomeText, shortfallsOf, stepSentences } from './wording.ts';
+import { lossesAndRisksOf, outcomeText, shortfallsOf, stepSentences } from './wording.ts';
 
 /** The error code for a request that the page has stopped waiting for, and that stays open. */
 const STILL_PENDING = ERROR_CODE.nodeNotBackOnline;
@@ -65,7 +65,7 @@ export function changeAction<Given, Input, Resolved, Result>(
     const found = (await check?.(given, values)) ?? {};
     if (found.errors !== undefined || found.steps?.length === 0) return { steps: [], ...found };
     const plan = await planChange(api, change, given);
-    const shown = { steps: stepSentences(plan), warnings: cautionsOf(plan), ...(await show?.(plan, given)) };
+    const shown = { steps: stepSentences(plan), ...lossesAndRisksOf(plan), ...(await show?.(plan, given)) };
     const own = typeof warnings === 'function' ? await warnings(values) : warnings;
     return { ...shown, id: idOf(plan) + token, warnings: [...shown.warnings, ...own, ...(found.warnings ?? [])] };
   };
@@ -94,8 +94,9 @@ export function changeAction<Given, Input, Resolved, Result>(
 }
 
 function changedPlan(newPlan: Preview): ActionResult {
+  const { losses = [], warnings = [] } = newPlan;
   const sentences = newPlan.steps.length === 0 ? ['Nothing would change now.'] : ['The new plan:', ...newPlan.steps];
-  const message = ['The plan has changed meanwhile. Nothing was done.', ...sentences, ...(newPlan.warnings ?? [])];
+  const message = ['The plan has changed meanwhile. Nothing was done.', ...losses, ...sentences, ...warnings];
   return { message: message.join(' '), tone: 'warning', newPlan };
 }
 

@@ -52,6 +52,16 @@ export function cautionsOf(plan: ShownPlan): string[] {
   ];
 }
 
+/** Splits `cautionsOf` into the sentences about what is lost for good, and the others. */
+export function lossesAndRisksOf(plan: ShownPlan): { losses: string[]; warnings: string[] } {
+  const cautions = cautionsOf(plan);
+  const lossText = lossTextOf(plan);
+  const lost = lossReminders(plan);
+  const isLoss = (text: string): boolean =>
+    lost.includes(text) || (lossText !== undefined && text.startsWith(lossText));
+  return { losses: cautions.filter(isLoss), warnings: cautions.filter((text) => !isLoss(text)) };
+}
+
 /** Returns a plan's steps as a dry run prints them. */
 export const dryRunLines = ({ steps }: ShownPlan): string[] =>
   steps.length === 0 ? ['nothing to do'] : steps.map((step) => `would ${step}`);

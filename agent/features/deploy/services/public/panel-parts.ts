@@ -24,6 +24,19 @@ const TONES: Readonly<Record<string, Tone>> = {
 export const toneCell = (state: string): Cell => ({ text: state, tone: TONES[state] ?? 'critical' });
 export const stateCell = (service: ServiceView): Cell => toneCell(stateWord(service));
 
+/** Returns the CPU and memory cells, summed over the replicas that report those values. */
+export function usageCells(replicas: ServiceView['replicas']): readonly Cell[] {
+  const sum = (field: 'cpuPercent' | 'memoryBytes'): number | null =>
+    replicas.reduce<number | null>(
+      (total, { [field]: value }) => (value === undefined ? total : (total ?? 0) + value),
+      null,
+    );
+  return [
+    { value: sum('cpuPercent'), unit: 'percent' },
+    { value: sum('memoryBytes'), unit: 'bytes' },
+  ];
+}
+
 /** Returns a button whose request needs no form. */
 export function deployAction(
   api: ApiCaller,
@@ -43,7 +56,7 @@ export function stopOrStartAction(api: ApiCaller, service: ServiceView): Action 
   return deployAction(api, service.name, { kind: 'stop' }, { label: 'Stop', danger: true });
 }
 
-export function describeDeployment({ name, phase, progress, error, unplaced, request }: DeploymentView): {
+export function describeDeployment({ name, phase, progress, error, unplaced }: DeploymentView): {
   text: string;
   tone: Tone;
 } {
@@ -52,9 +65,8 @@ export function describeDeployment({ name, phase, progress, error, unplaced, req
   if (phase === 'failed') return { text: `The change of ${name} failed: ${cause}`, tone: 'critical' };
   if (phase === 'undone') return { text: `The change of ${name} was undone, because ${cause}`, tone: 'critical' };
   if (phase === 'approval') {
-    const command = request === null ? 'requests' : `approve ${request.slice(0, 8)}`;
     return {
-      text: `The change of ${name} waits for an admin's approval, under Approvals or with \`robonet ${command}\`.`,
+      text: `The change of ${name} waits for an admin's approval, under Approvals.`,
       tone: 'active',
     };
   }

@@ -1,4 +1,4 @@
-/** The page of one app. */
+/** The page of one app, in sections. */
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { DeploymentView } from '#agent/features/deploy/services/public/deployment.ts';
 import {
@@ -6,59 +6,113 @@ import {
   logBlock,
   stopOrStartAction,
   toneCell,
+  usageCells,
 } from '#agent/features/deploy/services/public/panel-parts.ts';
+import { writtenPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
+import { appBackupBlock } from '#agent/features/maintenance/backups/public/panel-parts.ts';
 import type { Block, Notice, PanelRequest } from '#agent/platform/contract/panel.ts';
 import { noticeOf } from '../panels/problems.ts';
 import { type Blocks, failureBlock, type Snapshot } from '../panels/shared.ts';
 import { endUpdateAction, removeAction, restartAction, updateAction } from './changes.ts';
 import { reserveAction } from './reservation.ts';
 import { editActions } from './edits.ts';
-import { readFacts, subjectOf, troubleOf } from './facts.ts';
+import { linkOf, readFacts, subjectOf, troubleOf } from './facts.ts';
 import { snapshotsTable, versionsTable, volumesTable } from './history.ts';
+import { absentAppPage } from './removed.ts';
 import { nodesTable } from './nodes-table.ts';
 
-export async function appPage(request: PanelRequest & Snapshot, name: string): Promise<Blocks> {
-  const { api } = request;
-  const [app] = await api.call('services.list', { name });
-  if (app === undefined) return [];
-  const { containers, volumes, replicas } = app.spec;
-  const parts = [
-    logBlock,
-    ...(volumes === undefined ? [versionsTable] : [volumesTable, versionsTable, snapshotsTable]),
-  ];
-  const [facts, deployment, tables] = await Promise.all([
-    readFacts(api, [app]),
+type Request = PanelRequest & Snapshot;
+
+const SECTIONS = [
+  { id: undefined, label: 'Overview', load: overview },
+  { id: 'log', label: 'Log', load: async (request: Request, app: ServiceView) => [await logBlock(request, app)] },
+  { id: 'data', label: 'Data', load: data },
+  { id: 'settings', label: 'Settings', load: settings },
+] as const;
+
+export async function appPage(request: Request, name: string): Promise<Blocks> {
+  const { api, section } = request;
+  if (!(await api.call('services.definitions', {})).some((each) => each.name === name)) return absentAppPage(api, name);
+  const [[app], deployment] = await Promise.all([
+    api.call('services.list', { name }),
     api.call('services.deployment', { name }),
-    Promise.all(parts.map((part) => part(request, app).catch(failureBlock))),
   ]);
-  const isReserved = (await api.call('ui.status', {})).reserved?.includes(name) === true;
-  const actions = [
-    replicas === 0 ? { ...stopOrStartAction(api, app), primary: true } : restartAction(api, app),
-    ...(containers === undefined ? [] : [updateAction(api, app), ...editActions(api, app, deployment)]),
-    reserveAction(api, name, isReserved),
-    replicas === 0 ? removeAction(api, app) : stopOrStartAction(api, app),
-  ];
+  if (app === undefined) return [];
+  const { load } = SECTIONS.find(({ id }) => id === section) ?? SECTIONS[0];
   return [
+    { kind: 'sections', sections: SECTIONS.map(({ id, label }) => ({ id, label })) },
     { kind: 'notices', notices: noticesOf(request, app, deployment) },
+    ...(await load(request, app, deployment)),
+  ];
+}
+
+async function overview(request: Request, app: ServiceView): Promise<Blocks> {
+  const { api, status } = request;
+  const { containers, replicas, mode } = app.spec;
+  const facts = await readFacts(request, [app]);
+  const [cpu = null, memory = null] = usageCells(app.replicas);
+  return [
     {
       kind: 'details',
-      ...subjectOf(app, request.status),
+      ...subjectOf(app, status),
       entries: [
-        ['Reserved', isReserved ? 'Only admins can change it' : null],
-        ...facts.entriesOf(app),
-        ['Update check', facts.checkFailureOf(app)],
         ['Cause', troubleOf(app) ?? null],
+        ['CPU', cpu],
+        ['Memory', memory],
+        ...facts.entriesOf(app),
+        ['Link', linkOf(app)],
+        ['Update check', facts.checkFailureOf(app)],
       ],
-      actions,
+      actions: [
+        replicas === 0 ? stopOrStartAction(api, app) : restartAction(api, app),
+        ...(containers === undefined ? [] : [updateAction(api, app)]),
+        replicas === 0 ? removeAction(api, app) : stopOrStartAction(api, app),
+      ],
     },
     ...(containers === undefined ? [] : [containersTable(app)]),
-    ...(app.spec.mode === 'global' ? [nodesTable(api, app)] : []),
-    ...tables,
+    ...(mode === 'global' ? [nodesTable(api, app)] : []),
+  ];
+}
+
+async function data(request: Request, app: ServiceView): Promise<Blocks> {
+  const hasVolumes = app.spec.volumes !== undefined;
+  const folders = writtenPathsOf(app.spec);
+  const parts = hasVolumes ? [volumesTable, appBackupBlock, snapshotsTable] : [appBackupBlock];
+  const blocks = await Promise.all(parts.map((part) => part(request, app).catch(failureBlock)));
+  if (folders.length > 0) {
+    const rows = folders.map((text) => ({ cells: [{ text, code: true }] }));
+    const note = 'These are folders of the node itself. No other node has a copy, and snapshots leave them out.';
+    return [...blocks, { kind: 'table', title: 'Folders', note, columns: ['Folder'], rows, empty: '' }];
+  }
+  if (hasVolumes) return blocks;
+  const next = 'It has no volume, and writes to no folder of its node.';
+  return [{ kind: 'notices', notices: [{ tone: 'muted', text: `${app.name} keeps no data.`, next }] }, ...blocks];
+}
+
+async function settings(request: Request, app: ServiceView, deployment: DeploymentView | null): Promise<Blocks> {
+  const { api } = request;
+  const [{ reserved = [] }, versions] = await Promise.all([
+    api.call('ui.status', {}),
+    versionsTable(request, app).catch(failureBlock),
+  ]);
+  const isReserved = reserved.includes(app.name);
+  return [
+    {
+      kind: 'details',
+      title: 'Settings',
+      entries: [['Reserved', isReserved ? 'Only admins can change it' : null]],
+      actions: [
+        ...(app.spec.containers === undefined ? [] : editActions(api, app, deployment)),
+        reserveAction(api, app.name, isReserved),
+        removeAction(api, app),
+      ],
+    },
+    versions,
   ];
 }
 
 function noticesOf(
-  { api, status, formatDate }: PanelRequest & Snapshot,
+  { api, status, formatDate }: Request,
   { name, replicas }: ServiceView,
   deployment: DeploymentView | null,
 ): readonly Notice[] {

@@ -8,9 +8,10 @@ import { PRIVATE_VALUES } from '#agent/features/deploy/services/public/container
 import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import { serviceName } from '#agent/features/deploy/services/public/spec.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { Action, ActionLook, ActionResult, Field, Preview, Values } from '#agent/platform/contract/panel.ts';
+import type { Action, ActionLook, Field, Preview, Values } from '#agent/platform/contract/panel.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { mountedDifferences } from './file-differences.ts';
 import { START_PANEL } from '../panels/protocol.ts';
 import { deployService } from '#agent/features/deploy/services/public/deploy-change.ts';
 import type { DeployRequest } from '#agent/features/deploy/services/public/deployment.ts';
@@ -91,8 +92,13 @@ export function pasteAction(api: ApiCaller): Action {
   }));
 }
 
-export function updateAction(api: ApiCaller, { name }: Pick<ServiceView, 'name'>): Action {
-  return deployAction(api, name, { kind: 'update' }, { label: 'Update' });
+export function updateAction(api: ApiCaller, { name, spec }: ServiceView): Action {
+  return deployAction(
+    api,
+    name,
+    { kind: 'update' },
+    { label: 'Update', show: ({ resolved }) => ({ differences: mountedDifferences(spec, resolved.spec) }) },
+  );
 }
 
 /** Returns the button that ends an update whose new version has not become healthy. */
@@ -115,7 +121,6 @@ export function restartAction(api: ApiCaller, { name, spec, replicas }: ServiceV
 }
 
 export function removeAction(api: ApiCaller, { name }: ServiceView): Action {
-  const warnings = ['Its volumes are kept, and you can reinstall it under "Install an app".'];
-  const after = (): Partial<ActionResult> => ({ link: { panel: START_PANEL } });
-  return changeAction(api, removeService, { name }, { label: 'Remove', danger: true, warnings, after });
+  const warnings = ['Its volumes are kept, and you can reinstall it on its page or under "Install an app".'];
+  return changeAction(api, removeService, { name }, { label: 'Remove', danger: true, warnings });
 }

@@ -8,6 +8,7 @@ import type { Action, Field, Values } from '#agent/platform/contract/panel.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { checkFiles } from './changes.ts';
+import { differencesOf } from './file-differences.ts';
 import { failoverField, setsFailover, withFailover } from './failover.ts';
 import { type InlineVariable, inlineVariables, withVariables } from './variables.ts';
 
@@ -73,6 +74,13 @@ export function editActions(
       ...shared,
       label: 'Compose file',
       form: () => read().then(fileFields),
+      async show(_plan, { target }) {
+        const { files } = await read();
+        const edited = Object.entries(target.kind === 'edit' ? (target.files ?? {}) : {}).map(
+          ([path, text]) => [path, text ?? ''] as const,
+        );
+        return { differences: differencesOf(new Map(files), new Map([...files, ...edited])) };
+      },
     }),
     ...(canFailOver ? [changeAction(api, deployService, ofFailover, failover)] : []),
   ];

@@ -5,8 +5,8 @@ import { isDown, isOutOfReach, serviceState, type Verdict } from '#agent/feature
 import { stateCell } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { TagCheck } from '#agent/features/deploy/images/contract.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
-import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { Cell, Entries, Subject } from '#agent/platform/contract/panel.ts';
+import { backupDateCell } from '#agent/features/maintenance/backups/public/panel-parts.ts';
+import type { Cell, Entries, PanelRequest, Subject } from '#agent/platform/contract/panel.ts';
 import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
 import { withoutJargon } from '#agent/features/cluster/status/public/plain.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -27,7 +27,8 @@ const containersOf = ({ spec }: ServiceView): readonly ContainerSpec[] => Object
  * Reads the backup and update state of the apps. A part that cannot be read is shown as unknown, so that the apps stay
  * listed.
  */
-export async function readFacts(api: ApiCaller, apps: readonly ServiceView[]): Promise<Facts> {
+export async function readFacts(request: PanelRequest, apps: readonly ServiceView[]): Promise<Facts> {
+  const { api } = request;
   const images = [...new Set(apps.flatMap(containersOf).map(({ image }) => image))];
   const failedForAll = (error: unknown): { name: string; failure: string }[] =>
     apps.filter((app) => containersOf(app).length > 0).map(({ name }) => ({ name, failure: messageOf(error) }));
@@ -58,15 +59,13 @@ export async function readFacts(api: ApiCaller, apps: readonly ServiceView[]): P
   const backupOf = ({ name }: ServiceView): Cell => {
     const backup = backups?.find((app) => app.name === name);
     if (backup === undefined) return UNKNOWN;
-    return backup.backedUpAt === null
-      ? { text: 'never', tone: backup.hasData ? 'warning' : 'muted' }
-      : { value: backup.backedUpAt, unit: 'time' };
+    const needsNone = backup.backedUpAt === null && !backup.hasData;
+    return needsNone ? null : backupDateCell(request, backup.backedUpAt);
   };
   return {
     hasUpdate,
     checkFailureOf: (app) => checksOf(app).find((check) => check.state === 'failed')?.cause ?? null,
     entriesOf: (app) => [
-      ['Link', linkOf(app)],
       ['Last backup', backupOf(app)],
       ['Backed up', backups?.find(({ name }) => name === app.name)?.isPartial === true ? PARTIAL : null],
       ['Runs on', app.replicas.map(({ node }) => node).join(', ')],
@@ -75,7 +74,7 @@ export async function readFacts(api: ApiCaller, apps: readonly ServiceView[]): P
   };
 }
 
-function linkOf({ links = [] }: ServiceView): Cell {
+export function linkOf({ links = [] }: ServiceView): Cell {
   const url = links.find((link) => link.startsWith('https:')) ?? links[0];
   return url === undefined ? null : { text: url.replace(/^https?:\/\//, ''), url };
 }

@@ -11,7 +11,8 @@ import { hostPathWarnings } from '#agent/features/deploy/services/public/host-da
 import { fieldDiffs } from '#agent/features/deploy/services/public/difference.ts';
 import { volumePathOf } from '#agent/features/deploy/services/public/volume-names.ts';
 import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
-import type { Action, PanelRequest, Row, Table } from '#agent/platform/contract/panel.ts';
+import type { Action, Cell, PanelRequest, Row, Table } from '#agent/platform/contract/panel.ts';
+import { mountedDifferences } from './file-differences.ts';
 import { nodeLink } from '../panels/shared.ts';
 
 const PAGE_ROWS = 5;
@@ -51,7 +52,7 @@ export async function volumesTable({ api }: PanelRequest, { name }: ServiceView)
   };
 }
 
-export async function versionsTable({ api, formatDate }: PanelRequest, { name }: ServiceView): Promise<Table> {
+export async function versionsTable({ api, formatDate }: PanelRequest, { name, spec }: ServiceView): Promise<Table> {
   const versions = await api.call('services.versions', { name });
   const history = await api.call('services.history', { name });
   const rows = versions.toReversed().map(({ version, at, author, state, images, snapshot }): Row => {
@@ -63,7 +64,10 @@ export async function versionsTable({ api, formatDate }: PanelRequest, { name }:
         { kind: 'rollback', version, withData },
         {
           label,
-          show: (plan) => ({ steps: stepSentences({ ...plan, details: [sentence, ...(plan.details ?? [])] }) }),
+          show: (plan) => ({
+            steps: stepSentences({ ...plan, details: [sentence, ...(plan.details ?? [])] }),
+            differences: mountedDifferences(spec, plan.resolved.spec),
+          }),
         },
       );
     };
@@ -98,7 +102,7 @@ export async function versionsTable({ api, formatDate }: PanelRequest, { name }:
  * Describes the change that was deployed at time `at`. Returns null if the history no longer has the definition before
  * that change.
  */
-function describeChange(history: readonly HistoryEntry[], at: number | null): string | null {
+function describeChange(history: readonly HistoryEntry[], at: number | null): Cell {
   const index = history.findIndex((entry) => entry.at === at);
   const after = history[index];
   const before = history[index - 1]?.spec;
@@ -112,7 +116,8 @@ function describeChange(history: readonly HistoryEntry[], at: number | null): st
   const withoutLongValues = [...all].map((text) => text.replace(/ (?:from|to) (?:.{160,}|.*\brn1.*)/, '.'));
   // Hidden values look alike.
   const otherwise = before.generation === after.spec.generation ? 'Change its variables.' : 'Restart it.';
-  return withoutLongValues.slice(0, CHANGES_SHOWN).join(' ') + more || otherwise;
+  const text = withoutLongValues.slice(0, CHANGES_SHOWN).join(' ') + more || otherwise;
+  return { text, differences: mountedDifferences(before, after.spec) };
 }
 
 export async function snapshotsTable({ api }: PanelRequest, { name: app, spec }: ServiceView): Promise<Table> {

@@ -1,18 +1,26 @@
 /** Removed apps whose definition the mesh still has. */
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { deployService } from '#agent/features/deploy/services/public/deploy-change.ts';
+import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { Row, Table } from '#agent/platform/contract/panel.ts';
+import type { Action, Row, Table } from '#agent/platform/contract/panel.ts';
 import { START_PANEL } from '../panels/protocol.ts';
-import { time } from '../panels/shared.ts';
+import { type Blocks, time } from '../panels/shared.ts';
 
-export async function removedAppsTable(api: ApiCaller): Promise<Table> {
+interface RemovedApp {
+  readonly name: string;
+  readonly at: number | null;
+  readonly author: string | null;
+  readonly reinstall: Action;
+}
+
+async function removedApps(api: ApiCaller): Promise<readonly RemovedApp[]> {
   const histories = Map.groupBy(await api.call('services.history', {}), ({ name }) => name);
-  const rows = [...histories].flatMap(([name, changes]): Row[] => {
+  return [...histories].flatMap(([name, changes]): RemovedApp[] => {
     const removal = changes.at(-1);
     const spec = changes.findLast((change) => change.spec !== null)?.spec;
     if (removal?.spec !== null || spec == null) return [];
-    // The page removes only a stopped app.
+    // An app may have been stopped before it was removed.
     const replicas = changes.findLast((change) => (change.spec?.replicas ?? 0) > 0)?.spec?.replicas ?? 0;
     const request = { name, target: { kind: 'spec', spec: { ...spec, replicas } }, ifRevision: 0 } as const;
     const reinstall = changeAction(api, deployService, () => request, {
@@ -20,7 +28,39 @@ export async function removedAppsTable(api: ApiCaller): Promise<Table> {
       subject: name,
       after: () => ({ link: { panel: START_PANEL, item: name } }),
     });
-    return [{ cells: [name, time(removal.at), removal.author], actions: [reinstall] }];
+    return [{ name, at: removal.at, author: removal.author, reinstall }];
   });
+}
+
+export async function removedAppsTable(api: ApiCaller): Promise<Table> {
+  const rows = (await removedApps(api)).map(({ name, at, author, reinstall }): Row => ({
+    cells: [{ text: name, link: { panel: START_PANEL, item: name } }, time(at), author],
+    actions: [reinstall],
+  }));
   return { kind: 'table', title: 'Removed apps', columns: ['App', 'Removed', 'By'], rows, pageRows: 3, empty: '' };
+}
+
+/** Returns the page of an app that the mesh does not have. */
+export async function absentAppPage(api: ApiCaller, name: string): Promise<Blocks> {
+  const [apps, volumes] = await Promise.all([removedApps(api), api.call('volumes.list', {}).catch(() => undefined)]);
+  const removed = apps.find((app) => app.name === name);
+  if (removed === undefined) {
+    const link = { label: 'Install an app', panel: 'catalog' };
+    return [{ kind: 'notices', notices: [{ tone: 'muted', text: `No app is named ${name}.`, next: '', link }] }];
+  }
+  const kept = volumes?.filter(({ service }) => namesSet(name, service)).map((volume) => volume.name);
+  return [
+    {
+      kind: 'details',
+      title: name,
+      icon: { app: name },
+      state: { text: 'removed', tone: 'muted' },
+      entries: [
+        ['Removed', time(removed.at)],
+        ['By', removed.author],
+        ['Volumes kept', kept === undefined ? 'unknown' : [...new Set(kept)].join(', ') || 'none'],
+      ],
+      actions: [{ ...removed.reinstall, primary: true }],
+    },
+  ];
 }

@@ -59,14 +59,17 @@ export async function readFleet(request: PanelRequest & Snapshot): Promise<Fleet
  * Returns the state to show for a node. Firing alerts stand in for the problems of a remote device, which is not
  * queried for its problems.
  */
-export function stateIn({ status, alerts = [], absences }: Fleet, node: NodeView): Mark {
+export function stateIn({ status, alerts = [], absences }: Fleet, node: NodeView, isKnownToWait = false): Mark {
   const state = stateOf(node);
   const firing = alerts.filter(({ nodes }) => nodes.includes(node.name)).length;
   const isRestarting = status.approvals.some(
     ({ operation, phase, targets, outcomes }) =>
       operation === 'reboot' && phase === 'certified' && targets[outcomes.length]?.aid === node.aid,
   );
-  if (isRestarting && firing === 0) return { text: 'restarting', tone: 'active' };
+  const isWaiting =
+    isKnownToWait || status.problems.some((each) => each.code === 'CHANGE_POSTPONED' && each.node === node.name);
+  if (isWaiting && state.tone === 'good' && firing === 0) return { text: 'online, a change waits', tone: 'active' };
+  if (isRestarting && !isWaiting && firing === 0) return { text: 'restarting', tone: 'active' };
   const isExpected =
     absences.has(node.aid) && !status.problems.some((each) => each.code === 'NODE_DOWN' && each.node === node.name);
   if (!isOnline(node) && isExpected && firing === 0) return { text: 'away', tone: 'muted' };

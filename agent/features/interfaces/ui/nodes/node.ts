@@ -7,7 +7,7 @@ import { describeMetric, isPluginMetric, type SeriesName } from '#agent/features
 import type { History } from '#agent/features/monitoring/metrics/contract.ts';
 import type { Action, Chart, Details, PanelRequest, Row, Table, Unit } from '#agent/platform/contract/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { forgetAction, remoteActions } from '../panels/node-actions.ts';
+import { remoteActions, removeAction } from '../panels/node-actions.ts';
 import { verifyActions } from '../panels/add-node.ts';
 import { type Blocks, failureBlock, SEVERITY_TONES, type Snapshot } from '../panels/shared.ts';
 import { absenceAction } from './absence-action.ts';
@@ -30,6 +30,7 @@ import {
   systemUpdatedCell,
   versionOf,
 } from './fleet.ts';
+import { type HoldParts, holdParts, mayHaveWaitingChange, NO_HOLDS } from './holds.ts';
 import { classAction, labelAction, renameAction } from './naming-actions.ts';
 import { classOf } from '#agent/platform/peers/node-class.ts';
 
@@ -54,7 +55,7 @@ export async function nodePage(request: PanelRequest & Snapshot, name: string): 
   const { api, status, sinceMs, query } = request;
   const node = findNode(status, name);
   const open = node.conditions.filter(({ until }) => until === null);
-  // A remote device shows charts only on request, because each refresh fetches them from that node.
+  // A remote device shows holds and charts only on request, because each refresh fetches them from that node.
   const showsCharts = !isRemote(node) || query === 'charts';
   const [fleet, charts] = await Promise.all([
     readFleet(request),
@@ -64,35 +65,45 @@ export async function nodePage(request: PanelRequest & Snapshot, name: string): 
           .then(chartsOf, (error: unknown) => [failureBlock(error)])
       : [],
   ]);
+  const showsHolds = isOnline(node) && (showsCharts || mayHaveWaitingChange(fleet, node));
+  const holds = showsHolds ? await holdParts(api, fleet, node) : NO_HOLDS;
   const links = [
     { label: 'Wi-Fi and address', panel: 'network', item: node.name },
     { label: 'Interfaces', panel: 'interfaces', item: node.name },
-    ...(showsCharts ? [] : [{ label: 'Show charts', panel: 'nodes', item: name, query: 'charts' }]),
+    ...(showsCharts ? [] : [{ label: 'Show holds and charts', panel: 'nodes', item: name, query: 'charts' }]),
   ];
   return [
+    summary(fleet, node, holds),
     {
       kind: 'notices',
       notices: open.map(({ severity, text }) => ({ tone: SEVERITY_TONES[severity], text, next: '' })),
     },
-    summary(fleet, node),
-    { kind: 'toolbar', actions: upkeepActions(api, node) },
-    { kind: 'toolbar', links },
     appsTable(api, fleet, node),
+    { kind: 'details', title: 'Upkeep', entries: [], actions: upkeepActions(api, node) },
+    { kind: 'toolbar', links },
     details(api, node, [
       ...remoteActions(api, node),
       ...(node.voter ? [] : [absenceAction(api, node, fleet.absences.get(node.aid) ?? 0)]),
-      ...(isOnline(node) ? [] : [forgetAction(api, node.name)]),
+      ...(fleet.nodes.length > 1 ? [removeAction(api, node)] : []),
     ]),
     ...charts,
   ];
 }
 
-function summary(fleet: Fleet, node: NodeView): Details {
+function summary(fleet: Fleet, node: NodeView, holds: HoldParts): Details {
   return {
     kind: 'details',
-    title: 'Overview',
+    title: 'State',
+    state: stateIn(fleet, node, holds.isWaiting),
+    actions: holds.actions,
     entries: [
-      ['State', stateIn(fleet, node)],
+      ...holds.entries,
+      ...(fleet.alerts ?? [])
+        .filter(({ nodes }) => nodes.includes(node.name))
+        .map(
+          ({ plain, summary: text }) =>
+            ['Alert', { text: plain?.headline ?? text, link: { panel: 'alerts' } }] as const,
+        ),
       ['Last contact', lastContactOf(node)],
       ['roboNet', node.capabilities?.agentVersion ?? null],
       ['System updated', systemUpdatedCell(node)],

@@ -106,12 +106,16 @@ function* ofPower({ status }: Fleet): Generator<Rollout> {
   for (const { id, operation, phase, targets, outcomes } of status.approvals) {
     if (phase !== 'certified' || (operation !== 'reboot' && operation !== 'shutdown')) continue;
     const remaining = targets.slice(outcomes.length);
+    const postponed = status.problems.find(
+      ({ code, node }) => code === 'CHANGE_POSTPONED' && node === remaining[0]?.name,
+    );
     yield {
       title: POWER_WORDS[operation].doing,
       done: outcomes.length,
       total: targets.length,
       active: remaining.slice(0, 1),
-      actions: remaining.length > 1 ? [cancelRequestAction(id)] : [],
+      obstacle: postponed?.text,
+      actions: remaining.length > 1 || postponed !== undefined ? [cancelRequestAction(id)] : [],
     };
   }
 }

@@ -1,7 +1,7 @@
 /** Buttons, and the message with their progress and result. */
 import { type ComponentChildren, createContext, type JSX } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
-import type { Preview, Values } from '#agent/platform/contract/panel.ts';
+import type { LabelledLink, Preview, Values } from '#agent/platform/contract/panel.ts';
 import type { Button, Message, Outcome, Route } from '../panels/protocol.ts';
 import { noticeOf, runJob } from './api.ts';
 import { ActionDialog } from './dialog.tsx';
@@ -42,6 +42,14 @@ export function Buttons({
         </button>
       ))}
     </span>
+  );
+}
+
+export function LinkButton({ link }: { link: LabelledLink }): JSX.Element {
+  return (
+    <a class={link.method ? 'button primary' : 'button'} href={hrefOf(link)}>
+      {link.label}
+    </a>
   );
 }
 

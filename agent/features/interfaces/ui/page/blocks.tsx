@@ -1,38 +1,44 @@
 /** Draws the blocks of a panel. */
-import type { JSX } from 'preact';
-import type { LabelledLink, Notice } from '#agent/platform/contract/panel.ts';
-import type { Button, PageBlock, Route } from '../panels/protocol.ts';
-import { Buttons } from './actions.tsx';
+import { Fragment, type JSX } from 'preact';
+import type { PageBlock, Route } from '../panels/protocol.ts';
+import { Buttons, LinkButton } from './actions.tsx';
 import { CardsView, DetailsView } from './cards.tsx';
-import { CellView, Prose } from './cell.tsx';
+import { CellView } from './cell.tsx';
 import { ChartView } from './chart.tsx';
 import { GraphView } from './graph.tsx';
 import { MapView } from './map.tsx';
-import { Consequences, Folded, NoticeView } from './notice.tsx';
+import { Notices } from './notice-list.tsx';
 import { hrefOf } from './route.ts';
 import { TableView } from './table.tsx';
 import { UploadButton } from './upload.tsx';
 
-const NOTICES_SHOWN = 3;
+const HOUR = 3_600_000;
+const RANGES = { '10 min': HOUR / 6, '1 h': HOUR, '24 h': 24 * HOUR, '7 d': 168 * HOUR, '30 d': 720 * HOUR };
 
 export function Blocks({
   route,
   blocks,
+  loadedSection,
   isStale,
 }: {
   route: Route;
   blocks: readonly PageBlock[];
+  /** The section that `blocks` belong to. It differs from the route's while another section loads. */
+  loadedSection: string | undefined;
   isStale: boolean;
 }): JSX.Element {
+  const tabs = blocks.findIndex(({ kind }) => kind === 'sections');
+  const firstChart = blocks.findIndex(({ kind }) => kind === 'chart');
+  const isSwitching = tabs !== -1 && loadedSection !== route.section;
   return (
     <div class={isStale ? 'blocks stale' : 'blocks'}>
-      {blocks.map((block, index) => (
-        <BlockView
-          key={`${block.kind} ${blocks.slice(0, index).filter(({ kind }) => kind === block.kind).length}`}
-          route={route}
-          block={block}
-        />
+      {(isSwitching ? blocks.slice(0, tabs + 1) : blocks).map((block, index) => (
+        <Fragment key={`${block.kind} ${blocks.slice(0, index).filter(({ kind }) => kind === block.kind).length}`}>
+          {index === firstChart && <RangePicker route={route} />}
+          <BlockView route={route} block={block} />
+        </Fragment>
       ))}
+      {isSwitching && !isStale && <p class="empty">Loading…</p>}
     </div>
   );
 }
@@ -41,6 +47,20 @@ function BlockView({ route, block }: { route: Route; block: PageBlock }): JSX.El
   switch (block.kind) {
     case 'notices':
       return block.notices.length === 0 ? null : <Notices notices={block.notices} />;
+    case 'sections':
+      return (
+        <nav class="sections" aria-label="Sections">
+          {block.sections.map(({ id, label }) => (
+            <a
+              key={label}
+              href={hrefOf({ panel: route.panel, item: route.item, section: id })}
+              aria-current={id === route.section ? 'page' : undefined}
+            >
+              {label}
+            </a>
+          ))}
+        </nav>
+      );
     case 'toolbar':
       return (
         <div class="row toolbar">
@@ -109,11 +129,19 @@ function BlockView({ route, block }: { route: Route; block: PageBlock }): JSX.El
   }
 }
 
-function LinkButton({ link }: { link: LabelledLink }): JSX.Element {
+function RangePicker({ route }: { route: Route }): JSX.Element {
   return (
-    <a class={link.method ? 'button primary' : 'button'} href={hrefOf(link)}>
-      {link.label}
-    </a>
+    <nav class="ranges" aria-label="Time range">
+      {Object.entries(RANGES).map(([label, sinceMs]) => (
+        <a
+          key={label}
+          href={hrefOf({ ...route, sinceMs })}
+          aria-current={sinceMs === (route.sinceMs ?? HOUR) ? 'true' : undefined}
+        >
+          {label}
+        </a>
+      ))}
+    </nav>
   );
 }
 
@@ -137,41 +165,6 @@ function Preformatted({ title, text }: { title: string; text: string }): JSX.Ele
   return (
     <div class="text" role="group" aria-label={title} tabIndex={0}>
       <pre>{text}</pre>
-    </div>
-  );
-}
-
-function Notices({ notices }: { notices: readonly Notice<Button>[] }): JSX.Element {
-  // Beneath a critical problem, mere notices would push the affected apps off the screen.
-  const hasCriticalProblem = notices[0]?.tone === 'critical' && notices[0].consequences !== undefined;
-  const urgent = hasCriticalProblem ? notices.filter(({ tone }) => tone === 'critical' || tone === 'warning') : notices;
-  const shown = Math.min(NOTICES_SHOWN, urgent.length);
-  const views = notices.map((notice, index) => (
-    <NoticeView key={index} {...notice}>
-      {notice.effects && (
-        <ul>
-          {notice.effects.map((text) => (
-            <li key={text}>
-              <Prose text={text} />
-            </li>
-          ))}
-        </ul>
-      )}
-      <Folded lines={notice.details} />
-      <Buttons buttons={notice.actions} subject={notice.subject} />
-      {notice.link && <LinkButton link={notice.link} />}
-      <Consequences lines={notice.consequences} />
-    </NoticeView>
-  ));
-  return (
-    <div class="notices">
-      {views.slice(0, shown)}
-      {views.length > shown && (
-        <details>
-          <summary>{views.length - shown} more</summary>
-          {views.slice(shown)}
-        </details>
-      )}
     </div>
   );
 }

@@ -119,11 +119,12 @@ export function CardsView({ block: { title, cards, empty, filters } }: { block: 
               <Prose text={card.note} />
             </p>
           )}
+          <div class="card-foot">
           <EntriesView entries={card.entries} />
           <div class="row toolbar">
-            <OpenLink {...card} />
             <Buttons buttons={card.actions} subject={card.title} />
-          </div>
+            <OpenLink {...card} />
+          </div></div>
         </li>
       ))}
       {cards.length > count && (

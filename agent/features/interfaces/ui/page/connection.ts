@@ -73,19 +73,25 @@ export function refreshNodes(): void {
 /** Switches the current connection to the first node that responds, which may be the node that failed. */
 export function failOver(failed: Connection): Promise<void> {
   if (failed !== current || !isServedByMesh()) return Promise.resolve();
-  search ??= switchNode().finally(() => {
+  search ??= switchNode(undefined).finally(() => {
     search = undefined;
   });
   return search;
 }
 
-async function switchNode(): Promise<void> {
+/** Switches to another node if this one serves the page. Stays with it if no other node responds. */
+export async function leaveNode(node: string): Promise<void> {
+  if (current.node === node) await switchNode(node);
+}
+
+async function switchNode(avoided: string | undefined): Promise<void> {
   const others = fallbacks.filter(({ base }) => base !== current.base).map((each): Connection => ({ ...each }));
   const own = current.base === '' ? [] : [{ base: '' }];
   const answers = [current, ...own, ...others].map(async (via: Connection) => {
     const node = (await hello(via)).challenge?.node;
     // On another network, a node of another mesh may have the address.
     if (node === undefined || (via.base !== '' && node !== via.node)) throw new Error('another server answers');
+    if (node === avoided) throw new Error('this node is to be left');
     return node === via.node ? via : { base: via.base, node };
   });
   current = await Promise.any(answers).catch(() => current);

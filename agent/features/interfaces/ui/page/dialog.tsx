@@ -5,8 +5,10 @@ import type { Field, FieldError, Preview, Values } from '#agent/platform/contrac
 import type { Button, Message, Route } from '../panels/protocol.ts';
 import { noticeOf, post } from './api.ts';
 import { Prose } from './cell.tsx';
+import { leaveNode } from './connection.ts';
+import { Differences } from './difference.tsx';
 import { FieldView } from './field.tsx';
-import { Folded, NoticeView } from './notice.tsx';
+import { Folded, Losses, NoticeView } from './notice.tsx';
 
 interface Props {
   route: Route;
@@ -42,6 +44,7 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, newPlan, onCo
   const isEdited = fields.some((field) => !field.choices && values[field.name] !== presetOf(field));
   const isBusy = message?.tone === 'active';
   const needsPlan = button.hasPreview && preview === undefined;
+  const isDangerous = (button.danger === true && !needsPlan) || preview?.losses?.[0] !== undefined;
   const changesNothing = preview?.steps.length === 0;
 
   const load = (text: string, work: () => Promise<void>): void => {
@@ -57,6 +60,7 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, newPlan, onCo
     if (!result.errors?.length) setPreview(result);
   };
   const fetchForm = async (): Promise<void> => {
+    if (button.avoidedNode !== undefined) await leaveNode(button.avoidedNode);
     const form = button.hasForm ? await post<readonly Field[]>('form', { route, id }) : fields;
     setFields(form);
     if (needsPlan && form.length === 0) await fetchPlan();
@@ -131,6 +135,7 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, newPlan, onCo
             {preview === newPlan && (
               <NoticeView tone="warning" text="The plan has changed, so nothing was done." next="Read it again." />
             )}
+            <Losses lines={preview.losses} />
             {changesNothing ? (
               <p>Nothing would change.</p>
             ) : (
@@ -142,6 +147,7 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, newPlan, onCo
                 ))}
               </ul>
             )}
+            <Differences files={preview.differences} />
             {preview.qr && <QrCode rows={preview.qr} />}
             {preview.code && <pre class="copyable typed-code">{preview.code}</pre>}
             <Folded lines={preview.details} />
@@ -162,7 +168,7 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, newPlan, onCo
               Back
             </button>
             {!changesNothing && (
-              <button class={button.danger && !needsPlan ? 'primary danger' : 'primary'} aria-disabled={isBusy}>
+              <button class={isDangerous ? 'primary danger' : 'primary'} aria-disabled={isBusy}>
                 {needsPlan ? 'Show the plan' : (button.submit ?? label)}
               </button>
             )}

@@ -18,6 +18,7 @@ const PATHS = new Map(
     logs: 'M4 6h16M4 12h16M4 18h10',
     services: 'M4 4h16v6H4zM4 14h16v6H4zM8 7h.01M8 17h.01',
     config: 'M4 7h16M4 17h16M9 4v6M15 14v6',
+    advanced: 'M8 7l-5 5 5 5M16 7l5 5-5 5',
     workflows: 'M3 4h7v6H3zM14 14h7v6h-7zM6.5 10v7H14',
     store: 'M4 6c0-4 16-4 16 0s-16 4-16 0v12c0 4 16 4 16 0V6M4 12c0 4 16 4 16 0',
     plugins: 'M9 3v5M15 3v5M6 8h12v4a6 6 0 0 1-12 0zM12 18v3',

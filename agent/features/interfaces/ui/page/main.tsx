@@ -1,14 +1,14 @@
 /** The entry of the browser code, and the frame around every page. */
 import { type JSX, render } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { MORE_PANEL, type Route } from '../panels/protocol.ts';
+import { ADVANCED_PANEL, MORE_PANEL, type Route } from '../panels/protocol.ts';
 import { Actions } from './actions.tsx';
 import { Announcer } from './announcer.tsx';
 import { Blocks } from './blocks.tsx';
 import { keepPageFiles } from './by-address.ts';
 import { isServedByMesh } from './connection.ts';
 import { Icon } from './icon.tsx';
-import { Menu, MorePage } from './menu.tsx';
+import { AdvancedPage, Menu, MorePage, parentOf } from './menu.tsx';
 import { NoticeView } from './notice.tsx';
 import { hrefOf } from './route.ts';
 import { Sentence } from './sentence.tsx';
@@ -16,8 +16,6 @@ import { readSetting, writeSetting } from './settings.ts';
 import { Pairing, SignIn } from './sign-in.tsx';
 import { usePage, useRoute } from './use-page.ts';
 
-const HOUR = 3_600_000;
-const RANGES = { '10 min': HOUR / 6, '1 h': HOUR, '24 h': 24 * HOUR, '7 d': 168 * HOUR, '30 d': 720 * HOUR };
 const THEME_KEY = 'robonet-theme';
 
 function App(): JSX.Element {
@@ -28,7 +26,8 @@ function App(): JSX.Element {
   const { page, route: shown, error, refresh } = usePage(route, isPaused);
   const panel = page?.panels.find(({ id }) => id === route.panel);
   const title = route.item ?? panel?.title ?? 'roboNet';
-  const above = route.item === undefined ? page?.panels.find(({ id }) => id === panel?.parent) : panel;
+  const parent = panel && parentOf(panel);
+  const above = route.item === undefined ? page?.panels.find(({ id }) => id === parent) : panel;
   const place = hrefOf({ panel: route.panel, item: route.item });
   const blocks = shown?.panel === route.panel && shown.item === route.item ? page?.blocks : undefined;
   const heading = useRef<HTMLHeadingElement>(null);
@@ -85,21 +84,22 @@ function App(): JSX.Element {
               <Tools isPaused={isPaused} onPause={setPaused} />
             </div>
           )}
-          {blocks?.some(({ kind }) => kind === 'chart') && <RangePicker route={route} />}
           {panel?.search !== undefined && route.item === undefined && (
             <Search key={place} label={panel.search} route={route} />
           )}
         </div>
+        {route.item === undefined && panel?.summary && <p class="note lead">{panel.summary}</p>}
         <div role="alert">
           {error && <NoticeView tone="critical" text={`Not updating: ${error.message}`} next={error.next} />}
         </div>
         <Actions route={route} onDone={refresh} onFocusLost={() => heading.current?.focus({ preventScroll: true })}>
           {blocks ? (
-            <Blocks key={place} route={route} blocks={blocks} isStale={error !== undefined} />
+            <Blocks key={place} route={route} blocks={blocks} loadedSection={shown?.section} isStale={error !== undefined} />
           ) : (
             !error && <p class="empty">Loading…</p>
           )}
           {page && route.panel === MORE_PANEL && <MorePage page={page} />}
+          {page && route.panel === ADVANCED_PANEL && <AdvancedPage page={page} />}
         </Actions>
         {page && <Announcer problems={page.problems} />}
       </main>
@@ -129,22 +129,6 @@ function Tools({ isPaused, onPause }: { isPaused: boolean; onPause: (isPaused: b
         <Icon name="theme" />
       </button>
     </>
-  );
-}
-
-function RangePicker({ route }: { route: Route }): JSX.Element {
-  return (
-    <nav class="ranges" aria-label="Time range">
-      {Object.entries(RANGES).map(([label, sinceMs]) => (
-        <a
-          key={label}
-          href={hrefOf({ ...route, sinceMs })}
-          aria-current={sinceMs === (route.sinceMs ?? HOUR) ? 'true' : undefined}
-        >
-          {label}
-        </a>
-      ))}
-    </nav>
   );
 }
 

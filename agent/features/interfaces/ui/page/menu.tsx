@@ -1,7 +1,7 @@
 /** The main menu, and the page that lists everything else. */
 import { Fragment, type JSX } from 'preact';
 import { useContext } from 'preact/hooks';
-import { MAIN_PANELS, MORE_PANEL, type Page } from '../panels/protocol.ts';
+import { ADVANCED_PANEL, MAIN_PANELS, MORE_PANEL, type Page } from '../panels/protocol.ts';
 import { Controls } from './actions.tsx';
 import { post } from './api.ts';
 import { isByAddress } from './by-address.ts';
@@ -13,31 +13,40 @@ import { hrefOf } from './route.ts';
 
 type Entry = Page['panels'][number];
 
-/** The panels under More, the most used first. */
+/** The panels under More, the most used first. Every other panel without a tab is under Advanced. */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
-  Upkeep: ['setup', 'releases', 'network', 'time', 'pcs'],
-  Access: ['devices', 'approvals', 'trust'],
+  Upkeep: ['setup', 'releases', 'network', 'time'],
   Monitoring: ['alerts', 'receivers', 'timeline', 'logs', 'operations', 'support'],
-  Data: ['disks', 'volumes', 'store'],
-  Automation: ['workflows', 'tasks', 'voice', 'forge'],
+  Access: ['devices', 'approvals'],
+  Data: ['disks', 'volumes', 'files'],
+  Other: [ADVANCED_PANEL],
 };
 
-/** Groups the menu entries by `GROUPS`. A panel that no group names goes under Advanced. */
-function grouped(entries: readonly Entry[]): readonly (readonly [string, readonly Entry[]])[] {
-  const named = Object.entries(GROUPS).map(
-    ([title, ids]) => [title, ids.flatMap((id) => entries.filter((entry) => entry.id === id))] as const,
-  );
-  const others = entries.filter(({ id }) => !Object.values(GROUPS).flat().includes(id));
-  return [...named, ['Advanced', others] as const].filter(([, members]) => members.length > 0);
-}
-
 const isUnderMore = ({ id, parent }: Entry): boolean => !MAIN_PANELS.includes(parent ?? id);
+
+const isAdvanced = (entry: Entry): boolean =>
+  isUnderMore(entry) && entry.parent === undefined && !Object.values(GROUPS).flat().includes(entry.id);
+
+/** Returns the ID of the page that lists this panel, unless that is the main menu or More. */
+export const parentOf = (entry: Entry): string | undefined => (isAdvanced(entry) ? ADVANCED_PANEL : entry.parent);
 
 function EntryLink({ id, title, badge, isCurrent }: Entry & { isCurrent?: boolean }): JSX.Element {
   return (
     <a href={hrefOf({ panel: id })} aria-current={isCurrent ? 'page' : undefined}>
       <Icon name={id} />
       {title} {badge > 0 && <span class="badge">{badge}</span>}
+    </a>
+  );
+}
+
+function Tile({ id, title, summary, badge }: Entry): JSX.Element {
+  return (
+    <a href={hrefOf({ panel: id })} class={summary && 'described'}>
+      <Icon name={id} />
+      <span>
+        {title} {summary && <small>{summary}</small>}
+      </span>
+      {badge > 0 && <span class="badge">{badge}</span>}
     </a>
   );
 }
@@ -56,6 +65,19 @@ export function Menu({ panels, current }: { panels: Page['panels']; current: Ent
           isCurrent={entry.id === section}
         />
       ))}
+    </nav>
+  );
+}
+
+export function AdvancedPage({ page }: { page: Page }): JSX.Element {
+  return (
+    <nav class="more" aria-label="Advanced pages">
+      {page.panels
+        .filter(isAdvanced)
+        .toSorted((a, b) => a.title.localeCompare(b.title))
+        .map((entry) => (
+          <Tile key={entry.id} {...entry} />
+        ))}
     </nav>
   );
 }
@@ -82,11 +104,11 @@ export function MorePage({ page }: { page: Page }): JSX.Element {
         />
       )}
       <nav class="more" aria-label="More pages">
-        {grouped(page.panels.filter(isUnderMore)).map(([title, entries]) => (
+        {Object.entries(GROUPS).map(([title, ids]) => (
           <Fragment key={title}>
             <h2>{title}</h2>
-            {entries.map((entry) => (
-              <EntryLink key={entry.id} {...entry} />
+            {ids.flatMap((id) => page.panels.filter((entry) => entry.id === id)).map((entry) => (
+              <Tile key={entry.id} {...entry} />
             ))}
           </Fragment>
         ))}

@@ -17,6 +17,21 @@ export function NoticeView({ tone, text, next, children }: Message & { children?
   );
 }
 
+/** What a plan loses for good. */
+export function Losses({ lines = [] }: { lines: readonly string[] | undefined }): JSX.Element {
+  return (
+    <>
+      {lines.map((text, index) => (
+        <p key={index} class="notice loss">
+          <strong>
+            <Prose text={text} />
+          </strong>
+        </p>
+      ))}
+    </>
+  );
+}
+
 export function Consequences({ lines = [] }: { lines: Notice['consequences'] }): JSX.Element | null {
   if (lines.length === 0) return null;
   return (

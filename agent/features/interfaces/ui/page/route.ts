@@ -1,4 +1,4 @@
-/** The address of a page: `#/PANEL/ITEM?since=MS&q=TEXT`. */
+/** The address of a page: `#/PANEL/ITEM?section=ID&since=MS&q=TEXT`. */
 import { type Route, START_PANEL } from '../panels/protocol.ts';
 
 export function parseRoute(hash: string): Route {
@@ -10,11 +10,13 @@ export function parseRoute(hash: string): Route {
     item: item && (new URLSearchParams(`item=${item}`).get('item') ?? undefined),
     sinceMs: Number(parameters.get('since')) || undefined,
     query: parameters.get('q') ?? undefined,
+    section: parameters.get('section') ?? undefined,
   };
 }
 
-export function hrefOf({ panel, item, sinceMs, query }: Route): string {
+export function hrefOf({ panel, item, section, sinceMs, query }: Route): string {
   const search = new URLSearchParams({
+    ...(section ? { section } : {}),
     ...(sinceMs ? { since: String(sinceMs) } : {}),
     ...(query ? { q: query } : {}),
   }).toString();

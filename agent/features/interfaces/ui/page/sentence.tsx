@@ -1,4 +1,4 @@
-/** The sentence box. Nothing runs until its plan has been shown. */
+/** The sentence box. A question is answered at once. A change runs only after its plan has been confirmed. */
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Outcome, Plan } from '../panels/protocol.ts';
@@ -6,7 +6,7 @@ import { post, type RequestError, runJob } from './api.ts';
 import { Prose } from './cell.tsx';
 import { GraphView } from './graph.tsx';
 import { Icon } from './icon.tsx';
-import { NoticeView } from './notice.tsx';
+import { Losses, NoticeView } from './notice.tsx';
 import { TableView } from './table.tsx';
 import { hrefOf } from './route.ts';
 
@@ -50,6 +50,9 @@ export function Sentence({ isOpen, onRun }: { isOpen: boolean; onRun: () => void
       outcome: await runJob('run', { sentence: current.sentence, plan }).finally(onRun),
     }));
   };
+  useEffect(() => {
+    if (state?.plan?.kind === 'plan' && !state.plan.changes) run(state, state.plan.id);
+  }, [state?.plan]);
   const submit = (event: Event): void => {
     event.preventDefault();
     makePlan(text.trim());
@@ -59,6 +62,8 @@ export function Sentence({ isOpen, onRun }: { isOpen: boolean; onRun: () => void
     input.current?.focus();
   };
   const { plan, outcome, error, isBusy } = state ?? {};
+  const isQuestion = plan?.kind === 'plan' && !plan.changes;
+  const graph = plan?.kind === 'plan' && plan.graph && <GraphView graph={plan.graph} />;
   return (
     <div
       id="sentence"
@@ -77,19 +82,27 @@ export function Sentence({ isOpen, onRun }: { isOpen: boolean; onRun: () => void
           value={text}
           onInput={(event) => setText(event.currentTarget.value)}
         />
-        <button>Plan</button>
+        <button>Send</button>
       </form>
       {state && (
         <section ref={card} class="card plan" aria-labelledby="plan-title" tabIndex={-1}>
-          <p id="plan-title" class="summary">
+          {plan?.kind === 'plan' && <Losses lines={plan.losses} />}
+          <p id="plan-title" class={isQuestion ? 'note' : 'summary'}>
             <Prose text={plan === undefined ? state.sentence : plan.kind === 'plan' ? plan.summary : plan.message} />
           </p>
-          {plan?.kind === 'plan' && plan.graph && <GraphView graph={plan.graph} />}
+          {!isQuestion && graph}
           <div role="status">
             {isBusy && <NoticeView tone="active" text={plan === undefined ? 'Planning…' : 'Running…'} next="" />}
             {error && <NoticeView tone="critical" text={error.message} next={error.next} />}
-            {outcome && <NoticeView tone="active" text={outcome.message} next="" />}
+            {outcome && !isQuestion && <NoticeView tone="active" text={outcome.message} next="" />}
+            {outcome && isQuestion && <p class="answer"><Prose text={outcome.message} /></p>}
           </div>
+          {isQuestion && graph && (
+            <details class="folded">
+              <summary>How this was answered</summary>
+              {graph}
+            </details>
+          )}
           <div class="row">
             {plan?.kind === 'unclear' &&
               plan.choices.map((choice) => (
@@ -97,9 +110,9 @@ export function Sentence({ isOpen, onRun }: { isOpen: boolean; onRun: () => void
                   {choice}
                 </button>
               ))}
-            {plan?.kind === 'plan' && !isBusy && !outcome && !error && (
-              <button class={plan.changes ? 'primary danger' : 'primary'} onClick={() => run(state, plan.id)}>
-                {plan.changes ? 'Confirm and run' : 'Run'}
+            {plan?.kind === 'plan' && plan.changes && !isBusy && !outcome && !error && (
+              <button class="primary danger" onClick={() => run(state, plan.id)}>
+                Confirm and run
               </button>
             )}
             <button onClick={close}>Close</button>

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useContext, useRef } from 'preact/hooks';
 import type { Outcome } from '../panels/protocol.ts';
 import { Controls } from './actions.tsx';
-import { post, RequestError } from './api.ts';
+import { noticeOf, post, RequestError } from './api.ts';
 import { pause } from './connection.ts';
 
 const PART_BYTES_MIN = 8 * 2 ** 20;
@@ -32,19 +32,44 @@ export function UploadButton({ prefix }: { prefix: string }): JSX.Element {
 }
 
 async function uploadAll(prefix: string, files: readonly File[], progress: (text: string) => void): Promise<Outcome> {
+  const uploaded: string[] = [];
   const replaced: string[] = [];
-  for (const file of files) {
-    const name = prefix + file.name;
-    const check = new URLSearchParams({ step: 'check', name });
-    const { exists } = await postUntilAnswered<{ exists: boolean }>(`upload?${check.toString()}`, new Blob());
-    await upload(name, file, (percent) => progress(`Uploading ${file.name}: ${percent}%. Keep this page open.`));
-    if (exists) replaced.push(file.name);
+  const ask = (event: Event): void => event.preventDefault();
+  addEventListener('beforeunload', ask);
+  try {
+    for (const file of files) {
+      const name = prefix + file.name;
+      const check = new URLSearchParams({ step: 'check', name });
+      const { exists } = await postUntilAnswered<{ exists: boolean }>(`upload?${check.toString()}`, new Blob());
+      await upload(name, file, (percent) => progress(`Uploading ${file.name}: ${percent}%. Keep this page open.`));
+      uploaded.push(file.name);
+      if (exists) replaced.push(file.name);
+    }
+  } catch (error) {
+    const [failed, ...untried] = files.slice(uploaded.length).map(({ name }) => name);
+    const { text, next } = noticeOf(error);
+    const sentences = [
+      next,
+      uploaded.length === 0 ? '' : `Uploaded before that: ${namesOf(uploaded)}.`,
+      replacementText(replaced),
+      untried.length === 0 ? '' : `Not uploaded: ${namesOf(untried)}.`,
+    ];
+    const message = `The upload of ${failed} failed: ${text.replace(/\.$/, '')}.`;
+    throw new RequestError({ message, next: sentences.filter(Boolean).join(' ') }, 0);
+  } finally {
+    removeEventListener('beforeunload', ask);
   }
   const message = `Uploaded ${files.length === 1 ? files[0]?.name : `${files.length} files`}.`;
-  if (replaced.length === 0) return { message };
-  const names = replaced.length > NAMES_SHOWN_MAX ? `${replaced.length} files` : replaced.join(', ');
-  return { message: `${message} This replaced ${names}. Open a file to restore its earlier version.`, tone: 'warning' };
+  return replaced.length === 0 ? { message } : { message: `${message} ${replacementText(replaced)}`, tone: 'warning' };
 }
+
+function namesOf(names: readonly string[]): string {
+  const more = names.length > NAMES_SHOWN_MAX ? ` and ${names.length - NAMES_SHOWN_MAX} more` : '';
+  return names.slice(0, NAMES_SHOWN_MAX).join(', ') + more;
+}
+
+const replacementText = (replaced: readonly string[]): string =>
+  replaced.length === 0 ? '' : `This replaced ${namesOf(replaced)}. Open a file to restore its earlier version.`;
 
 async function upload(name: string, file: File, onProgress: (percent: number) => void): Promise<unknown> {
   const id = Array.from(crypto.getRandomValues(new Uint8Array(32)), (byte) => (byte % 16).toString(16)).join('');

@@ -9,8 +9,9 @@ import { prepareNode } from '#agent/features/deploy/services/public/node-changes
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { isOnline } from './chosen-nodes.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
-import { markRemote } from '#agent/features/maintenance/nodes/public/drain-changes.ts';
+import { markRemote, retireNode } from '#agent/features/maintenance/nodes/public/drain-changes.ts';
 
 export function prepareAction(api: ApiCaller, node: string): Action {
   return changeAction(api, prepareNode, { node }, { label: `Prepare ${node}` });
@@ -30,6 +31,25 @@ export function rejoinAction(api: ApiCaller, leader: string, follower: string): 
 
 export function forgetAction(api: ApiCaller, node: string): Action {
   return changeAction(api, forgetNode, { node, adopts: true }, { label: `Remove ${node}`, danger: true });
+}
+
+/** Returns the button that removes a node. One that is online first hands over its apps and data. */
+export function removeAction(api: ApiCaller, node: NodeView): Action {
+  const { aid, name, self } = node;
+  if (!isOnline(node)) return forgetAction(api, name);
+  const text = `${name} serves this page, and cannot remove itself. Open the page through another node.`;
+  return changeAction(
+    api,
+    retireNode,
+    { node: aid },
+    {
+      label: `Remove ${name}`,
+      danger: true,
+      avoidedNode: aid,
+      check: () => Promise.resolve(self ? { errors: [{ field: '', text }] } : {}),
+      after: () => ({ link: { panel: 'nodes' } }),
+    },
+  );
 }
 
 /**

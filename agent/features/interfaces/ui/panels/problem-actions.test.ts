@@ -149,8 +149,8 @@ test.each([
     const stale = await preview({});
     losses.push({ id: 'volume:wiki@old', text: 'the volumes of wiki' });
     expect(await run({ ...context, plan: stale.id })).toMatchObject({ tone: 'warning' });
-    const { id, warnings } = await preview({});
-    expect(warnings).toContainEqual(expect.stringContaining('the volumes of wiki'));
+    const { id, losses: shown } = await preview({});
+    expect(shown).toContainEqual(expect.stringContaining('the volumes of wiki'));
     await run({ ...context, plan: id });
     expect(context.operate.mock.calls).toMatchObject([[{ name: kind }, {}, { acceptLosses: ['volume:wiki@old'] }]]);
   },

@@ -14,6 +14,9 @@ import { actionsFor } from './problem-actions.ts';
 import { SEVERITY_TONES } from './shared.ts';
 import { adviceActions, adviceLink } from './advice.ts';
 
+/** The codes of the notices about a request that waits for the owner's answer. */
+const AWAITS_ANSWER = /^(?:APPROVAL_WANTED|REQUESTS_WAITING)$/;
+
 /** The panel to link to, for each pattern of problem codes. */
 const PAGES: readonly (readonly [RegExp, panel: string, title: string])[] = [
   [/^(?:APPROVAL_WANTED|REQUESTS_WAITING|COMMAND_PENDING)$/, 'approvals', 'Approvals'],
@@ -22,7 +25,7 @@ const PAGES: readonly (readonly [RegExp, panel: string, title: string])[] = [
   [/^(?:DATA_DISK_|VOLUME_DISK_LOW$|DISK_FILLING$)/, 'disks', 'Disks'],
   [/^CLOCK_/, 'time', 'Time'],
   [/^FIXED_ADDRESS_/, 'network', 'Network'],
-  [/^OBJECT_/, 'store', 'Storage'],
+  [/^OBJECT_/, 'store', 'File store'],
   [/^(?:WORKFLOW|SCHEDULE)_/, 'workflows', 'Workflows'],
   [/^PLUGIN_/, 'plugins', 'Plugins'],
   [/^POOL_/, 'pools', 'Pools'],
@@ -45,6 +48,7 @@ export function problemNotices(
       const notice = noticeOf(api, entry);
       return {
         ...notice,
+        isMinor: entry.severity === 'notice' && !AWAITS_ANSWER.test(entry.code),
         link: notice.link ?? linkOf(entry),
         consequences: [...(notice.consequences ?? []), ...consequences.map(({ text, next }) => ({ text, next }))],
         actions: [notice, ...consequences].flatMap(({ actions = [] }) => actions),

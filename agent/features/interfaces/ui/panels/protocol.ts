@@ -12,6 +12,7 @@ import type {
 
 export const START_PANEL = 'apps';
 export const MORE_PANEL = 'more';
+export const ADVANCED_PANEL = 'advanced';
 /** The IDs of the panels in the main menu, in order. */
 export const MAIN_PANELS: readonly string[] = [START_PANEL, 'files', 'backups', 'nodes', MORE_PANEL];
 
@@ -91,6 +92,7 @@ export interface Page {
   readonly panels: readonly {
     readonly id: string;
     readonly title: string;
+    readonly summary?: string | undefined;
     readonly badge: number;
     readonly parent?: string | undefined;
     readonly search?: string | undefined;
@@ -111,6 +113,8 @@ export type Plan =
       readonly kind: 'plan';
       readonly id: string;
       readonly summary: string;
+      readonly losses?: readonly string[];
+      /** False for a question, which the browser runs at once. */
       readonly changes: boolean;
       readonly graph?: Graph;
     }

@@ -21,9 +21,15 @@ test.each([
   ['message', 'a did not answer disks.report in time', 'a did not answer a request in time'],
   [
     'text',
-    'It failed; its data stays unless you run `robonet app rollback a --with-data`',
+    'It failed; its data stays unless you run `robonet app rollback a --with-data --yes`',
     'It failed; its data stays',
   ],
+  ['next', 'Run `robonet app rollback a --with-data`.', 'Use “Roll back with data” in the Settings section of a.'],
+  ['next', 'Wait, then run `robonet app start a`.', 'Wait, then use “Start” on the page of a.'],
+  ['next', 'Wait. `robonet backup list` shows how it ends.', 'Wait. The Backups page shows how it ends.'],
+  ['next', 'See `robonet app logs wiki`.', 'See the Log section of wiki.'],
+  ['next', 'Run `robonet app start APP`.', 'Run `robonet app start APP`.'],
+  ['steps', 'Set A to "run `robonet status`".', 'Set A to "run `robonet status`".'],
 ])('%s: %s', (key, text, expected) => {
   expect(reword({ blocks: [{ [key]: text }] })).toEqual({ blocks: [{ [key]: expected }] });
 });

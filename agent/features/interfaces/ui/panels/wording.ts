@@ -1,6 +1,7 @@
 /** The agent words its messages for a terminal. The page shows them without flags, environment variables, methods and identifiers. Pure. */
 import { withLocalTimes } from '#core/node/command-line/timestamp.ts';
 import { withoutIdentifiers } from './identifiers.ts';
+import { withPlaces } from './places.ts';
 
 const ANY_FLAG = /(?<![\w-])--[a-z]|\bROBONET_[A-Z]/;
 /**
@@ -35,7 +36,7 @@ function withoutClauses(text: string, pattern: RegExp, keepsFirst: boolean): str
 
 /** Replaces the terminal's way of doing something with the page's. */
 const withPagePlaces = (text: string): string =>
-  text
+  withPlaces(text)
     .replaceAll('named by --on', 'chosen for it')
     .replaceAll(', such as its .env file, and run `robonet app up`', ' under Variables on its page');
 
@@ -61,7 +62,9 @@ export function forPage(response: unknown, methods: ReadonlySet<string>, formatT
     }
     if (typeof value !== 'string') return value;
     if (/^(?:next|empty)$/.test(key)) return plain(adviceForPage(value));
-    const isStatement = /^(?:message|progress|note|text|summary|steps|details|warnings|cells|entries)$/.test(key);
+    const isStatement = /^(?:message|progress|note|text|summary|steps|details|losses|warnings|cells|entries)$/.test(
+      key,
+    );
     return isStatement && value.includes(' ') ? plain(statementForPage(value)) : value;
   };
   return reword(response, '');

@@ -7,6 +7,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { readDisk } from '../target/backup-disk.ts';
 import { fetchFiles, listFiles } from './browse.ts';
+import { datesOf } from './dates.ts';
 import type { FileRequest } from '../model/schemas.ts';
 import { ANY_NODE, secretOf } from '../model/keys.ts';
 import type { Registry } from '../records/registry.ts';
@@ -66,7 +67,7 @@ export async function* browse(
 export async function* browseHere(
   platform: Platform,
   registry: Registry,
-  { target = '', isListing, ...request }: FileRequest,
+  { target = '', isListing, datesOf: app, ...request }: FileRequest,
   { principal, signal }: Caller,
 ): AsyncGenerator<Uint8Array> {
   const selection = { ...request, generationBytesMax: GENERATION_BYTES_MAX };
@@ -97,7 +98,8 @@ export async function* browseHere(
         next: 'Check that its disk is mounted.',
       });
     folder.repository.indexCache = indexCacheOf(registry);
-    if (isListing) yield Buffer.from(JSON.stringify(await listFiles(folder, selection)));
+    if (app !== undefined) yield Buffer.from(JSON.stringify(await datesOf(folder, app, GENERATION_BYTES_MAX)));
+    else if (isListing) yield Buffer.from(JSON.stringify(await listFiles(folder, selection)));
     else yield* fetchFiles(folder, selection);
   } finally {
     await folder.storage.close();

@@ -49,6 +49,7 @@ const isVerified = z.boolean().optional().describe('the run has read the whole b
 
 export const good = z.object({
   mountPoint: path,
+  date: time.optional().describe('the date of the backup, which is that of the generations that the run has written'),
   runMs: count.optional().describe('how long the run took; what was written meanwhile may not be in the backup'),
   isVerified,
   generation: count,
@@ -197,8 +198,20 @@ export const selection = {
   asOf: time.optional(),
 };
 export const asArchive = z.boolean().optional().describe('a file comes as a tar archive too');
-export const fileRequest = z.object({ ...selection, asArchive, isListing: z.boolean() });
+export const fileRequest = z.object({
+  ...selection,
+  asArchive,
+  isListing: z.boolean(),
+  datesOf: z.string().max(200).optional().describe('list the dates of the backups of this app, instead of files'),
+});
 export type FileRequest = z.infer<typeof fileRequest>;
+
+export const datedBackup = z.object({
+  at: time,
+  target: path,
+  older: z.array(z.string()).describe('the volume sets of which it may have only an earlier copy'),
+});
+export type DatedBackup = z.infer<typeof datedBackup>;
 
 const fileType = z.enum(['file', 'folder', 'link', 'other']);
 export const fileListing = z.object({

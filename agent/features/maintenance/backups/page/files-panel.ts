@@ -3,6 +3,7 @@ import { posix } from 'node:path';
 import type { Action, Block, Panel, Row } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE } from '#core/time/time.ts';
+import { dateOfRun } from '../model/newest-copy.ts';
 import type { FileListing } from '../model/schemas.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 
@@ -20,7 +21,9 @@ export const filesPanel: Panel = {
   parent: 'backups',
   async load({ api, item: path = '', query, formatDate }): Promise<Block[]> {
     const asOf = /^\d+$/.test(query) ? Number(query) : undefined;
-    const runs = (await api.call('backups.list', {})).map(({ lastGood }) => lastGood?.at);
+    const runs = (await api.call('backups.list', {})).map(({ lastGood }) =>
+      lastGood === null ? undefined : dateOfRun(lastGood),
+    );
     if (runs.every((run) => run === undefined))
       return [{ kind: 'table', title: 'Files', columns: ['Name'], rows: [], empty: 'No backup has finished yet.' }];
     const key = JSON.stringify([path, asOf, runs]);
@@ -46,6 +49,12 @@ export const filesPanel: Panel = {
     const dates = [...new Map(times.map((each) => [formatDate(each), each]))].reverse().map(([text, each]): Row => ({
       cells: [each === time ? `${text} (shown)` : { text, link: { panel: PANEL, item: path, query: String(each) } }],
     }));
+    const hasLaterRun =
+      time === times.at(-1) && runs.some((run = 0) => formatDate(run) !== formatDate(time) && run > time);
+    const notes = [
+      ...(hasLaterRun ? ['No later backup has a newer copy of these files.'] : []),
+      ...(more > 0 ? [`${more} more are not listed. A download of the folder has them all.`] : []),
+    ];
     const up = { label: 'Up', panel: PANEL, item: path.replace(/\/?[^/]*$/, ''), query };
     return [
       { kind: 'toolbar', links: path === '' ? [] : [up] },
@@ -54,7 +63,7 @@ export const filesPanel: Panel = {
         title: `Backup of ${formatDate(time)}${times.some((each) => each > time) ? ', not the newest' : ''}`,
         columns: ['Name', 'Size', 'Changed'],
         rows,
-        ...(more > 0 && { note: `${more} more are not listed. A download of the folder has them all.` }),
+        ...(notes.length > 0 && { note: notes.join(' ') }),
         empty: 'This folder was empty.',
       },
       { kind: 'table', title: 'Dates', columns: ['Backup'], rows: dates, pageRows: 10, empty: '' },

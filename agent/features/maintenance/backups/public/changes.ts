@@ -125,11 +125,14 @@ export const backUpNow = defineChange({
 
 export const restoreApp = defineChange({
   name: 'backups.restore-app',
-  summary: "Return an app's volumes to its newest scheduled backup.",
+  summary: "Return an app's volumes to a scheduled backup, by default the newest.",
   method: 'backups.restore-app',
-  input: z.strictObject({ name: z.string() }),
-  async plan({ name }, { api }) {
-    const { at, older = [] } = await api.call('backups.restore-app', { name, dryRun: true });
+  input: z.strictObject({
+    name: z.string(),
+    from: z.strictObject({ at: z.number(), target: z.string() }).optional().describe('of `backups.dates`'),
+  }),
+  async plan({ name, from }, { api }) {
+    const { at, older = [] } = await api.call('backups.restore-app', { name, ...(from && { from }), dryRun: true });
     const source = older.includes(name) ? 'a backup from before' : 'the backup of';
     const age = formatDuration(Math.max(0, systemClock.wall() - at));
     return {
@@ -142,9 +145,10 @@ export const restoreApp = defineChange({
       resolved: { at, source },
     };
   },
-  async run({ at: ifAt }, { api, input: { name } }) {
-    const bound = await api.call('backups.restore-app', { name, ifAt }).catch(ifUnsupported(undefined));
-    const result = bound ?? (await api.call('backups.restore-app', { name }));
+  async run({ at: ifAt }, { api, input: { name, from } }) {
+    const chosen = { name, ...(from && { from }) };
+    const bound = await api.call('backups.restore-app', { ...chosen, ifAt }).catch(ifUnsupported(undefined));
+    const result = bound ?? (await api.call('backups.restore-app', chosen));
     const { at, older = [] } = result;
     const details = older.length === 0 ? [] : [`That of ${older.join(', ')} is from an earlier one.`];
     return { message: `${name}'s data is back from the backup of ${formatTimestamp(at)}.`, details, result };

@@ -7,6 +7,7 @@ import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
 import { DAY, type Millis } from '#core/time/time.ts';
 import type { AppBackup, Destination, Drill, LastRestore } from '../model/schemas.ts';
+import { dateOfRun } from '../model/newest-copy.ts';
 import { ageOf, labelOf, lastGoodText } from './report.ts';
 import { SERVICE } from '../state/manifest.ts';
 import { isNodeSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
@@ -69,7 +70,7 @@ export function appBackupOf(
   return {
     name,
     hasData,
-    backedUpAt: newest?.lastGood?.at ?? null,
+    backedUpAt: newest?.lastGood == null ? null : dateOfRun(newest.lastGood),
     since: reaches.length === 0 ? null : Math.min(...reaches),
     target: newest?.path ?? null,
     isPartial: newest?.lastGood?.partialApps?.includes(name) === true,

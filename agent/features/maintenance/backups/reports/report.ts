@@ -8,6 +8,7 @@ import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { formatDuration, formatLimit } from '#core/terminal/duration.ts';
 import { HOUR, MINUTE, type Millis } from '#core/time/time.ts';
+import { dateOfRun } from '../model/newest-copy.ts';
 import type { Destination, UnrecordedRun } from '../model/schemas.ts';
 import { ANY_NODE, NODE_GONE } from '../model/keys.ts';
 
@@ -19,7 +20,7 @@ export function ageOf(at: Millis | undefined, now: Millis): Millis {
 }
 
 export function lastGoodText({ lastGood }: Destination, now: Millis): string {
-  const age = ageOf(lastGood?.at, now);
+  const age = ageOf(lastGood === null ? undefined : dateOfRun(lastGood), now);
   return lastGood === null ? 'never' : age === Infinity ? 'dated in the future' : `${formatDuration(age)} ago`;
 }
 

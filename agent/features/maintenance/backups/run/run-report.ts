@@ -29,6 +29,8 @@ export interface WholeRun {
   readonly result: RunResult;
   readonly volumes: VolumeResult | undefined;
   readonly state: StateResult | undefined;
+  /** The date of the generations that the run has written. */
+  readonly date: number;
   /** When the run began, in monotonic time. */
   readonly startedAt: number;
   /** True if the run has read the whole backup back. */
@@ -81,6 +83,7 @@ export async function reportRun(
   const losses = [...openLosses(generation.holds ?? []), ...(state?.losses ?? [])];
   const good = {
     mountPoint,
+    date: run.date,
     isVerified,
     apps: apps?.map(({ name }) => name),
     partialApps: apps

@@ -278,7 +278,7 @@ async function preview({ folder, input, options, known }: Job, context: BackupCo
 async function copyAll(
   { folder, input, options, known }: Job,
   context: BackupContext,
-): Promise<Pick<WholeRun, 'result' | 'volumes' | 'state'>> {
+): Promise<Pick<WholeRun, 'result' | 'volumes' | 'state' | 'date'>> {
   const { client } = context;
   collectBuffersEarly();
   const startedAt = systemClock.wall();
@@ -299,5 +299,5 @@ async function copyAll(
   const volumes = await volumeBackup.run({ ...series, referrers: () => stateBackup.heads() });
   const state = await stateBackup.run(choice, volumes);
   const pruneFailure = (await volumeBackup.expireReleased()) ?? volumes?.pruneFailure;
-  return { result, volumes: volumes && { ...volumes, pruneFailure }, state };
+  return { result, volumes: volumes && { ...volumes, pruneFailure }, state, date: time };
 }

@@ -37,8 +37,17 @@ export function useDiskAction(api: ApiCaller, node: string, input: UseRequest): 
   );
 }
 
+/** The reading that each client has under way. Three steps of the set-up checklist need it at once. */
+const readings = new WeakMap<ApiCaller, Promise<readonly NodeDisks[]>>();
+
 /** Returns the disk reports of all online nodes that respond. */
-export async function disksOfMesh(api: ApiCaller): Promise<readonly NodeDisks[]> {
+export function disksOfMesh(api: ApiCaller): Promise<readonly NodeDisks[]> {
+  const reading = readings.get(api) ?? readDisks(api).finally(() => readings.delete(api));
+  readings.set(api, reading);
+  return reading;
+}
+
+async function readDisks(api: ApiCaller): Promise<readonly NodeDisks[]> {
   const online = (await api.call('status', {})).nodes.filter(({ self, liveness }) => self || liveness === 'up');
   return (await Promise.all(online.map(({ aid }) => api.call('disks.list', { node: aid }).catch(() => [])))).flat();
 }
