@@ -86,7 +86,7 @@ export class Losses {
     return this.#open().map((each): Problem => {
       const { kind, service } = each;
       const restore = kind === 'file' ? this.#platform.restoreAdvice(service ?? '', 'damaged') : undefined;
-      const other = restore === undefined ? '' : advise`To go back to the backup, ${restore}. `;
+      const other = restore === undefined ? '' : advise`To get those files back, ${restore}. `;
       return {
         code: CODE,
         severity: kind === 'file' || kind === 'object' ? 'critical' : 'notice',

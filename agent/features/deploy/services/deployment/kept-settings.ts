@@ -176,6 +176,6 @@ function describeKept(name: string, kept: readonly Override[], { publish }: Serv
       `${name} keeps these settings from earlier commands: ${listOf(shown, Infinity)}. To change one, give it a new value in the file, or run \`robonet service update ${name} --unset ${options.at(-1) ?? ''}\`.`,
     );
   if (keys.length < kept.length)
-    sentences.push(`${name} stays without a name until you run \`robonet service update ${name} --publish\`.`);
+    sentences.push(`${name} stays without a name. To give it one, run \`robonet service update ${name} --publish\`.`);
   return sentences.join(' ');
 }
