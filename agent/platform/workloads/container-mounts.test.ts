@@ -32,6 +32,15 @@ test('a new volume gets its owner once, also if the first start is killed after 
   expect(spawnSync('sh', ['-ec', script], { cwd: top, encoding: 'utf8' }).stdout).toBe('given to 1234\nseed\n');
 });
 
+test("a copy goes to the container's user only if others cannot read it", () => {
+  const top = realpathSync(mkdtempSync(join(tmpdir(), 'copy-')));
+  onTestFinished(() => rmSync(top, { recursive: true }));
+  const script = `${MOUNT_FUNCTIONS}
+    give() { echo "$1 to $3"; }; umask 022; mkdir site keys; touch site/page keys/key; chmod 600 keys/key
+    give_if_private site image 70; give_if_private keys image 70`;
+  expect(spawnSync('sh', ['-ec', script], { cwd: top, encoding: 'utf8' }).stdout).toBe('keys to 70\n');
+});
+
 test('Podman is asked only once that an image lacks a folder and runs as root', () => {
   const top = realpathSync(mkdtempSync(join(tmpdir(), 'facts-')));
   onTestFinished(() => rmSync(top, { recursive: true }));

@@ -66,6 +66,7 @@ export function mountsOf(
   folder: string,
 ): readonly Mounted[] {
   const resolve = resolverOf(service.secrets ?? {});
+  const giveIfPrivate = (copy: string): string => `give_if_private ${quoted([copy, localImage(image.digest), user])}`;
   const unnamed = image.volumes
     .filter((target) => !mounts.some((mount) => `${target}/`.startsWith(`${mount.target}/`)))
     .map((target): ContainerMount => ({
@@ -145,7 +146,7 @@ export function mountsOf(
         const copy = copyPathOf(service.name, name, index);
         return {
           option: bind(copy, 'nosuid', 'nodev'),
-          steps: [`copy_bundle ${bundlePath(mount.source)} ${copy}`],
+          steps: [`copy_bundle ${bundlePath(mount.source)} ${copy}`, giveIfPrivate(copy)],
         };
       }
       case 'text': {
@@ -153,7 +154,11 @@ export function mountsOf(
         const { uid = 0, gid = 0 } = mount;
         return {
           option: bind(join(folder, path), 'nosuid', 'nodev'),
-          steps: uid + gid === 0 ? [] : [`chown ${String(uid)}:${String(gid)} ${quoted([join(folder, path)])}`],
+          steps: [
+            uid + gid === 0
+              ? giveIfPrivate(join(folder, path))
+              : `chown ${String(uid)}:${String(gid)} ${quoted([join(folder, path)])}`,
+          ],
           files: [file(path, resolve(mount.content), mount.mode ?? 0o444)],
         };
       }

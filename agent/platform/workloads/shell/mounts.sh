@@ -86,6 +86,11 @@ give() {
   [ -z "$user" ] || chown -hR -- "$user" "$1"
 }
 
+# give_if_private COPY IMAGE USER: a copy has lost its owner, so the container's user could not read a file of mode 600.
+give_if_private() {
+  if [ -n "$(find "$1" ! -perm -o=r -print -quit)" ]; then give "$@"; fi
+}
+
 # numeric_user IMAGE NAME: prints UID:GID, or nothing.
 numeric_user() {
   root=$(realpath "$(podman image mount "$1")")

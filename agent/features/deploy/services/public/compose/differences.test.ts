@@ -4,6 +4,7 @@ import {
   PRIVATE_VALUES,
   secretValuesOf,
 } from '#agent/features/deploy/services/public/containers.ts';
+import { isolated } from '#agent/features/deploy/services/records/saved-service.ts';
 import { Findings } from '#agent/lib/compose/field.ts';
 import { isRepeated } from '#agent/lib/compose/warnings.ts';
 import { mountsOf } from '#agent/platform/workloads/container-mounts.ts';
@@ -113,6 +114,11 @@ describe('a network share', () => {
       expect(() => fstabOf(mount)).toThrow('cannot have the option');
     },
   );
+
+  test("is out of reach of a drill's copy", () => {
+    const { spec } = withShare("type: nfs, device: 'nas:/films'").app;
+    expect(isolated(spec, []).containers.web.mounts).toEqual([{ type: 'tmpfs', target: '/media' }]);
+  });
 
   test('without a server is refused', () =>
     expect(withShare("type: nfs, device: ':/films'").errors).toEqual([expect.stringContaining('needs a server')]));
