@@ -11,6 +11,7 @@ import { withheldContainers } from './container-devices.ts';
 import { execThroughRuntime } from './container-exec.ts';
 import { serviceFiles } from './container-files.ts';
 import { ServiceFolder } from './container-folder.ts';
+import { inspectJob, startJob } from './container-jobs.ts';
 import { ContainerMonitor } from './container-monitor.ts';
 import { isNetworkDamaged, networkScript, NETWORKS_FOLDER, serviceOfNetwork } from './container-network.ts';
 import { peerFiles } from './container-peers.ts';
@@ -26,7 +27,7 @@ import {
   specsOf,
 } from './container-plan.ts';
 import { awaitStarts, bindTo, hasEnded, launchErrorOf, showUnits, starterUnit, stopUnits } from './container-units.ts';
-import type { ContainerGroup, ExecOptions, Peer } from './containers.ts';
+import type { ContainerGroup, ExecOptions, Job, JobState, Peer } from './containers.ts';
 import { isInTheWay, listenersOf } from './listening.ts';
 import { NameServers } from './name-servers.ts';
 import { execInContainer, runAsRoot, temporaryContainer } from './podman.ts';
@@ -260,6 +261,16 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     } finally {
       restarting.delete(name);
     }
+  }
+
+  async startJob(service: string, job: Job): Promise<void> {
+    const container = this.#find(service, job.container);
+    if (!this.#monitorOf(service).isAlive(container)) throw new Error(`container ${container} is not running`);
+    await startJob(service, this.#folderOf(service), job);
+  }
+
+  inspectJob(service: string, name: string): JobState | undefined {
+    return inspectJob(service, this.#folderOf(service), name);
   }
 
   #runOnce(service: string, name: string, command: readonly string[], { user = '', terminal }: ExecOptions): Spawned {

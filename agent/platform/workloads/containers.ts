@@ -120,6 +120,22 @@ export interface BuildOrder {
   readonly onOutput: (text: string) => Promise<void>;
 }
 
+/** A command that runs in a container without the agent. A service runs at most one job of each name at a time. */
+export interface Job {
+  readonly name: string;
+  /** Identifies the run. */
+  readonly at: number;
+  readonly container: string;
+  readonly command: readonly string[];
+  readonly user?: string | undefined;
+}
+
+export interface JobState {
+  readonly at: number;
+  /** Undefined while it runs. `code` is null if it was killed, and `output` is the end of its errors, or else of its output. */
+  readonly end?: { readonly code: number | null; readonly output: string };
+}
+
 export interface ContainerEngine {
   isInstalled(): boolean;
   /** Returns the free space on the disk that holds the container images. */
@@ -146,6 +162,10 @@ export interface ContainerEngine {
     options?: ExecOptions,
   ): Promise<Spawned>;
   restart(service: string, container: string | undefined): Promise<void>;
+  /** Throws if the job of this name still runs. Its output goes to the service's log when it ends. */
+  startJob(service: string, job: Job): Promise<void>;
+  /** Returns the last job of this name since the service started. It starts no process. */
+  inspectJob(service: string, name: string): Promise<JobState | undefined>;
   /** Returns a container's IP address on the service's private network, or undefined if it has none there. */
   addressOf(service: string, container: string): Promise<string | undefined>;
   /**

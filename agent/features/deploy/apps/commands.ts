@@ -128,7 +128,7 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'ps',
-    summary: "show an app's containers, with their uptime and restarts",
+    summary: "show an app's containers, with their uptime and restarts, and its scheduled commands",
     description: 'Outside the folder of a Compose file, the default is all apps.',
     arguments: [app, containers],
     options: [{ flags: '-a, --all', text: 'the default: stopped containers are listed too', hidden: true }],
@@ -205,7 +205,7 @@ const verbs: readonly VerbSpec[] = [
     description:
       'The container may be a service of an inactive profile, which is then added to the app until the next `app up`. Stopped containers that it depends on are started.',
     arguments: [
-      appOfCommand,
+      app,
       {
         form: '[command...]',
         text: "the container, unless the app has only one; then -- and what replaces the container's command",
@@ -215,12 +215,18 @@ const verbs: readonly VerbSpec[] = [
     ],
     options: [
       ...execOptions,
+      {
+        flags: '--schedule <name>',
+        text: 'instead, run this scheduled command of the app now',
+        conflicts: ['tty', 'user'],
+      },
       { flags: '--no-deps', text: 'do not start the containers that it depends on' },
       { flags: '--rm', text: 'the default', hidden: true },
       { flags: '--yes', text: 'do not ask for confirmation of what a service of an inactive profile needs' },
     ],
     examples: [
       ['robonet app run wiki web -- manage migrate', "with web's variables, volumes and network"],
+      ['robonet app run wiki --schedule dump', 'as its node does at the scheduled time'],
       ['robonet app run -it wiki web -- sh', 'also works while web keeps exiting'],
     ],
     exits: [unknown, agentSilent],

@@ -2,7 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { attachTerminal } from '#agent/cli/terminal.ts';
-import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
+import type { ExecOutput, ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { permanentContainers } from '#agent/features/deploy/services/public/stopped-containers.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -36,6 +36,17 @@ export function containerAndCommand(
 export async function exec(invocation: Invocation, context: VerbContext, oneOff?: true): Promise<number> {
   const client = clientFor(invocation);
   const { app, words } = await findSubject(client, invocation.arguments, context);
+  const schedule = oneOff && invocation.text('schedule');
+  if (schedule !== undefined) {
+    const names = Object.keys(app.spec.schedules ?? {});
+    if (words.length > 0 || !names.includes(schedule))
+      throw new Fault(
+        ERROR_CODE.invalidCommandLine,
+        `name only one scheduled command of ${app.name}; it has ${names.join(', ') || 'none'}`,
+      );
+    const input = { name: app.name, node: invocation.text('on'), command: [], schedule, input: '' };
+    return passOn(client.stream('services.exec', input, { signal: context.signal }), context);
+  }
   const inactive = oneOff && (await inactiveServices(client, app, words[0], context));
   const [container, ...command] = containerAndCommand(app, words, oneOff === true, inactive?.names);
   if (!inactive?.names.includes(container ?? '')) checkContainer(app, container);
@@ -79,10 +90,11 @@ async function attach(
       client.stream('services.exec', { ...target, terminal: { ...size, term } }, { signal, body }),
     );
   }
-  for await (const item of client.stream('services.exec', input, {
-    signal,
-    ...(hasInput && { body: process.stdin }),
-  })) {
+  return passOn(client.stream('services.exec', input, { signal, ...(hasInput && { body: process.stdin }) }), context);
+}
+
+async function passOn(items: AsyncIterable<ExecOutput>, { output, signal }: VerbContext): Promise<number> {
+  for await (const item of items) {
     output.document('app-exec', item);
     if ('code' in item) return item.code;
     output.passOn(item.stream, Buffer.from(item.data, 'base64'));

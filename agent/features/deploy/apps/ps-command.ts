@@ -4,6 +4,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -50,7 +51,23 @@ export async function showContainers(invocation: Invocation, context: VerbContex
     container.image,
     container.ports.join(', ') || '-',
   ]);
+  const schedules = listing.apps.flatMap(scheduleRows);
+  if (schedules.length > 0) {
+    context.output.line('');
+    context.output.table(['APP', 'SCHEDULE', 'NODE', 'NEXT', 'LAST RUN'], schedules);
+  }
   context.output.line(...listing.apps.flatMap(notesOf));
+}
+
+function scheduleRows({ name: app, replicas }: ServiceView): string[][] {
+  return replicas.flatMap(({ node, schedules = [] }) =>
+    schedules.map(({ name, next, last, runningSince }) => {
+      const ended =
+        last && `${formatTimestamp(last.at)}, ${last.failure === undefined ? 'ok' : `failed: ${last.failure}`}`;
+      const state = runningSince === undefined ? ended : `${formatTimestamp(runningSince)}, running`;
+      return [app, name, node, formatTimestamp(next), state ?? '-'].map(printable);
+    }),
+  );
 }
 
 export async function showStats(invocation: Invocation, context: VerbContext): Promise<undefined> {

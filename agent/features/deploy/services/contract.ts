@@ -12,7 +12,7 @@ import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
 import { terminalSize } from '#agent/platform/workloads/terminal.ts';
 import { errors } from './public/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
-import { serviceName, text, serviceSpec } from './public/spec.ts';
+import { scheduleName, serviceName, text, serviceSpec } from './public/spec.ts';
 import {
   appKeysRequest,
   appKeysResponse,
@@ -43,6 +43,7 @@ const execOptions = {
     .strictObject({ direction: z.enum(['out', 'in']), path: text.startsWith('/') })
     .optional()
     .describe('instead of a command: print this path as a tar archive, or unpack the input in this folder'),
+  schedule: scheduleName.optional().describe('instead of a command: run this scheduled command now'),
   user: containerSpec.shape.user,
   terminal: terminalSize
     .extend({
@@ -585,6 +586,8 @@ export const contract = {
       'an update failed and the last healthy version runs instead, or the author or approval of a service is no longer valid',
     SERVICE_UPDATE_FAILED:
       'an update failed after it may have exchanged data with the outside, so the app is stopped until the owner chooses its data',
+    SCHEDULED_COMMAND_FAILED: "the last run of an app's scheduled command has failed, or was left out",
+    SCHEDULED_COMMAND_MISSED: "an app's scheduled command is due, and cannot start",
     SERVICE_DATA_LEFT: 'a service no longer runs on a node that has data in its folder',
     SERVICE_FILES_KEPT: "an app lacks some of the owner's files or edits in a writable folder",
     SERVICE_SOURCE_READ: 'the private files of an app were exported',

@@ -32,6 +32,7 @@ import { Records } from './records/records.ts';
 import { Registry } from './deployment/registry.ts';
 import { ReplacedFolders } from './data/replaced-folders.ts';
 import { Revert } from './deployment/revert.ts';
+import type { ScheduleRunner } from './schedules/runner.ts';
 import { Scheduler } from './scheduling/scheduler.ts';
 import { sendPrivatePart } from './records/stored-source.ts';
 import { supervisorOf } from './replicas/supervisor.ts';
@@ -149,6 +150,20 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const kills = new MemoryKills(platform);
   platform.loop('looking for out-of-memory kills', { every: LIMITS.checkMs }, () =>
     kills.check(local.report().replicas.length > 0),
+  );
+  // The runner and its parser of cron patterns load with the first schedule.
+  let schedules: ScheduleRunner | undefined;
+  const loadSchedules = async (): Promise<ScheduleRunner> => {
+    const runner = await import('./schedules/runner.ts');
+    schedules ??= new runner.ScheduleRunner(parts, local);
+    return schedules;
+  };
+  platform.loop('running the scheduled commands of apps', { every: LIMITS.checkMs }, async () => {
+    if (schedules !== undefined || local.assignments().some(({ spec }) => spec.schedules !== undefined))
+      await (await loadSchedules()).round();
+  });
+  platform.loop('recording the runs of scheduled commands', { every: LIMITS.checkMs }, () =>
+    schedules?.publish().catch(ignoreLostQuorum),
   );
   const diskGuard = new DiskGuard(parts, local);
   platform.loop('watching the disks of apps', { every: LIMITS.diskCheckMs }, () => diskGuard.round());
@@ -291,7 +306,12 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       },
       'services.report': async () => {
         await local.refreshDiskStops();
-        return { ...local.report(), lacksImagesOf: preloader.lacking };
+        const report = local.report();
+        const replicas = report.replicas.map((replica) => {
+          const own = schedules?.statusOf(replica.name) ?? [];
+          return own.length === 0 ? replica : { ...replica, schedules: own };
+        });
+        return { ...report, replicas, lacksImagesOf: preloader.lacking };
       },
       'services.folders': async () => [...(await folders.list())],
     },
@@ -304,6 +324,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         for await (const listing of upload) yield await compareHere(platform, query, listing);
       },
       async *'services.exec-here'(command, { upload, signal }) {
+        if (command.schedule !== undefined)
+          return yield* (await loadSchedules()).runNow(command.name, command.schedule, signal);
         const mayWrite = command.archive?.direction !== 'out';
         const output = execInContainer(parts, command, upload, signal);
         yield* mayWrite ? local.whileKeepingData(command.name, output) : output;
@@ -321,6 +343,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     problems: () => [
       ...problems.list(local.report()),
       ...preparation.problems(),
+      ...(schedules?.problems() ?? []),
       ...parts.replacedFolders.problems(),
       ...forecastProblems(diskGuard.forecasts()),
       ...kills.problems(local.report().replicas.map(({ name }) => name)),

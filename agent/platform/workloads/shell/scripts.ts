@@ -10,6 +10,7 @@ export const SERVICE_SCRIPT = shellScript(import.meta.url, 'service.sh');
 export const CONTAINER_SCRIPT = shellScript(import.meta.url, 'container.sh');
 export const CHECKS_SCRIPT = shellScript(import.meta.url, 'checks.sh');
 export const EXEC_SCRIPT = shellScript(import.meta.url, 'exec.sh');
+export const JOB_SCRIPT = shellScript(import.meta.url, 'job.sh');
 export const BUILD_SCRIPT = shellScript(import.meta.url, 'build.sh');
 export const BUILD_INSPECT_SCRIPT = shellScript(import.meta.url, 'build-inspect.pl');
 export const IMAGES_SCRIPT = shellScript(import.meta.url, 'images.sh');

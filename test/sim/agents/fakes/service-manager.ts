@@ -2,6 +2,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import { hostPortsOf, keepsVolumes, portLabel } from '#agent/platform/workloads/container-plan.ts';
 import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
+import type { Job } from '#agent/platform/workloads/containers.ts';
 import type { ServiceManager } from '#agent/platform/workloads/service-manager.ts';
 import type { ProbeRequest, ProbeResult, ProcessState, ServiceWorkload } from '#agent/platform/workloads/workloads.ts';
 import type { FakeHost, VolumeFiles } from './host.ts';
@@ -25,6 +26,9 @@ export class FakeServiceManager<Running extends Program> {
   readonly images = new Set<string>();
   /** The services whose containers a stop has kept. They outlive a boot. */
   readonly kept = new Set<string>();
+  /** Every job that was started, and how the next ones go. */
+  readonly jobs: Job[] = [];
+  jobOutcome = { durationMs: 1_000, code: 0, output: '' };
   isInstalled = true;
   isSystemStopping = false;
   freeBytes = 20 * 1024 ** 3;
@@ -81,6 +85,8 @@ export class FakeServiceManager<Running extends Program> {
           this.#stopPart(name, processes);
         }),
       restart: (name, container) => call('restart', 800, () => this.#restart(name, container)),
+      startJob: (name, job) => call('startJob', 50, () => this.#startJob(name, job)),
+      inspectJob: (name, job) => call('inspectJob', 1, () => this.services.get(name)?.jobs.get(job)),
       onChange: (listener) => {
         // The timer belongs to the agent, so a dead agent gets no event.
         const deliver = AsyncResource.bind((name: string) => void setImmediate(listener, name));
@@ -209,6 +215,18 @@ export class FakeServiceManager<Running extends Program> {
     process.end('stopped');
     process.restarts = 0;
     process.launch();
+  }
+
+  #startJob(name: string, job: Job): void {
+    const service = this.services.get(name);
+    const earlier = service?.jobs.get(job.name);
+    if (service?.processes.find((each) => each.name === job.container)?.program === undefined)
+      throw new Error(`container ${job.container} is not running`);
+    if (earlier !== undefined && earlier.end === undefined) throw new Error('its last run has not ended');
+    const { durationMs, ...end } = this.jobOutcome;
+    this.jobs.push(job);
+    service.jobs.set(job.name, { at: job.at });
+    this.#host.after(durationMs, () => service.jobs.set(job.name, { at: job.at, end }));
   }
 
   #probe({ host, port, http }: ProbeRequest): ProbeResult {

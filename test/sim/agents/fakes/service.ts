@@ -3,6 +3,7 @@ import { type WithheldContainer, withheldContainers } from '#agent/platform/work
 import { specsOf } from '#agent/platform/workloads/container-plan.ts';
 import { startOrder } from '#agent/platform/workloads/container-spec.ts';
 import { PARTLY_STOPPED, type ProcessState, type ServiceWorkload } from '#agent/platform/workloads/workloads.ts';
+import type { JobState } from '#agent/platform/workloads/containers.ts';
 import { FakeProcess, type ProcessHost } from './process.ts';
 import type { Program } from './programs.ts';
 
@@ -18,6 +19,8 @@ export class FakeService<Running extends Program> {
   /** Those at fault in the last inspection. */
   failing: readonly FakeProcess<Running>[] | undefined;
   cpuSeconds = 0;
+  /** The last job of each name. */
+  readonly jobs = new Map<string, JobState>();
   readonly address: string;
   readonly #host: ProcessHost<Running>;
   readonly #pid: number;

@@ -32,7 +32,77 @@ const running = (world: World): string =>
     .sort()
     .join();
 
+const scheduled = (cron: string, more = ''): string =>
+  `x-robonet: {schedules: {dump: {cron: '${cron}', timezone: UTC, service: db, command: 'dump | gzip'${more}}}}\n`;
+/** A pattern that matches once a day, this many minutes from now. */
+function inMinutes(minutes: number): string {
+  const at = new Date(Date.now() + minutes * 60_000);
+  return `${at.getUTCMinutes()} ${at.getUTCHours()} * * *`;
+}
+const runs = (world: World): number => world.machines.flatMap(({ workloads }) => workloads.manager.jobs).length;
+const status = async (world: World): Promise<string> => (await world.robonet('status')).out.replace(/\s+/g, ' ');
+function setOutcome(world: World, code: number, output = '', durationMs = 1_000): void {
+  for (const { workloads } of world.machines) workloads.manager.jobOutcome = { code, output, durationMs };
+}
+
 export const scenarios: Record<string, Scenario> = {
+  async 'daily work: a failed scheduled command stays a problem on the next node, which does not repeat it'(world) {
+    await Owner.setUp(world, 3, 0);
+    await deployShop(world, scheduled(inMinutes(3)));
+    setOutcome(world, 1, 'dump: connection refused');
+    await sleep(240_000);
+    assert.equal(runs(world), 1);
+    assert.match(await status(world), /dump of shop failed at .*: dump: connection refused \(exit code 1\)/);
+
+    const first = hostOf(world);
+    void inject(world, 'power-cut', first, 600_000);
+    assert(await world.until(() => running(world) === 'db,web' && hostOf(world) !== first));
+    await sleep(60_000);
+    assert.equal(runs(world), 1);
+    assert.match(await world.must('app ps shop'), /failed: dump: connection refused/);
+
+    setOutcome(world, 0);
+    await world.must('app run shop --schedule dump');
+    assert.doesNotMatch(await status(world), /dump of shop/);
+  },
+
+  async 'daily work: a scheduled command runs once after an outage, or is reported if it must not be late'(world) {
+    await Owner.setUp(world, 1, 0);
+    const cron = inMinutes(3);
+    const prompt = `prompt: {cron: '${cron}', timezone: UTC, service: db, command: ring, catch_up: none}, `;
+    await deployShop(world, scheduled(cron).replace('dump:', `${prompt}$&`));
+    await sleep(20_000);
+    await inject(world, 'power-cut', world.machines[0], 1_500_000);
+    await sleep(120_000);
+    assert.deepEqual(
+      world.machines[0].workloads.manager.jobs.map(({ name }) => name),
+      ['dump'],
+    );
+    assert.match(await status(world), /prompt of shop failed at .*could not run it at that time/);
+  },
+
+  async 'daily work: a scheduled command never runs twice at once, also after a restart of the agent'(world) {
+    await Owner.setUp(world, 1, 0);
+    const [a] = world.machines;
+    setOutcome(world, 0, '', 400_000);
+    await deployShop(world, scheduled('* * * * *'));
+    assert(await world.until(() => runs(world) === 1));
+    setOutcome(world, 0);
+    a.killAgent();
+    a.startAgent();
+    await sleep(300_000);
+    assert.equal(runs(world), 1);
+    assert.match(await status(world), /dump of shop has missed its time .* has not ended/);
+    assert.notEqual((await world.robonet('app run shop --schedule dump')).code, 0);
+    await sleep(240_000);
+    assert(runs(world) > 2);
+    assert.doesNotMatch(await status(world), /dump of shop/);
+
+    await world.must('app stop shop db');
+    await sleep(240_000);
+    assert.match(await status(world), /missed its time .* the container db is stopped/);
+  },
+
   async 'daily work: a stopped container stays stopped on another node, and the others keep running'(world) {
     await Owner.setUp(world, 3, 0);
     await deployShop(world);

@@ -24,6 +24,16 @@ export const APP_WORDINGS: Wordings = {
     'That data was not copied, and new data is saved apart from it.',
     'Move the app back, or dismiss this to do without that data.',
   ],
+  SCHEDULED_COMMAND_FAILED: [
+    '{text}',
+    'Whatever that command saves or cleans up is out of date.',
+    "Read the app's log, and correct the cause. The command runs again at its next time.",
+  ],
+  SCHEDULED_COMMAND_MISSED: [
+    '{text}',
+    'Whatever that command saves or cleans up is out of date.',
+    'Start or restart the app.',
+  ],
   SERVICE_FILES_KEPT: ['{text}', 'The app keeps the files that it had.'],
   SERVICE_DEVICE_AMBIGUOUS: [
     '{apps} cannot tell two devices apart',

@@ -7,6 +7,7 @@ import type { Parts } from './parts.ts';
 /** Returns the first option of the definition that needs `SPEC_FORMAT`. */
 function newOptionOf(spec: ServiceSpec): string | undefined {
   if (spec.failover === 'always') return '`failover: always`';
+  if (spec.schedules !== undefined) return 'scheduled commands';
   if (spec.stopped !== undefined) return 'a stopped container';
   if (spec.onDemand !== undefined) return 'a service of an inactive profile';
   return undefined;

@@ -35,6 +35,11 @@ export function completeContainers(
       'only a container can name a device by its USB identity',
       'Use another of its paths from `robonet node NAME`.',
     );
+  const stray = Object.entries(spec.schedules ?? {}).find(
+    ([, each]) => !Object.hasOwn(spec.containers ?? {}, each.container),
+  );
+  if (stray !== undefined)
+    throw refused(`the schedule ${stray[0]} names the container ${stray[1].container}, which does not exist`);
   if (spec.containers === undefined) return spec;
   check(spec);
   const containers: Record<string, ContainerSpec> = {};

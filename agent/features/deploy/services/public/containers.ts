@@ -22,6 +22,7 @@ export const PRIVATE_VALUES = 'APP_VALUES';
 export function secretValuesOf({
   containers = {},
   nodeEnv = {},
+  schedules = {},
 }: ServiceSpec): readonly Exclude<ContainerValue, string>[] {
   return Object.values(containers)
     .flatMap(({ entrypoint = [], command = [], environment = {}, healthCheck, mounts = [] }) => [
@@ -30,6 +31,7 @@ export function secretValuesOf({
       ...mounts.flatMap((mount) => (mount.type === 'share' ? [mount.options] : [])),
     ])
     .concat(Object.values(nodeEnv).flatMap((variables) => Object.values(variables)))
+    .concat(Object.values(schedules).flatMap(({ command }) => command))
     .filter((value) => typeof value !== 'string');
 }
 

@@ -14,7 +14,7 @@ import {
   volumesText,
 } from './field-texts.ts';
 import { withHiddenValues } from './hidden-values.ts';
-import { serviceSpec, type ServiceSpec } from './spec.ts';
+import { type ScheduleSpec, serviceSpec, type ServiceSpec } from './spec.ts';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 
 interface Fact extends Pick<FieldDiff, 'field' | 'key'> {
@@ -80,7 +80,7 @@ function compare(before: readonly Fact[], after: readonly Fact[]): FieldDiff[] {
     }));
 }
 
-function serviceFacts({ containers: _containers, env = {}, publish, ...rest }: Partial<ServiceSpec>): Fact[] {
+function serviceFacts({ containers: _containers, env = {}, publish, schedules = {}, ...rest }: Partial<ServiceSpec>): Fact[] {
   const ownTexts: Readonly<Record<string, string>> = {
     secrets: secretsText(rest.secrets ?? {}),
     volumes: volumesText(rest.volumes ?? {}),
@@ -92,7 +92,14 @@ function serviceFacts({ containers: _containers, env = {}, publish, ...rest }: P
     // An empty `publish` stands for the defaults, so it differs from none.
     ...(publish === undefined ? [] : [{ field: 'publish', text: publishText(publish), exact: canonicalJson(publish) }]),
     ...Object.entries(env).map(([key, value]) => ({ field: 'env', key, text: valueText(value) })),
+    ...Object.entries(schedules).map(([key, each]) => ({ field: 'schedules', key, text: scheduleText(each), exact: exactOf(each) })),
   ];
+}
+
+function scheduleText({ cron, timezone, container, user, command, skipsMissed }: ScheduleSpec): string {
+  const words = [command].flat().map((word) => valueText(word));
+  const details = [`at "${cron}"`, timezone && `(${timezone})`, `in ${container}`, user && `as ${user}`];
+  return `${words.join(' ')} ${details.filter(Boolean).join(' ')}${skipsMissed === true ? ', never late' : ''}`;
 }
 
 function containerFacts(container: ContainerSpec | undefined, partly?: PartlyPrivate): Fact[] {

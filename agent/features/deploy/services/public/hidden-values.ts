@@ -2,7 +2,7 @@
 import { findInArguments, findPasswords, merged, optionOf, replaceSpans } from '#agent/lib/secrets/passwords.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { ContainerSpec, ContainerValue } from '#agent/platform/workloads/container-spec.ts';
-import type { ServiceSpec } from './spec.ts';
+import type { ScheduleSpec, ServiceSpec } from './spec.ts';
 
 export const HIDDEN = '(hidden)';
 
@@ -18,7 +18,7 @@ export function specFor({ role, deviceMethods = [], isOwnRead }: Principal, spec
 
 /** Returns the definition with `HIDDEN` for the chosen values of its variables and words of its commands. */
 export function withHiddenValues(spec: Partial<ServiceSpec>, which: 'all' | 'passwords'): Partial<ServiceSpec> {
-  const { command, healthCommand, env, nodeEnv, containers } = spec;
+  const { command, healthCommand, env, nodeEnv, containers, schedules } = spec;
   const known = passwordsInVariables(spec);
   const hide = <Value extends ContainerValue>(value: Value, name: string): Value | string =>
     typeof value === 'string' ? replaceSpans(value, findPasswords(name, value, known), () => HIDDEN) : value;
@@ -51,12 +51,17 @@ export function withHiddenValues(spec: Partial<ServiceSpec>, which: 'all' | 'pas
       }),
     };
   };
+  const ofSchedule = (schedule: ScheduleSpec): ScheduleSpec => {
+    const words = ofWords([schedule.command].flat());
+    return { ...schedule, command: Array.isArray(schedule.command) ? words : (words[0] ?? HIDDEN) };
+  };
   return {
     ...spec,
     ...(command && { command: ofProgram(command) }),
     ...(healthCommand && { healthCommand: ofProgram(healthCommand) }),
     ...(env && { env: mapValues(env, ofVariable) }),
     ...(nodeEnv && { nodeEnv: mapValues(nodeEnv, (variables) => mapValues(variables, ofVariable)) }),
+    ...(schedules && { schedules: mapValues(schedules, ofSchedule) }),
     ...(containers && { containers: mapValues(containers, ofContainer) }),
   };
 }

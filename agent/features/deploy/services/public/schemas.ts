@@ -15,6 +15,21 @@ export const containerStatus = z.object({
 });
 export type ContainerView = z.infer<typeof containerStatus>;
 
+export const lastRun = z.object({
+  at: z.number(),
+  failure: z.string().optional().describe('absent if it succeeded'),
+  exitCode: z.int().optional(),
+});
+const scheduleStatus = z.object({
+  name: z.string(),
+  container: z.string(),
+  next: z.number().describe('in the past while a run waits'),
+  runningSince: z.number().optional(),
+  last: lastRun.optional().describe('the last run that has ended'),
+  overdue: z.string().optional().describe('why the next run has not started in time'),
+});
+export type ScheduleStatus = z.infer<typeof scheduleStatus>;
+
 const replicaStatus = z.object({
   version: z.string(),
   runningVersion: z
@@ -65,6 +80,7 @@ const replicaStatus = z.object({
   cpuPercent: z.number().optional().describe('100 is one core'),
   memoryBytes: z.number().optional(),
   containers: z.array(containerStatus).readonly().optional().describe('all but those that are `stopped`'),
+  schedules: z.array(scheduleStatus).optional().describe('the scheduled commands that this replica runs'),
   stopped: z.array(z.string()).readonly().optional().describe('the containers that it has stopped for the owner'),
   withheld: z
     .array(z.object({ container: z.string(), device: z.string() }))

@@ -3,7 +3,12 @@ import * as z from 'zod';
 import { publishSpec } from '#agent/features/deploy/ingress/public/publish-spec.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
-import { containerName, containersSchema, containerValue } from '#agent/platform/workloads/container-spec.ts';
+import {
+  containerName,
+  containerSpec,
+  containersSchema,
+  containerValue,
+} from '#agent/platform/workloads/container-spec.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { volumesSpec } from './volume-spec.ts';
@@ -18,6 +23,21 @@ const stageMs = z
   .int()
   .min(0)
   .max(24 * HOUR, { error: 'expected at most 24h' });
+
+export const scheduleName = z
+  .string()
+  .regex(/^[A-Za-z0-9][\w-]{0,39}$/, { error: 'expected at most 40 letters, digits, dashes and underscores' });
+const scheduleSpec = z.strictObject({
+  cron: text.max(100),
+  timezone: text.max(64).optional().describe("default: the node's"),
+  container: containerName,
+  command: z
+    .union([containerValue, z.array(containerValue).min(1).readonly()])
+    .describe('a script for the shell of the container, or a program and its arguments'),
+  user: containerSpec.shape.user,
+  skipsMissed: z.boolean().optional().describe('no run makes up for a time that was missed'),
+});
+export type ScheduleSpec = Readonly<z.infer<typeof scheduleSpec>>;
 
 /**
  * The definition of a service, without its name. A new field must be optional and have no default, or the versions of
@@ -81,6 +101,7 @@ export const serviceSpec = z.strictObject({
   updateMaxFailureRatio: z.number().min(0).max(1).optional().describe('of its nodes, on which an update may fail'),
   stopped: z.array(containerName).readonly().optional().describe('the containers that the owner has stopped'),
   onDemand: z.array(containerName).readonly().optional().describe('the containers that only `app run` starts'),
+  schedules: z.record(scheduleName, scheduleSpec).optional().describe('commands that its node runs in a container'),
   generation: z.int().min(0).optional().describe('change it to restart the replicas'),
 });
 /** Rises with each value that an agent of the previous release cannot read; see `cluster/spec-format.ts`. */

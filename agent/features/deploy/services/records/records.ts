@@ -18,6 +18,7 @@ import { describeSnapshot } from '#agent/features/deploy/volumes/public/describe
 
 export const KEYS = {
   diskStops: 'trusted/disk-stops/',
+  scheduleRuns: 'trusted/schedule-runs/',
   definitions: 'trusted/definitions/',
   placements: 'trusted/placements/',
   histories: 'trusted/histories/',

@@ -11,7 +11,7 @@ import { ignoreFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { secretValuesOf } from '../public/containers.ts';
 import { SPEC_FORMAT } from '../public/spec.ts';
-import type { NodeReport } from '../public/schemas.ts';
+import type { NodeReport, ReplicaStatus } from '../public/schemas.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import { devicesOf } from '../placement/devices.ts';
 import { lacksMemory } from './memory-kills.ts';
@@ -229,6 +229,20 @@ export class LocalReplicas {
   /** Runs a command that may write to the service's volumes, so that no failed update undoes its work. */
   whileKeepingData<Item>(name: string, command: AsyncIterable<Item>): AsyncIterable<Item> {
     return this.#replicas.get(name)?.whileKeepingData(command) ?? command;
+  }
+
+  /** Returns each replica with the version that it runs, or else is to run. */
+  running(): readonly { readonly assignment: Assignment; readonly status: ReplicaStatus }[] {
+    return Array.from(this.#replicas.values(), (each) => ({
+      assignment: each.started ?? each.assignment,
+      status: each.status,
+    }));
+  }
+
+  /** Throws unless this node may run a command from this version's definition. Returns the values of its secrets. */
+  admitCommand(version: Assignment): Promise<Record<string, string>> {
+    this.#admit(version);
+    return this.#readSecrets(version);
   }
 
   assignments(): readonly Assignment[] {

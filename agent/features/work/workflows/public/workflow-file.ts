@@ -11,7 +11,7 @@ import { KINDS, type Workflow, workflowSchema } from './definition.ts';
 import { errors } from './errors.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import { chooseShells, type Pitfall, pitfallsOf } from './pitfalls.ts';
-import { cronWarnings } from './timing.ts';
+import { cronWarnings } from '#agent/platform/time/cron.ts';
 
 export interface WorkflowFile {
   readonly workflow: Workflow;

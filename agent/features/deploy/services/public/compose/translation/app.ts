@@ -14,6 +14,7 @@ import { type Naming, namingOf, type PortsInUse, publishApp } from './publish.ts
 import { addReplicas, type Replica, runs } from './replicas.ts';
 import { readSettings } from './settings.ts';
 import { reportUnused } from './unsupported.ts';
+import { schedulesOf } from './schedules.ts';
 import { rolloutOf } from './rollout.ts';
 
 export interface App {
@@ -81,6 +82,7 @@ export function appOf(
   const alwaysPulled = pulledWith(/^(?:always|daily|weekly|every_.+)$/);
   const neverPulled = pulledWith(/^never$/).filter((name) => !builds.some(({ service }) => service === name));
   const rollout = rolloutOf(draft, [...new Map(services).values()], settings);
+  const schedules = schedulesOf(draft, settings, running);
   checkNetworks(draft);
   draft.concealVariables();
   for (const [name, service] of services) {
@@ -128,6 +130,7 @@ export function appOf(
     needs,
     ...fields,
     ...rollout,
+    schedules,
     secrets: Object.fromEntries(draft.secrets),
     volumes: volumes.length > 0 ? Object.fromEntries(volumes) : undefined,
   };

@@ -16,7 +16,9 @@ import {
   duration,
   flag,
   integer,
+  oneOf,
   oneOrMore,
+  texts,
   record,
   text,
   pairs,
@@ -44,6 +46,9 @@ const volumeWindow: Form = (typed, scope, key) => {
   return field;
 };
 
+const scriptOrWords: Form = (field, scope, key) =>
+  field.value === null ? field : (typeof field.value === 'object' ? texts : text)(field, scope, key);
+
 const form = record({
   on: oneOrMore(text),
   needs: oneOrMore(text),
@@ -51,6 +56,16 @@ const form = record({
   copies: integer,
   window: volumeWindow,
   publish: anything,
+  schedules: dictionary(
+    record({
+      cron: text,
+      timezone: text,
+      service: text,
+      command: scriptOrWords,
+      user: text,
+      catch_up: oneOf('once', 'none'),
+    }),
+  ),
   environment: dictionary(pairs('')),
   renamed: dictionary(text),
   volumes: dictionary(record({ copies: integer, window: volumeWindow, empty: flag })),
