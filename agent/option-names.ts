@@ -84,6 +84,7 @@ declare module '#core/node/command-line/invocation.ts' {
     recursive: true;
     remote: true;
     remove: true;
+    removeSourceFiles: true;
     renew: true;
     repeatable: true;
     replace: true;
@@ -98,6 +99,7 @@ declare module '#core/node/command-line/invocation.ts' {
     sign: true;
     silent: true;
     sizes: true;
+    skipExisting: true;
     source: true;
     staged: true;
     start: true;
@@ -194,6 +196,7 @@ declare module '#core/node/command-line/invocation.ts' {
     role: true;
     runDir: true;
     save: true;
+    schedule: true;
     script: true;
     security: true;
     seed: true;

@@ -98,6 +98,7 @@ const ROUTES = {
     ['services.deploy', { name, target: compose('defaced') }, 'waits'],
     ['services.deploy', { name, target: { kind: 'edit', variables: { KEY: 'x' } } }, 'refused'],
     ['services.source', { name, withPrivate: true }, 'refused'],
+    ['images.get-blob', () => ({ digest: source }), 'refused'],
     ['images.prune', () => ({ image: `any@${source}` }), /is in use/],
     ['images.prune', () => ({ image: `any@${spec.containers.web.mounts[0].source}` }), /is in use/],
   ],
@@ -108,6 +109,9 @@ const ROUTES = {
   ],
   'volumes and snapshots': [
     ['volumes.export', { volume }, 'refused'],
+    ['volumes.files', { volume }, 'refused'],
+    ['volumes.read-file', { volume, path: 'a' }, 'refused'],
+    ['volumes.delete-copied', { volume, path: 'a', sha256: '0'.repeat(64) }, 'refused'],
     ['volumes.checkpoint', { volume }, 'refused'],
     ['volumes.import', { volume }, 'refused'],
     ['volumes.import-all', { service: name, volumes: [{ name: 'data' }] }, 'refused'],

@@ -289,6 +289,7 @@ export const ERROR_CODE = {
   volumeNotFound: 'RN-VOLUME-001',
   volumeChangeRefused: 'RN-VOLUME-002',
   volumeDataUnavailable: 'RN-VOLUME-003',
+  volumeFileDiffers: 'RN-VOLUME-004',
 
   invalidWorkflow: 'RN-WORKFLOW-001',
   workflowNotFound: 'RN-WORKFLOW-002',

@@ -39,6 +39,8 @@ export interface Project {
   /** `.env` and every `env_file` that was read. */
   readonly environmentFiles: ReadonlySet<string>;
   readonly composeFiles: readonly string[];
+  /** Those of `composeFiles` that no other includes or extends, in the order in which they are merged. */
+  readonly rootFiles: readonly string[];
   /** The names of all services in the files, also of those that are not enabled. */
   readonly declaredServices: readonly string[];
   /** The names of the variables that were passed to `lookup`. */
@@ -121,6 +123,7 @@ function load(
     lookup: context.lookup,
     environmentFiles: context.environmentFiles,
     composeFiles: context.readings.map(({ file }) => file),
+    rootFiles: paths,
     declaredServices: entriesOf(child(merged, 'services')).map(([service]) => service),
     variables: asked,
   };

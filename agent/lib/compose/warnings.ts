@@ -20,6 +20,8 @@ export const WARNINGS = {
   commandWithoutShell: 'mistake',
   misspeltSettings: 'mistake',
   unusedRename: 'mistake',
+  cronPattern: 'mistake',
+  inactiveSchedule: 'mistake',
   portsWithoutNetwork: 'mistake',
   missingPath: 'mistake',
   exchangeFolder: 'mistake',

@@ -29,7 +29,8 @@ export async function startJob(service: string, folder: ServiceFolder, job: Job)
     ...bindTo(folder.readPlan().volumes?.fence),
     'TimeoutStopSec=10s',
     // These put its output into the container's log, without systemd's own messages.
-    `LogExtraFields=CONTAINER_TAG=${unitOf(service)} CONTAINER_NAME=${target}`,
+    `LogExtraFields=CONTAINER_TAG=${unitOf(service)}`,
+    `LogExtraFields=CONTAINER_NAME=${target}`,
     'SyslogLevel=notice',
     'LogLevelMax=notice',
   ];

@@ -31,6 +31,7 @@ export const api: Examples = {
   'images.pull': onApps(imageOf),
   'images.list': {},
   'images.missing': { digests: [blobOf('layer').digest] },
+  'images.get-blob': example(async (scene) => ({ digest: await storedImage(scene) })),
   'images.put-blob': example({ digest: blobOf('layer').digest }, { body: ['layer'] }),
   'images.build': example({ dockerfile: 'FROM scratch\nRUN true' }, BUILD),
   'images.tag': onApps(async (scene, app) => ({ ...imageOf(scene, app), digest: await storedImage(scene) }), {

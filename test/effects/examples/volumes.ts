@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { joinParts } from '#agent/platform/codec/parts-stream.ts';
 import { archiveOf } from '#test/sim/agents/fakes/volume-archives.ts';
 import { sleep } from '#test/sim/agents/os/time.ts';
@@ -61,6 +62,8 @@ async function spareFile(scene, app) {
   return 'spare';
 }
 
+const copiedFile = async (scene, app) => ({ path: await spareFile(scene, app), sha256: hash('sha256', 'text') });
+
 async function stoppedApp(scene) {
   const volume = scene.fresh('scrap');
   await deployOnlyCopy(scene, volume, 'c');
@@ -106,6 +109,9 @@ export const api: Examples = {
   'volumes.import-all': onApps((_scene, app) => ({ service: app, volumes: [{ name: 'data' }] }), allArchives),
   'volumes.fingerprint': onApps(ofApp),
   'volumes.export': onApps(ofVolume),
+  'volumes.files': onApps(ofVolume),
+  'volumes.read-file': onApps(async (scene, app) => ({ volume: `${app}/data`, path: await spareFile(scene, app) })),
+  'volumes.delete-copied': onApps(async (scene, app) => ({ volume: `${app}/data`, ...(await copiedFile(scene, app)) })),
   'volumes.inventory': {},
   'volumes.checkpoint': onApps(ofApp),
   'volumes.remove': example(stoppedApp, { accepts: /scrap/ }),
@@ -119,6 +125,15 @@ export const peer: Examples = {
   'volumes.prunable': onApps(ofService, { to: holder }),
   'volumes.delete-here': onApps(
     async (scene, app) => ({ service: app, name: 'data', path: await spareFile(scene, app) }),
+    { to: holder },
+  ),
+  'volumes.files-here': onApps((_scene, app) => ({ service: app, name: 'data' }), { to: holder }),
+  'volumes.read-here': onApps(
+    async (scene, app) => ({ service: app, name: 'data', path: await spareFile(scene, app) }),
+    { to: holder },
+  ),
+  'volumes.delete-copied-here': onApps(
+    async (scene, app) => ({ service: app, name: 'data', ...(await copiedFile(scene, app)) }),
     { to: holder },
   ),
   'volumes.report': onApps(ofService, { to: holder }),

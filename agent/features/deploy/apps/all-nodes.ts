@@ -2,7 +2,6 @@
 import type { Readable } from 'node:stream';
 import type { AgentClient } from '#agent/api/client.ts';
 import { errors } from '#agent/features/deploy/services/public/errors.ts';
-import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -19,7 +18,7 @@ const LINE_CHARACTERS_MAX = 64 * 1_024;
  * one node does not stop the other nodes.
  */
 export async function onAllNodes(
-  { name, replicas }: ServiceView,
+  { name, replicas }: { readonly name: string; readonly replicas: readonly { node: string; state?: string }[] },
   { output, signal }: VerbContext,
   work: (node: string) => Promise<number | undefined>,
 ): Promise<number> {

@@ -5,6 +5,7 @@ import { parsed, type Parsed } from '#core/terminal/parsed.ts';
 import { agentSilent, noSuitableNode, notApproved, parseCount, reasonOption } from '#agent/cli/options.ts';
 import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import { allowOption } from '#agent/features/deploy/ingress/public/publish-options.ts';
+import { fetchOptions } from '#agent/features/deploy/volumes/public/fetch-options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -236,7 +237,7 @@ const verbs: readonly VerbSpec[] = [
     name: 'cp',
     summary: 'copy a file or folder into or out of a container',
     description:
-      'As with cp -r, an existing folder receives the source under its name. The image needs no programs for it.',
+      'As with cp -r, an existing folder receives the source under its name. The image needs no programs for it. A path in a volume may be a quoted pattern, and can be read while the app is stopped.',
     arguments: [
       appOfCommand,
       { form: '<from>', text: 'CONTAINER:PATH, or a path on this computer' },
@@ -245,14 +246,16 @@ const verbs: readonly VerbSpec[] = [
     options: [
       { flags: '--on <node>', text: "use the app's replica on this node", complete: nodeNames },
       { flags: '--all', text: 'to each of its nodes, or from each into the folder TO/NODE', conflicts: ['on'] },
+      ...fetchOptions,
       dryRunOption,
     ],
     examples: [
       ['robonet app cp wiki web:/config/settings.yaml config', "fetch the app's version of a file"],
+      ["robonet app cp rover 'base:/data/*.mcap' runs --all --remove-source-files", 'move the recordings here'],
       ['robonet app cp wiki logo.png web:/data/images', "it then belongs to the container's user"],
     ],
     exits: [
-      [EXIT.partlyFailed, 'links or special files were skipped, or it failed on some nodes'],
+      [EXIT.partlyFailed, 'some files were not copied or not deleted, or it failed on some nodes'],
       [EXIT.badInput, 'no such app, container or path'],
       agentSilent,
     ],
@@ -412,16 +415,29 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'export',
-    summary: 'write the files that an app was deployed from into a folder',
+    summary: "write an app's files into a folder, or a project for Docker with its data",
     description:
-      "With an admin's key they include .env and the other private files. For its data, see `robonet volume export`.",
-    arguments: [
-      { form: '<app>', text: 'the name of the app' },
-      { form: '<folder>', text: 'a new or empty folder' },
+      "With an admin's key they include .env and the other private files. With --with-data, `docker compose up` in the folder starts the app with its present volumes and images.",
+    arguments: [appOfCommand, { form: '[folder]', text: 'a new or empty folder' }],
+    options: [
+      { flags: '--public', text: 'leave out the private files' },
+      {
+        flags: '--with-data',
+        text: "also its volumes and images, for Docker Compose; needs an admin's key",
+        conflicts: ['public'],
+      },
+      { ...onOneNode, text: 'with --with-data, the node of a global app' },
+      dryRunOption,
     ],
-    options: [{ flags: '--public', text: 'leave out the private files' }, dryRunOption],
-    examples: [['robonet app export wiki wiki', 'then edit it, and run `robonet app up` there']],
-    exits: [[EXIT.badInput, 'the mesh has no files of this app, or the folder is not empty'], agentSilent],
+    examples: [
+      ['robonet app export wiki wiki', 'then edit it, and run `robonet app up` there'],
+      ['robonet app export wiki wiki --with-data', 'then run `docker compose up` there'],
+    ],
+    exits: [
+      [EXIT.partlyFailed, 'the folder lacks some files or data, which are named'],
+      [EXIT.badInput, 'the mesh has no files of this app, or the folder is not empty'],
+      agentSilent,
+    ],
     run: async (invocation, context) => (await import('./export-command.ts')).exportApp(invocation, context),
   },
   {

@@ -16,6 +16,9 @@ import { printable } from '#core/terminal/table.ts';
 import { isFolderArchive, packPath, unpackTo } from '#core/node/local-archive.ts';
 import { HAS_WINDOWS_PATHS } from '#core/node/portable-path.ts';
 import { checkContainer, findApp, warnIfUpdating } from './find-app.ts';
+import { copyFromVolume, locateInVolume } from './copy-from-volume.ts';
+import { stoppedContainers } from '#agent/features/deploy/services/public/stopped-containers.ts';
+import { isIncremental } from '#agent/features/deploy/volumes/public/fetch-files.ts';
 import { onAllNodes } from './all-nodes.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
@@ -55,6 +58,16 @@ export async function copy(invocation: Invocation, context: VerbContext): Promis
   const client = clientFor(invocation);
   const app = await findApp(client, name, context);
   checkContainer(app, container);
+  const inVolume = isDownload ? locateInVolume(app, container, inner) : undefined;
+  const isStopped = stoppedContainers(app.spec).includes(container);
+  if (inVolume !== undefined && (isStopped || isIncremental(inVolume.path, invocation)))
+    return copyFromVolume(client, { ...inVolume, app, from: inner, to }, invocation, context);
+  if (invocation.flag('skipExisting') || invocation.flag('removeSourceFiles') || (isDownload && /[*?]/.test(inner)))
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      'a pattern, --skip-existing and --remove-source-files work only for copying out of a volume',
+      { next: `Name a path below the place where ${container} mounts a volume, or copy the whole folder.` },
+    );
   if (!isDownload) warnIfUpdating(app, context);
   const isForAll = invocation.flag('all');
   const order = { name: app.name, container, inner, from, to, isDownload, isForAll };

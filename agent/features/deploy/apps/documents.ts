@@ -68,6 +68,7 @@ export const documents = {
     name: z.string(),
     files: z.array(z.string()),
     withheld: z.array(z.string()).describe('private files and variables that were left out'),
+    omitted: z.array(z.string()).optional().describe('with --with-data: what the app has, and the folder lacks'),
     command: z.array(z.string()).describe('deploys the app from there'),
   }).describe('`app export`'),
   'app-down': documentOf('app-down', {

@@ -1,6 +1,6 @@
 /** `robonet app export`. */
 import { quoteArgv } from '#core/terminal/quoting.ts';
-import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
@@ -16,16 +16,26 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import { printable } from '#core/terminal/table.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { PROJECT_FOLDER } from './docker-export.ts';
+import { appNameOf } from './find-app.ts';
 import { escapesFolder } from '#core/node/portable-path.ts';
 
 export async function exportApp(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output, signal } = context;
-  const name = appName(invocation.argument(0) ?? '');
-  const folder = invocation.argument(1) || '.';
+  const name = appNameOf(invocation.arguments.at(-2), context);
+  const folder = invocation.arguments.at(-1) || '.';
+  if (name === '')
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      'name an app and a folder, or run this in the folder of a Compose file',
+    );
+  const withData = invocation.flag('withData');
+  const client = clientFor(invocation);
   const withPrivate = !invocation.flag('public');
   if (inFolder(folder, () => existsSync(folder) && readdirSync(folder).length > 0))
     throw unusable(`${folder} is not empty`);
-  const view = await clientFor(invocation)
+  const view = await client
     .call('services.source', { name, withPrivate }, { signal, timeoutMs: 0 })
     .catch((error: unknown) => {
       if (!withPrivate) throw error;
@@ -39,7 +49,7 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
     });
 
   const source = withShellFile(view.source);
-  const place = placeIn(folder, source);
+  const place = placeIn(withData ? join(folder, PROJECT_FOLDER) : folder, source);
   const files = Object.entries(source.files).map(([path, file]) => [place(path), file] as const);
   const names = files.filter(([, file]) => bytesOf(file) !== null).map(([path]) => path);
 
@@ -52,15 +62,45 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
     ...services.flatMap((service) => ['--service', service]),
     ...on.flatMap((node) => ['--on', node]),
   ];
-  const run = (): undefined => {
+  if (withData) {
+    const order = { name, source, folder, place, node: invocation.text('on') };
+    const data = await (await import('./export-data.ts')).planDataExport(client, order, context);
+    const all = [...names, ...data.files];
+    const runWithData = async (): Promise<number> => {
+      inFolder(folder, () => writeFiles(files));
+      await data.write().catch((error: unknown) => {
+        // The folder was empty, and half an export must not look like a whole one.
+        for (const entry of readdirSync(folder)) rmSync(join(folder, entry), { recursive: true });
+        throw isFault(error) || signal.aborted ? error : unusable(`cannot write ${folder}: ${fileTrouble(error)}`);
+      });
+      const omitted = [...view.withheld, ...data.omitted];
+      output.document('app-export', { name, files: all, withheld: view.withheld, omitted, command });
+      output.line(printable(`Wrote ${name} with its data to ${folder}. To start it, run \`docker compose up\` there.`));
+      if (omitted.length === 0) return EXIT.ok;
+      output.complain(
+        printable(`Not in the export: ${omitted.join('; ')}. \`robonet app cp\` copies a container's folders.`),
+      );
+      return EXIT.partlyFailed;
+    };
+    return runLocalChange(
+      { plan: { steps: all.map((path) => `write ${path}`) }, run: runWithData },
+      invocation,
+      context,
+    );
+  }
+  const run = (): number => {
     inFolder(folder, () => writeFiles(files));
     output.document('app-export', { name, files: names, withheld: view.withheld, command });
     output.line(printable(`Wrote ${listOf(names)}.`), printable(`To deploy them: ${quoteArgv(command)}`));
     if (view.withheld.length > 0)
       output.complain(printable(`Left out, because they are private: ${listOf(view.withheld)}.`));
-    for (const [path, file] of files)
-      if (typeof file === 'object' && file.isPartial === true)
-        output.complain(printable(`${path} has only some of its files; \`robonet volume export\` gives all.`));
+    const partial = files.flatMap(([path, file]) => (typeof file === 'object' && file.isPartial === true ? path : []));
+    for (const path of partial)
+      output.complain(
+        printable(`${path} has only some of its files; --with-data or \`robonet volume get\` gives all.`),
+      );
+    const isWhole = partial.length === 0 && (view.withheld.length === 0 || !withPrivate);
+    return isWhole ? EXIT.ok : EXIT.partlyFailed;
   };
   return runLocalChange({ plan: { steps: names.map((path) => `write ${path}`) }, run }, invocation, context);
 }

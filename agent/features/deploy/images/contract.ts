@@ -204,6 +204,15 @@ export const contract = {
       input: z.strictObject({ digests: z.array(digestSchema) }),
       output: z.array(digestSchema),
     },
+    'images.get-blob': {
+      summary: "A layer, manifest or configuration. Needs an admin's key, because a built image may hold secrets.",
+      role: 'admin',
+      risk: 'read',
+      touches: { admin: 'read the contents of an image' },
+      input: z.strictObject({ digest: digestSchema }),
+      output: z.custom<Uint8Array>(),
+      streams: 'bytes',
+    },
     'images.put-blob': {
       summary: 'Store the request body as a layer or manifest.',
       role: 'admin',

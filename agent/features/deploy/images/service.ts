@@ -75,6 +75,9 @@ export function start(platform: Platform): Service<'images'> {
         const objects = await library.objects();
         return digests.filter((digest) => !objects.has(objectOf(digest)));
       },
+      async *'images.get-blob'({ digest }) {
+        yield* library.content(await library.objects(), digest, Infinity);
+      },
       'images.put-blob': ({ digest }, { body }) => library.putBlob(digest, body).then(() => null),
       'images.build': (request, context) => builds.run(request, context),
       'images.tag': async ({ image, digest, isPulled }, { principal }) => {

@@ -7,6 +7,7 @@ import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
 import { parsed, problem } from '#core/terminal/parsed.ts';
+import { fetchOptions } from './public/fetch-options.ts';
 
 const volume: ArgumentSpec = {
   form: '<volume>',
@@ -78,16 +79,31 @@ const verbs: readonly VerbSpec[] = [
     ),
   },
   {
+    name: 'files',
+    summary: "list a volume's files, also while its app is stopped",
+    arguments: [volume, { form: '[path]', text: 'a folder inside the volume, or a quoted pattern (default: its top)' }],
+    options: [
+      { flags: '-R, --recursive', text: 'also list the folders below it' },
+      ...snapshotOptions.filter((option) => option !== dryRunOption),
+    ],
+    examples: [['robonet volume files wiki/data pages', 'with their sizes and times']],
+    exits: [unknown, agentSilent],
+    run: async (invocation, context) => (await import('./files-command.ts')).listFiles(invocation, context),
+  },
+  {
     name: 'get',
-    summary: 'copy one file or folder out of a snapshot, while the service runs',
+    summary: 'copy files out of a volume or a snapshot, also while its app is stopped',
     arguments: [
       volume,
-      { form: '<path>', text: 'the path of the file or folder inside the volume' },
+      { form: '<path>', text: 'a file or folder inside the volume, a quoted pattern, or . for everything' },
       { form: '[target]', text: 'a new name or a folder on this computer, or - for standard output (default: .)' },
     ],
-    options: snapshotOptions,
-    examples: [['robonet volume get wiki/data pages/home.md --at 2h', 'the file of two hours ago']],
-    exits,
+    options: [...fetchOptions, ...snapshotOptions],
+    examples: [
+      ['robonet volume get wiki/data pages/home.md --at 2h', 'the file of two hours ago'],
+      ["robonet volume get wiki/dumps '*.sql.gz' dumps", 'those that the folder lacks'],
+    ],
+    exits: [...exits, [EXIT.partlyFailed, 'some files were not copied, or not deleted']],
     run: async (invocation, context) => (await import('./get-command.ts')).getFromVolume(invocation, context),
   },
   {

@@ -23,6 +23,8 @@ import {
   batchedRequest,
   batchedRenewal,
   takeover,
+  fileEntry,
+  fileStart,
   foundVolumes,
   sizes,
   ofService,
@@ -42,6 +44,16 @@ const entryPath = z
   .refine((path) => !path.includes('\0') && path.split('/').every((part) => !['', '.', '..'].includes(part)), {
     error: 'expected a path inside the volume, such as config/settings.json',
   });
+const listing = {
+  path: entryPath.optional().describe('default: the top'),
+  depth: z.int().min(0).max(1_000).default(1).describe('levels of folders below `path`'),
+  snapshot: snapshotId.optional(),
+};
+const reading = {
+  path: entryPath,
+  after: fileStart.optional().describe('leave out this start; fails if the file has another'),
+};
+const deletion = { path: entryPath, sha256: fileStart.shape.sha256.describe('of the copy') };
 const measuringMs = z.int().min(100).max(LIMITS.usageMsMax).default(LIMITS.usageMs);
 const pending = z.string().nullable().describe('the request that awaits approval');
 const progress = z.object({ text: z.string() });
@@ -285,6 +297,37 @@ export const contract = {
       output: z.custom<Uint8Array>(),
       streams: 'bytes',
     },
+    'volumes.files': {
+      summary: 'A file or folder of a volume, and what is below it. Works also while its service is stopped.',
+      role: 'admin',
+      risk: 'read',
+      touches: 'computed',
+      input: z.strictObject({ volume: reference, ...listing, at: z.number().optional() }),
+      output: fileEntry,
+      streams: 'items',
+    },
+    'volumes.read-file': {
+      summary: 'The present content of one file of a volume.',
+      timeline: 'copy files from the volume {volume}',
+      isFrequent: true,
+      role: 'admin',
+      risk: 'read',
+      touches: 'computed',
+      input: z.strictObject({ volume: reference, ...reading }),
+      output: z.custom<Uint8Array>(),
+      streams: 'bytes',
+    },
+    'volumes.delete-copied': {
+      summary: 'Delete a file of a volume, unless it differs from its copy or a program has it open.',
+      role: 'admin',
+      risk: 'write',
+      touches: { admin: 'delete a file of a volume' },
+      safeguard: 'approval',
+      timeline: 'delete copied files from the volume {volume}',
+      isFrequent: true,
+      input: z.strictObject({ volume: reference, ...deletion }),
+      output: z.null(),
+    },
     'volumes.inventory': {
       summary: 'The volumes that exist and those that were removed. Without a quorum, as far as this node knows.',
       role: 'viewer',
@@ -360,6 +403,13 @@ export const contract = {
       touches: 'unprotected',
       input: ofService.extend({ before: snapshotId.optional() }),
       output: z.array(z.object({ after: snapshotId.nullable(), before: snapshotId, bytes: z.number() })).max(1),
+    },
+    'volumes.delete-copied-here': {
+      summary: 'Delete a file of a volume that this node holds, if it equals its copy.',
+      access: 'work',
+      touches: { admin: 'delete a file of a volume' },
+      input: ofVolume.extend(deletion),
+      output: z.null(),
     },
     'volumes.delete-here': {
       summary: 'Delete a file of a volume that this node holds. Returns the first snapshot without it.',
@@ -545,6 +595,22 @@ export const contract = {
       activity: 'files',
       input: z.object({ service: serviceName.optional(), dryRun }),
       output: foundVolumes,
+    },
+    'volumes.files-here': {
+      summary: 'The files of a volume that this node holds.',
+      access: 'work',
+      touches: 'computed',
+      risk: 'read',
+      input: ofVolume.extend(listing),
+      output: fileEntry,
+    },
+    'volumes.read-here': {
+      summary: 'One file of a volume that this node holds.',
+      access: 'work',
+      touches: 'computed',
+      risk: 'read',
+      input: ofVolume.extend(reading),
+      output: 'bytes',
     },
     'volumes.pack': {
       summary: 'A volume on this node as a tar archive.',

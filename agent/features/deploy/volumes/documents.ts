@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { documentOf } from '#agent/platform/documents/shared.ts';
 import {
+  fileEntry,
   foundVolumes,
   takeover,
   imported,
@@ -22,6 +23,15 @@ export const documents = {
     snapshots: z.array(snapshotView),
     usage: z.array(usageView),
   }).describe('`volume snapshots`'),
+  'volume-files': documentOf('volume-files', { files: z.array(fileEntry) }).describe('`volume files`'),
+  'volume-fetch': documentOf('volume-fetch', {
+    volume: z.string(),
+    target: z.string(),
+    copied: z.array(z.string()).describe('paths on this computer'),
+    present: z.array(z.string()).describe('paths on this computer that were there already'),
+    deleted: z.array(z.string()).describe('paths in the volume'),
+    left: z.array(z.object({ path: z.string(), why: z.string() })).describe('not copied, or not deleted'),
+  }).describe('`volume get`, `app cp`, when they copy single files of a volume'),
   'volume-get': documentOf('volume-get', { path: z.string(), target: z.string() }).describe('`volume get`'),
   'volume-retention': documentOf('volume-retention', { service: z.string(), retention }).describe('`volume retention`'),
   'volume-limit': documentOf('volume-limit', { service: z.string(), bytes: z.int().nullable() }).describe(

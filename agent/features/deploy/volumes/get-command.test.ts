@@ -6,7 +6,7 @@ import { startFakeAgent } from '#test/kit/fake-agent.ts';
 import { contract } from './contract.ts';
 
 test('`volume get` overwrites no file', async () => {
-  const agent = await startFakeAgent({ async *'volumes.export'() {} });
+  const agent = await startFakeAgent({ async *'volumes.export'() {}, 'volumes.list': () => [] });
   onTestFinished(() => agent.stop());
   const folder = mkdtempSync(join(tmpdir(), 'robonet-get-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));

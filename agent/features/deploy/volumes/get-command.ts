@@ -2,11 +2,12 @@
 import { createReadStream, lstatSync, statSync } from 'node:fs';
 import { mkdtemp, realpath, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { basename, dirname, join, posix } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { extractEntry, withProgress } from './public/archive.ts';
 import { refused } from './public/errors.ts';
+import { fetchFiles, isIncremental, isPattern, pathInVolume } from './public/fetch-files.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -17,26 +18,40 @@ import { printable } from '#core/terminal/table.ts';
 export async function getFromVolume(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output, signal } = context;
   const [volume = '', typed = '', given = '.'] = invocation.arguments;
-  const path = posix.normalize(typed).replace(/^\/|\/$/g, '');
-  const target =
-    statSync(given, { throwIfNoEntry: false })?.isDirectory() === true ? join(given, basename(path)) : given;
+  const path = pathInVolume(typed);
+  const isInto = !isPattern(path) && statSync(given, { throwIfNoEntry: false })?.isDirectory() === true;
+  const target = isInto ? join(given, basename(path || volume)) : given;
   if (target === '-' && output.json)
     throw new Fault(ERROR_CODE.invalidCommandLine, 'standard output takes the file, so --json needs a target');
   const client = clientFor(invocation);
-  const input = { volume, path, at: invocation.number('at'), snapshot: invocation.text('snapshot') };
-  await Array.fromAsync(client.stream('volumes.export', { ...input, dryRun: true }, { signal }));
+  const input = { volume, path: path || undefined, at: invocation.number('at'), snapshot: invocation.text('snapshot') };
+  const isPresent = (input.at ?? input.snapshot) === undefined;
+  if (isIncremental(path, invocation) && isPresent && target !== '-')
+    return fetchFiles(client, { volume, path, target }, invocation, context);
+  if (invocation.flag('skipExisting') || invocation.flag('removeSourceFiles') || /[*?]/.test(path))
+    throw new Fault(ERROR_CODE.invalidCommandLine, 'only the present files can be fetched in this way, into a folder', {
+      next: 'Name one file or folder, and leave out --skip-existing and --remove-source-files.',
+    });
+  const [view] = isPresent && path !== '' ? await client.call('volumes.list', { volume }, { signal }) : [];
+  // A local volume has no snapshot to take the files from.
+  const isLocal = view?.kind === 'local';
+  if (!isLocal) await Array.fromAsync(client.stream('volumes.export', { ...input, dryRun: true }, { signal }));
   if (target !== '-' && lstatSync(target, { throwIfNoEntry: false }) !== undefined)
     throw new Fault(ERROR_CODE.invalidCommandLine, printable(`${target} exists`), {
-      next: 'Name a new file or folder.',
+      next: 'Name a new file or folder, or add --skip-existing.',
     });
-  const archive = client.stream('volumes.export', input, { signal });
-  const what = printable(`${path} from ${volume} to ${target}`);
+  if (isLocal && target !== '-') return fetchFiles(client, { volume, path, target }, invocation, context);
+  const archive = isLocal
+    ? client.stream('volumes.read-file', { volume, path }, { signal })
+    : client.stream('volumes.export', input, { signal });
+  const what = printable(`${path || 'everything'} from ${volume} to ${target}`);
   const plan = async (): Promise<{ steps: string[] }> => {
     // The first piece shows that the path exists.
     for await (const _ of archive) break;
     return { steps: [`copy ${what}`] };
   };
   const run = async (): Promise<undefined> => {
+    if (isLocal) return print(archive, context);
     await extract(archive, path, target, context);
     if (target === '-') return;
     output.document('volume-get', { path, target });
@@ -68,12 +83,16 @@ async function extract(
   }
 }
 
-async function printFile(file: string, { output, signal }: VerbContext): Promise<undefined> {
+function printFile(file: string, context: VerbContext): Promise<undefined> {
   if (!lstatSync(file).isFile())
     throw new Fault(ERROR_CODE.invalidCommandLine, 'only a regular file can go to standard output', {
       next: 'Name a target.',
     });
-  for await (const piece of createReadStream(file) as AsyncIterable<Buffer>) {
+  return print(createReadStream(file), context);
+}
+
+async function print(pieces: AsyncIterable<Uint8Array>, { output, signal }: VerbContext): Promise<undefined> {
+  for await (const piece of pieces) {
     output.passOn('stdout', piece);
     await output.drained(signal);
   }

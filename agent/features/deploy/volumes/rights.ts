@@ -38,6 +38,10 @@ export function touchesOf(parts: Parts): Touches<'volumes'> {
     'volumes.checkpoint': named('export'),
     'volumes.fingerprint': named('export'),
     'volumes.export': named('export'),
+    'volumes.files': named('export'),
+    'volumes.read-file': named('export'),
+    'volumes.files-here': ({ service }) => [volumesOf(service, 'export')],
+    'volumes.read-here': ({ service }) => [volumesOf(service, 'export')],
     'volumes.move': named('move'),
     'volumes.restore': named('replace'),
     'volumes.import': (input, { principal }) =>

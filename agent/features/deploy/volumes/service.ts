@@ -14,6 +14,7 @@ import { acceptSetAside, SetAsideCopies, uncopiedSetAside } from './replication/
 import { Integrity } from './replication/integrity.ts';
 import { VOLUME_LIMITS as LIMITS } from './public/limits.ts';
 import { type LocalSet, retentionOf } from './sets/local-set.ts';
+import { deleteCopied, listFiles, readFile } from './node/files.ts';
 import { LocalVolumes } from './node/local-volumes.ts';
 import { nameOf, type Parts } from './sets/parts.ts';
 import { sealLastChanges } from './holder/last-changes.ts';
@@ -190,6 +191,9 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
         return Array.fromAsync(streams.open(on, 'volumes.recover-here', { service, dryRun }, { signal }));
       },
       'volumes.export': (input, context) => new Requests(parts, context).export(input),
+      'volumes.files': (input, context) => new Requests(parts, context).files(input),
+      'volumes.read-file': (input, context) => new Requests(parts, context).readFile(input),
+      'volumes.delete-copied': (input, context) => new Requests(parts, context).deleteCopied(input),
       'volumes.remove': (input) => removals.remove(input),
       'volumes.remove-snapshot': (input) => removals.removeSnapshot(input),
       'volumes.set-retention': (input) => removals.setRetention(input),
@@ -224,6 +228,11 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
         sizes.expire(set);
         await sizes.measure(set);
         return snapshot;
+      },
+      'volumes.delete-copied-here': async (input) => {
+        await deleteCopied(local, input);
+        sizes.expire(local.get(input.service).set);
+        return null;
       },
       'volumes.report': ({ service }, { from }) => {
         if (from !== members.self().aid && isRemote(members.get(from)))
@@ -300,6 +309,11 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       },
       async *'volumes.recover-here'({ service, dryRun }) {
         yield* await recovery.recover(service, dryRun);
+      },
+      'volumes.files-here': (input) => listFiles(local, input),
+      'volumes.read-here': (input, { from, principal }) => {
+        platform.activity.record(from, 'files', accountedTo(principal));
+        return readFile(local, input);
       },
       async *'volumes.pack'({ service, name, snapshot, path, isScheduledBackup }, { from, principal }) {
         const isApproved = isScheduledBackup === true && (await runsBackups(platform, from));

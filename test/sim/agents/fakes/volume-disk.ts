@@ -1,4 +1,6 @@
 /** The `volumeDisk` port in memory. */
+import { hash } from 'node:crypto';
+import { FILE_FAILURES } from '#agent/features/deploy/volumes/disk/calls.ts';
 import { basename, dirname } from 'node:path';
 import {
   type CopyCalls,
@@ -464,6 +466,30 @@ export class FakeVolumeDisk {
         await medium.write('unpack', path, () => medium.setVolume(path, files));
       },
       hasEntry: (path, entry) => medium.read('hasEntry', 5, () => select(path, entry).size > 0),
+      async *listFiles(path, entry, depth) {
+        const files = await medium.read('listFiles', 10, () => select(path, entry));
+        if (entry !== undefined && files.size === 0) throw new Error(FILE_FAILURES.missing);
+        const levels = (entry?.split('/').length ?? 0) + depth;
+        if (!files.has(entry ?? '')) yield { path: entry ?? '', type: 'folder', bytes: 0, mode: 0o755, modifiedAt: 0 };
+        for (const [file, text] of files)
+          if (file.split('/').length <= levels)
+            yield { path: file, type: 'file', bytes: Buffer.byteLength(text), mode: 0o644, modifiedAt: 0 };
+      },
+      async *readFile(path, entry, after) {
+        const text = await medium.read('readFile', 10, () => medium.volume(path)?.get(entry));
+        if (text === undefined) throw new Error(FILE_FAILURES.missing);
+        const content = Buffer.from(text);
+        if (after !== undefined && hash('sha256', content.subarray(0, after.bytes)) !== after.sha256)
+          throw new Error(FILE_FAILURES.differs);
+        yield new Uint8Array(content.subarray(after?.bytes));
+      },
+      deleteCopied: (path, entry, sha256) =>
+        medium.write('deleteCopied', path, () => {
+          const files = new Map(medium.volume(path));
+          if (hash('sha256', files.get(entry) ?? '') !== sha256) throw new Error(FILE_FAILURES.differs);
+          files.delete(entry);
+          medium.setVolume(path, files);
+        }),
       async *pack(path, entry) {
         const files = await medium.read('pack', 40, () => medium.volume(path) && select(path, entry));
         if (files === undefined) throw new Error('the volume is not there');

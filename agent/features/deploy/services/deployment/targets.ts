@@ -9,7 +9,7 @@ import { errors, refused } from '../public/errors.ts';
 import { HIDDEN } from '../public/hidden-values.ts';
 import type { AppSource } from '../public/source.ts';
 import type { ServiceSpec } from '../public/spec.ts';
-import { afterStart, afterStop } from '../public/stopped-containers.ts';
+import { afterStart, afterStop, stoppedContainers } from '../public/stopped-containers.ts';
 import { rolledBack, versionOf } from '../public/versions.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -44,7 +44,9 @@ export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceS
       const isForRun = (target.kind === 'compose' ? source : target).onDemand !== undefined;
       // Running a command changes none of the app's settings.
       if (isForRun) delete draft.overrides;
-      return isForRun ? (await import('./on-demand.ts')).withOnDemand(draft, present(), spec, source, target) : spec;
+      if (isForRun) return (await import('./on-demand.ts')).withOnDemand(draft, present(), spec, source, target);
+      if (target.kind !== 'compose' || target.starts === undefined || draft.current === undefined) return spec;
+      return afterStart({ ...spec, stopped: stoppedContainers(draft.current) }, target.starts, spec.replicas);
     }
     case 'spec': {
       const { source, isFromFile = false } = target;

@@ -29,6 +29,7 @@ export const deployTarget = z.discriminatedUnion('kind', [
     pull: z.boolean().optional().describe('ask the registries for newer images'),
     unbuilt: z.array(text).optional().describe('only for a plan: the images that would be built first'),
     images: z.record(text, imageReference).optional().describe("by container: an image that replaces the source's"),
+    starts: z.array(text).optional().describe('only these stopped containers start, with those that they need'),
     fromDocker: z.array(dockerVolume).optional().describe("Docker's volumes, which become the plan's `imports`"),
     moveIn: moveIn.optional().describe('set if Docker runs the app now'),
   }),

@@ -80,7 +80,13 @@ function compare(before: readonly Fact[], after: readonly Fact[]): FieldDiff[] {
     }));
 }
 
-function serviceFacts({ containers: _containers, env = {}, publish, schedules = {}, ...rest }: Partial<ServiceSpec>): Fact[] {
+function serviceFacts({
+  containers: _containers,
+  env = {},
+  publish,
+  schedules = {},
+  ...rest
+}: Partial<ServiceSpec>): Fact[] {
   const ownTexts: Readonly<Record<string, string>> = {
     secrets: secretsText(rest.secrets ?? {}),
     volumes: volumesText(rest.volumes ?? {}),
@@ -92,7 +98,12 @@ function serviceFacts({ containers: _containers, env = {}, publish, schedules = 
     // An empty `publish` stands for the defaults, so it differs from none.
     ...(publish === undefined ? [] : [{ field: 'publish', text: publishText(publish), exact: canonicalJson(publish) }]),
     ...Object.entries(env).map(([key, value]) => ({ field: 'env', key, text: valueText(value) })),
-    ...Object.entries(schedules).map(([key, each]) => ({ field: 'schedules', key, text: scheduleText(each), exact: exactOf(each) })),
+    ...Object.entries(schedules).map(([key, each]) => ({
+      field: 'schedules',
+      key,
+      text: scheduleText(each),
+      exact: exactOf(each),
+    })),
   ];
 }
 

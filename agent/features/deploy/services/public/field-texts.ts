@@ -40,6 +40,7 @@ const NOUNS: Readonly<Record<string, string>> = {
   on: 'choice of nodes',
   onDemand: 'containers only for `app run`',
   privileged: 'privileged mode',
+  schedules: 'scheduled command',
   processesMax: 'process limit',
   publish: 'published name',
   readOnly: 'read-only mode',

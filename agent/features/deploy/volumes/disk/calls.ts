@@ -2,6 +2,7 @@
  * The operations of the volumes feature on a node's disks. A `folder` is the node's folder for volumes on its data
  * disk. A `copy` is the path of a service's folder in a mounted pool (docs/internals/volumes.md).
  */
+import type { FileEntry, FileStart } from '../public/schemas.ts';
 import { dirname, join } from 'node:path';
 
 export const POOL = '/run/robonet-volumes/pool';
@@ -163,6 +164,13 @@ export interface FolderCalls {
   /** Whether the volume contains `entry`. False if the entry's path passes through a symbolic link. */
   hasEntry: (path: string, entry: string) => Promise<boolean>;
   pack: (path: string, entry?: string) => AsyncIterable<Uint8Array>;
+  /**
+   * Lists `entry`, or the volume's top, and `depth` levels below it. This call and the next two follow no symbolic link,
+   * even while the app changes the volume. They throw with one of `FILE_FAILURES` where that applies.
+   */
+  listFiles: (path: string, entry: string | undefined, depth: number) => AsyncIterable<FileEntry>;
+  readFile: (path: string, entry: string, after?: FileStart) => AsyncIterable<Uint8Array>;
+  deleteCopied: (path: string, entry: string, sha256: string) => Promise<void>;
   /** Reads all files below the folder, and returns the unreadable ones. Paths begin with `./`. */
   unreadableIn: (folder: string) => Promise<readonly string[]>;
   /**
@@ -188,3 +196,10 @@ export interface LogCalls {
 }
 
 export interface VolumeDisk extends PoolCalls, CopyCalls, FolderCalls, LogCalls {}
+
+/** The messages of shell/file-functions.sh and the scripts that use it. */
+export const FILE_FAILURES = {
+  missing: 'it is not there',
+  differs: 'it differs from its copy',
+  open: 'a program has it open',
+} as const;

@@ -22,6 +22,16 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
+  volumeFileDiffers: {
+    code: ERROR_CODE.volumeFileDiffers,
+    title: 'the file in the volume differs from its copy',
+    why: 'The app has changed or replaced the file since it was copied, or still has it open.',
+    effect: 'The file stays in the volume.',
+    changedNothing: true,
+    next: 'Copy the file again.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
   volumeDataUnavailable: {
     code: ERROR_CODE.volumeDataUnavailable,
     title: 'the data of the volume is not available on its holder',

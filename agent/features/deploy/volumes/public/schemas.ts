@@ -227,3 +227,16 @@ export const settings = z.object({
       'what holds the volumes; a card has a daily write budget, and auto recognizes SD cards, eMMC and USB sticks',
     ),
 });
+
+export const fileEntry = z.object({
+  path: z.string().describe("from the volume's top"),
+  type: z.enum(['file', 'folder', 'link', 'other']),
+  bytes: z.number(),
+  mode: z.int(),
+  modifiedAt: z.number(),
+});
+export type FileEntry = z.infer<typeof fileEntry>;
+
+/** The first bytes of a file, as a copy has them. */
+export const fileStart = z.object({ bytes: z.int().min(0), sha256: z.string().regex(/^[\da-f]{64}$/) });
+export type FileStart = z.infer<typeof fileStart>;

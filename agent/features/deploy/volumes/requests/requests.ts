@@ -1,6 +1,7 @@
 /** The commands that change or export volumes. Each checks the request, and passes it to the node that has the data. */
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { FileEntry } from '../public/schemas.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { HOUR, MINUTE } from '#core/time/time.ts';
@@ -194,6 +195,33 @@ export class Requests {
         { service, name, snapshot, path, isScheduledBackup },
         { signal: this.#signal },
       );
+  }
+
+  async *files({ volume, at, snapshot: given, ...listing }: Input<'volumes.files'>): AsyncGenerator<FileEntry> {
+    const found = find(this.#parts, volume);
+    const [service, name] = this.#single(found);
+    const snapshot = at === undefined ? given : await this.#snapshotAt(found, at);
+    const input = { service, name, snapshot, ...listing };
+    yield* this.#peers.streams.open(this.#holderOf(found), 'volumes.files-here', input, { signal: this.#signal });
+  }
+
+  async *readFile({ volume, ...reading }: Input<'volumes.read-file'>): AsyncGenerator<Uint8Array> {
+    const found = find(this.#parts, volume);
+    const [service, name] = this.#single(found);
+    const input = { service, name, ...reading };
+    yield* this.#peers.streams.open(this.#holderOf(found), 'volumes.read-here', input, { signal: this.#signal });
+  }
+
+  deleteCopied({ volume, ...deletion }: Input<'volumes.delete-copied'>): Output<'volumes.delete-copied'> {
+    const found = find(this.#parts, volume);
+    const [service, name] = this.#single(found);
+    const options = { signal: this.#signal, timeoutMs: HOUR };
+    return this.#peers.rpc.call(
+      this.#holderOf(found),
+      'volumes.delete-copied-here',
+      { service, name, ...deletion },
+      options,
+    );
   }
 
   async dismiss({ volume, dryRun }: Input<'volumes.dismiss'>): Output<'volumes.dismiss'> {

@@ -184,10 +184,11 @@ export async function composeRequest(
       if (service in images) images[container] = images[service] as string;
   }
   const unbuilt = build === 'dry-run' && builds.length > 0 ? builds.map(({ image }) => image) : undefined;
+  const starts = (options.services?.length ?? 0) > 0 && { starts: [...(options.services ?? [])] };
   const replaced = Object.keys(images).length > 0 && { images };
   return {
     name,
     folder: source.directory,
-    target: { kind: 'compose', source: { ...source, on }, pull, unbuilt, ...replaced },
+    target: { kind: 'compose', source: { ...source, on }, pull, unbuilt, ...replaced, ...starts },
   };
 }

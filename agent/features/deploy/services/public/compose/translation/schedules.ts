@@ -37,7 +37,11 @@ function scheduleOf(draft: Draft, name: string, entry: Field, running: ReadonlyS
       `${name} needs a \`service\`; choose from: ${declaredServices.join(', ')}`,
     );
   if (!running.has(container)) {
-    draft.findings.warn((service ?? entry).at, `${name} does not run, because the service ${container} is not enabled`);
+    draft.findings.warn(
+      'inactiveSchedule',
+      (service ?? entry).at,
+      `${name} does not run, because the service ${container} is not enabled`,
+    );
     return undefined;
   }
   return {
@@ -60,5 +64,5 @@ function checkCron({ findings }: Draft, cron: Field): void {
   } catch {
     throw invalid;
   }
-  for (const warning of cronWarnings(textOf(cron))) findings.warn(cron.at, warning);
+  for (const warning of cronWarnings(textOf(cron))) findings.warn('cronPattern', cron.at, warning);
 }

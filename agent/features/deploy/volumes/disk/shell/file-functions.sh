@@ -1,0 +1,19 @@
+# shellcheck shell=sh
+# The app can put a link anywhere in its volume at any time. So each function first gets hold of its target, and then
+# checks where that is. calls.ts has the messages too.
+
+# enter_parent VOLUME ENTRY: sets `name`. An empty entry is the volume's top.
+enter_parent() {
+  is_folder "$1" || fail 'the volume is not there'
+  path=$(realpath -e "$1")/${2:-.}
+  name=./${path##*/}
+  cd -P "${path%/*}" 2>/dev/null || fail 'it is not there'
+  { [ "$PWD" = "${path%/*}" ] && exists "$name"; } || fail 'it is not there'
+}
+
+# Opens `name` as descriptor 3.
+open_file() {
+  { [ -f "$name" ] && [ ! -L "$name" ]; } || fail 'it is not a plain file'
+  exec 3<"$name"
+  { [ "$(readlink "/proc/$$/fd/3")" = "$path" ] && [ -f "/proc/$$/fd/3" ]; } || fail 'it is not a plain file'
+}

@@ -1,0 +1,112 @@
+/** `volume get` with a pattern, against the real scripts of a volume's holder. */
+import { execFileSync } from 'node:child_process';
+import { hash } from 'node:crypto';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeEach, expect, test, vi } from 'vitest';
+import { startFakeAgent } from '#test/kit/fake-agent.ts';
+import { linuxFolders } from '../disk/linux-folders.ts';
+import { deleteCopied, listFiles, readFile } from '../node/files.ts';
+
+vi.mock('#agent/platform/workloads/root-script.ts', () => {
+  const runAsRoot = async ({ script, words }) => {
+    try {
+      return execFileSync('sh', ['-euc', script, 'sh', ...words], { encoding: 'utf8', stdio: 'pipe' });
+    } catch (error) {
+      throw new Error(error.stderr.trim(), { cause: error });
+    }
+  };
+  return {
+    runAsRoot,
+    async *streamAsRoot(order) {
+      yield Buffer.from(await runAsRoot(order));
+    },
+  };
+});
+
+const root = fs.mkdtempSync(join(tmpdir(), 'robonet-fetch-'));
+const [volume, target] = [join(root, 'volume'), join(root, 'target')];
+const local = {
+  holder: () => ({ epoch: 1, folderOf: async () => volume }),
+  get: () => ({
+    set: { record: { epoch: 1 }, parts: { pool: { disk: linuxFolders, beginRead: () => () => undefined } } },
+  }),
+};
+const data = { service: 'rover', name: 'data' };
+let beforeDeletion;
+const agent = await startFakeAgent({
+  'volumes.files': (input) => listFiles(local, { ...data, ...input }),
+  'volumes.read-file': (input) => readFile(local, { ...data, ...input }),
+  'volumes.delete-copied': async (input) => {
+    beforeDeletion?.(input.path);
+    await deleteCopied(local, { ...data, ...input });
+    return null;
+  },
+});
+afterAll(async () => {
+  await agent.stop();
+  fs.rmSync(root, { recursive: true });
+});
+beforeEach(() => {
+  beforeDeletion = undefined;
+  for (const folder of [volume, target]) fs.rmSync(folder, { recursive: true, force: true });
+});
+
+function record(files) {
+  for (const [name, content] of Object.entries(files)) {
+    fs.mkdirSync(dirname(join(volume, name)), { recursive: true });
+    fs.appendFileSync(join(volume, name), content);
+  }
+}
+const contentsOf = (folder) =>
+  Object.fromEntries(
+    fs
+      .globSync('**', { cwd: folder })
+      .flatMap((name) =>
+        fs.lstatSync(join(folder, name)).isFile() ? [[name, fs.readFileSync(join(folder, name), 'utf8')]] : [],
+      ),
+  );
+const fetch = (pattern, ...options) => agent.robonet(['volume', 'get', 'rover/data', pattern, target, ...options]);
+
+test('it copies the matches, and then only what is new', async () => {
+  record({ 'runs/a 1.log': 'one', 'runs/a2/part.db': 'two', 'runs/other': 'x' });
+  expect(await fetch('runs/a*', '--dry-run')).toMatchObject({ code: 0 });
+  expect(fs.existsSync(target)).toBe(false);
+  expect((await fetch('runs/a*')).out).toContain('copied 2 files (6 B)');
+  record({ 'runs/a 1.log': '+' });
+  expect((await fetch('runs/a*')).out).toMatch(/copied 1 file \(1 B\).*skipped 1 file/);
+  expect(contentsOf(target)).toEqual({ 'a 1.log': 'one+', 'a2/part.db': 'two' });
+  expect((await fetch('*.none')).err).toContain('nothing in rover/data matches');
+});
+
+test('a name that returns does not replace the only copy of an earlier recording', async () => {
+  record({ 'run.log': 'first' });
+  expect(await fetch('*.log', '--remove-source-files')).toMatchObject({ code: 0 });
+  record({ 'run.log': 'later' });
+  expect(await fetch('*.log', '--remove-source-files')).toMatchObject({ code: 0 });
+  expect([contentsOf(volume), contentsOf(target)]).toEqual([{}, { 'run.log': 'first', 'run.1.log': 'later' }]);
+});
+
+test('a file that has grown since its copy, or is open, is not deleted', async () => {
+  record({ 'grows.log': 'a', 'open.log': 'b', 'done.log': 'c' });
+  beforeDeletion = (path) => path === 'grows.log' && record({ 'grows.log': '+' });
+  const descriptor = fs.openSync(join(volume, 'open.log'), 'a');
+  const { code, err } = await fetch('*.log', '--remove-source-files');
+  fs.closeSync(descriptor);
+  expect([code, contentsOf(volume)]).toEqual([2, { 'grows.log': 'a+', 'open.log': 'b' }]);
+  expect(err).toMatch(/grows.log: .*differs[^]*open.log: .*has it open/);
+});
+
+test('no link leads out of the volume', async () => {
+  record({ file: '' });
+  fs.writeFileSync(join(root, 'secret'), 'key');
+  fs.symlinkSync(root, join(volume, 'folder'));
+  fs.symlinkSync(join(root, 'secret'), join(volume, 'link'));
+  for (const path of ['folder/secret', 'link']) {
+    await expect(Array.fromAsync(readFile(local, { ...data, path }))).rejects.toThrow();
+    await expect(deleteCopied(local, { ...data, path, sha256: hash('sha256', 'key') })).rejects.toThrow();
+  }
+  expect((await agent.robonet(['volume', 'files', 'rover/data', '-R'])).out).not.toContain('secret');
+  expect((await agent.robonet(['volume', 'files', 'rover/data', 'folder/secret'])).code).not.toBe(0);
+});

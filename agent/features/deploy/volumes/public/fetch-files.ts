@@ -1,0 +1,179 @@
+/** Copies the files of a volume that a path or pattern names, for `volume get` and `app cp`. */
+import { statSync } from 'node:fs';
+import { mkdir, open } from 'node:fs/promises';
+import { dirname, join, posix, relative, resolve } from 'node:path';
+import type { AgentClient } from '#agent/api/client.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { listOf } from '#agent/platform/contract/answers.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { escapesFolder } from '#core/node/portable-path.ts';
+import { fileTrouble } from '#core/node/read-text-file.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { printable } from '#core/terminal/table.ts';
+import { withProgress } from './archive.ts';
+import { notFound, refused } from './errors.ts';
+import { download, looksSame, type ReadFile, startOf, update } from './local-copy.ts';
+import type { FileEntry } from './schemas.ts';
+
+/** The most levels of folders that a listing may have. */
+export const ALL_LEVELS = 1_000;
+
+/** Returns a typed path from the volume's top, which is the empty path. */
+export const pathInVolume = (typed: string): string => posix.normalize(typed).replace(/^\.?\/|\/$|^\.$/g, '');
+
+export const isPattern = (path: string): boolean => /[*?[]/.test(path);
+
+/** Whether the command copies only what this computer lacks. */
+export const isIncremental = (path: string, invocation: Invocation): boolean =>
+  isPattern(path) || invocation.flag('skipExisting') || invocation.flag('removeSourceFiles');
+
+export interface Fetch {
+  readonly volume: string;
+  /** From the volume's top, which is the empty path. */
+  readonly path: string;
+  /** The name of the copy, or the folder that gets the matches of a pattern. */
+  readonly target: string;
+}
+
+/** Returns the folder above a pattern's first wildcard. */
+function baseOf(pattern: string): string {
+  const parts = pattern.split('/');
+  return parts.slice(0, parts.findIndex(isPattern)).join('/');
+}
+
+/** Lists what a path or pattern names, with `depth` levels of each folder among that. */
+export async function* matchingFiles(
+  client: AgentClient,
+  {
+    path,
+    depth,
+    ...source
+  }: { volume: string; path: string; depth: number; at?: number | undefined; snapshot?: string | undefined },
+  signal: AbortSignal,
+): AsyncGenerator<FileEntry> {
+  if (!isPattern(path))
+    return yield* client.stream('volumes.files', { ...source, path: path || undefined, depth }, { signal });
+  const base = baseOf(path);
+  const levels = path.includes('**') ? ALL_LEVELS : path.slice(base.length).split('/').filter(Boolean).length + depth;
+  const input = { ...source, path: base || undefined, depth: Math.min(levels, ALL_LEVELS) };
+  // A folder is listed before its entries.
+  const folders = new Set<string>();
+  for await (const entry of client.stream('volumes.files', input, { signal })) {
+    const isInMatch = depth > 0 && folders.has(posix.dirname(entry.path));
+    if (entry.path === base || !(isInMatch || entry.path === path || posix.matchesGlob(entry.path, path))) continue;
+    if (entry.type === 'folder') folders.add(entry.path);
+    yield entry;
+  }
+}
+
+export async function fetchFiles(
+  client: AgentClient,
+  fetch: Fetch,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<number> {
+  const { volume, path, target } = fetch;
+  const entries = await Array.fromAsync(matchingFiles(client, { volume, path, depth: ALL_LEVELS }, context.signal));
+  const removes = invocation.flag('removeSourceFiles');
+  // A repeated fetch finds nothing once it has removed the files.
+  if (entries.length === 0 && !removes)
+    throw notFound(printable(`nothing in ${volume} matches ${path}`), `See \`robonet volume files ${volume}\`.`);
+  if (isPattern(path) && statSync(target, { throwIfNoEntry: false })?.isDirectory() === false)
+    throw refused(printable(`${target} is not a folder`), 'Name a folder for the files that match.');
+  const base = isPattern(path) ? baseOf(path) : path;
+  const copies = entries
+    .map((entry) => ({ entry, parts: entry.path.slice(base.length).split('/').filter(Boolean) }))
+    .map(({ entry, parts }) => ({ entry, to: parts.some(escapesFolder) ? undefined : join(target, ...parts) }))
+    .sort((a, b) => (a.entry.path < b.entry.path ? -1 : 1));
+  const steps = copies.flatMap(({ entry, to }) => {
+    if (entry.type !== 'file' || to === undefined) return [];
+    const isThere = isIncremental(path, invocation) && looksSame(to, entry);
+    const copy = isThere ? [] : [`copy ${entry.path} (${formatBytes(entry.bytes)}) from ${volume} to ${to}`];
+    return [...copy, ...(removes ? [`delete ${entry.path} in ${volume} once its copy is verified`] : [])];
+  });
+  const run = (): Promise<number> => copyAll(client, fetch, copies, invocation, context);
+  return runLocalChange(
+    { plan: { steps: steps.length > 0 ? steps : [`copy nothing from ${volume}`] }, run },
+    invocation,
+    context,
+  );
+}
+
+async function copyAll(
+  client: AgentClient,
+  { volume, path, target }: Fetch,
+  copies: readonly { readonly entry: FileEntry; readonly to: string | undefined }[],
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<number> {
+  const { output, signal } = context;
+  const removes = invocation.flag('removeSourceFiles');
+  const total = { bytes: 0 };
+  const result = { copied: [] as string[], present: [] as string[], deleted: [] as string[] };
+  const left: { readonly path: string; readonly why: string }[] = [];
+  const copy = async (entry: FileEntry, to: string): Promise<void> => {
+    const file = { volume, path: entry.path };
+    const read: ReadFile = (after) =>
+      withProgress(client.stream('volumes.read-file', { ...file, after }, { signal }), context, total);
+    const local = await (isIncremental(path, invocation)
+      ? update(read, entry, to, removes)
+      : download(read, entry, to));
+    (local.isNew ? result.copied : result.present).push(local.path);
+    if (local.isNew && local.path !== to)
+      output.note(printable(`${to} has other content, so the copy is ${local.path}.`));
+    else if (local.isNew) output.progress(printable(`Copied ${entry.path}`));
+    if (!removes) return;
+    await syncFolders(local.path, target);
+    const { sha256 } = await startOf(local.path);
+    await client.call('volumes.delete-copied', { ...file, sha256 }, { signal, timeoutMs: 0 });
+    result.deleted.push(entry.path);
+  };
+  try {
+    for (const { entry, to } of copies) {
+      if (to === undefined) left.push({ path: entry.path, why: 'this computer cannot have its name' });
+      else if (entry.type === 'folder') await mkdir(to, { recursive: true });
+      else if (entry.type !== 'file') left.push({ path: entry.path, why: 'it is a link or a special file' });
+      else
+        await copy(entry, to).catch((error: unknown) => {
+          if (isFault(error, ERROR_CODE.volumeNotFound)) left.push({ path: entry.path, why: 'it is no longer there' });
+          else if (!isFault(error, ERROR_CODE.volumeFileDiffers)) throw error;
+          else left.push({ path: entry.path, why: `copied but not deleted, because ${error.message}` });
+        });
+    }
+  } catch (error) {
+    throw isFault(error) || signal.aborted
+      ? error
+      : refused(
+          printable(`${target} cannot be written: ${fileTrouble(error)}`),
+          'Free some space, or name another target.',
+        );
+  } finally {
+    output.progress('');
+    const counts = [
+      `copied ${filesText(result.copied)} (${formatBytes(total.bytes)}) to ${target}`,
+      ...(result.present.length > 0 ? [`skipped ${filesText(result.present)} already there`] : []),
+      ...(removes ? [`deleted ${filesText(result.deleted)} in the volume`] : []),
+    ];
+    output.line(printable(`${volume}: ${counts.join(', ')}.`));
+  }
+  output.document('volume-fetch', { volume, target, ...result, left });
+  for (const [why, files] of Map.groupBy(left, (each) => each.why))
+    output.complain(printable(`${listOf(files.map((each) => each.path))}: ${why}.`));
+  return left.length === 0 ? EXIT.ok : EXIT.partlyFailed;
+}
+
+const filesText = ({ length }: readonly string[]): string => `${String(length)} ${length === 1 ? 'file' : 'files'}`;
+
+/** Makes the names on the way to a copy outlast a power cut of this computer. Windows cannot sync a folder. */
+async function syncFolders(file: string, target: string): Promise<void> {
+  if (process.platform === 'win32') return;
+  const top = dirname(dirname(resolve(target)));
+  for (let folder = dirname(resolve(file)); relative(top, folder) !== ''; folder = dirname(folder)) {
+    const handle = await open(folder);
+    await handle.sync().finally(() => handle.close());
+  }
+}
