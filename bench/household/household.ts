@@ -1,5 +1,6 @@
 /** The hosts of one system and their apps. Each figure is printed when it is known. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { stringify } from 'yaml';
 import { probe } from '#agent/platform/workloads/port-probe.ts';
 import { DAY, MINUTE, SECOND } from '#core/time/time.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
@@ -54,14 +55,27 @@ export class Household {
     this.report(`${what}, s`, (performance.now() - startedAt) / SECOND);
   }
 
-  /** Deploys further apps, one after another, until there are `count`. `flags` are added to `robonet app up`. */
-  async deployUpTo(count: number, flags = ''): Promise<void> {
-    const up = this.system === 'Docker' ? 'docker compose up --detach' : `robonet app up --yes ${flags}`;
+  /** Deploys further apps, one after another, until there are `count`. */
+  async deployUpTo(count: number): Promise<void> {
+    const up = this.system === 'Docker' ? 'docker compose up --detach' : 'robonet app up --yes';
     while (this.#apps < count) {
       this.#apps += 1;
       const folder = `/root/app${this.#apps}`;
       await sh(this.client, `mkdir ${folder}; cd ${folder}; cat >compose.yaml; ${up}`, composeFile(this.#apps));
     }
+  }
+
+  /** Deploys further apps until there are `count`: with one `robonet apply`, or one after another under Docker. */
+  async applyUpTo(count: number): Promise<void> {
+    if (this.system === 'Docker') return this.deployUpTo(count);
+    const apps: Record<string, { readonly file: readonly string[] }> = {};
+    while (this.#apps < count) {
+      this.#apps += 1;
+      const name = `app${this.#apps}`;
+      await sh(this.client, `mkdir /root/${name}; cat >/root/${name}/compose.yaml`, composeFile(this.#apps));
+      apps[name] = { file: [name] };
+    }
+    await sh(this.client, 'cd /root; cat >mesh.yaml; robonet apply mesh.yaml --yes', stringify({ apps }));
   }
 
   async untilAllAnswer(): Promise<void> {

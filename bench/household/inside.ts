@@ -46,10 +46,8 @@ async function foundMesh(lab: Lab): Promise<Household> {
 }
 
 async function measureTimes(home: Household): Promise<void> {
-  await home.time('deploying all, one after another', async () => {
-    await home.deployUpTo(apps - 1);
-    await home.time('deploying the last', () => home.deployUpTo(apps));
-  });
+  await home.time('deploying all', () => home.applyUpTo(apps));
+  await home.time('deploying one more', () => home.deployUpTo(apps + 1));
   await sleep(SETTLE_MS);
   const victim = home.hosts[1];
   if (victim !== undefined) {
@@ -92,7 +90,7 @@ async function measureRunning(home: Household): Promise<void> {
 }
 
 async function measureUsage(home: Household): Promise<void> {
-  await home.deployUpTo(apps);
+  await home.applyUpTo(apps);
   mkdtempSync(join(barrier.folder, 'ready-'));
   const areAllReady = (): boolean => readdirSync(barrier.folder).length === barrier.count;
   await waitFor('the apps of the other systems run', { withinMs: 10 * MINUTE }, areAllReady);
@@ -107,7 +105,7 @@ async function measureUsage(home: Household): Promise<void> {
 
 async function measureScale(home: Household): Promise<void> {
   for (const count of [2, apps, 3 * apps]) {
-    await home.deployUpTo(count, '--detach');
+    await home.applyUpTo(count);
     await home.untilAllAnswer();
     await sleep(SETTLE_MS);
     const usage = await home.usage(seconds);

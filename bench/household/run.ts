@@ -39,7 +39,7 @@ function groupsOf(parts: readonly string[], beside: string | undefined): readonl
     });
   };
   return [
-    ...jobsOf('times', 'Docker', 'three nodes').map((job) => [job]),
+    ...jobsOf('times', 'Docker', 'one node', 'three nodes').map((job) => [job]),
     jobsOf('usage', 'Docker', 'one node'),
     jobsOf('usage', 'three nodes'),
     ...jobsOf('scale', 'one node').map((job) => [job]),

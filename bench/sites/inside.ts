@@ -42,7 +42,7 @@ async function measureIdle({ laptop, members }: Home, device: Device): Promise<v
   const household = new Household('three nodes', members, laptop);
   await runChecked(['ip', 'address', 'add', '10.77.0.2/24', 'dev', lab.bridge]);
   await sh(laptop, 'robonet image push -', await appImage());
-  await household.deployUpTo(apps, '--detach');
+  await household.applyUpTo(apps);
   await household.untilAllAnswer();
   await sleep(SETTLE_MS);
   const linkBefore = await device.site.bytes();

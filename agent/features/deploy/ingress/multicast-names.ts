@@ -14,7 +14,7 @@ const PROBE_MS_MAX = 4_000;
  * How long a name that was found free is not probed again, because a deployment checks it for the plan, at its start
  * and at its commit. The responder probes again before it answers.
  */
-const FREE_MS = 5_000;
+const FREE_MS = 15_000;
 
 /** The host names, and whether this node answers for each on that LAN. */
 type Choice = (lan: Lan) => ReadonlyMap<string, boolean>;
@@ -29,7 +29,8 @@ export class MulticastNames {
   readonly #links = new Map<string, { readonly lan: Lan; readonly socket: Socket; readonly responder: Responder }>();
   /** The running calls of `probe`. Each is woken whenever its result may have become known. */
   readonly #probed = new Set<{ readonly name: string; readonly wakeup: Wakeup }>();
-  #lastFree: { readonly name: string; readonly until: number } | undefined;
+  /** The names that were found free lately, and the monotonic time until which each counts as free. */
+  readonly #freeUntil = new Map<string, number>();
   #choice: Choice = () => new Map();
   #timer: NodeJS.Timeout | undefined;
 
@@ -77,7 +78,8 @@ export class MulticastNames {
   }
 
   async probe(lans: readonly Lan[], name: string): Promise<string | undefined> {
-    if (this.#lastFree?.name === name && systemClock.mono() < this.#lastFree.until) return this.holderOf(name);
+    for (const [free, until] of this.#freeUntil) if (until <= systemClock.mono()) this.#freeUntil.delete(free);
+    if (this.#freeUntil.has(name)) return this.holderOf(name);
     const probe = { name, wakeup: new Wakeup() };
     this.#probed.add(probe);
     try {
@@ -88,7 +90,7 @@ export class MulticastNames {
       for (const deadline = systemClock.mono() + PROBE_MS_MAX; isOpen() && systemClock.mono() < deadline;)
         await probe.wakeup.sleep(TICK_MS);
       const holder = this.holderOf(name);
-      if (holder === undefined && !isOpen()) this.#lastFree = { name, until: systemClock.mono() + FREE_MS };
+      if (holder === undefined && !isOpen()) this.#freeUntil.set(name, systemClock.mono() + FREE_MS);
       return holder;
     } finally {
       this.#probed.delete(probe);

@@ -21,6 +21,7 @@ import { viewOf } from '#agent/features/deploy/services/public/follow-deployment
 import { appChangeOf } from '#agent/features/deploy/services/public/operations.ts';
 import { remarksOf } from '#agent/features/deploy/services/public/plan-texts.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
+import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { digestOf, salted } from '#agent/platform/operations/signature.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -31,6 +32,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
 import { formatProblems } from '#core/node/user-files/problem.ts';
 import { printable } from '#core/terminal/table.ts';
+import { concurrentApps } from './independence.ts';
 import { type Application, application, TASKS_LABEL } from './kind.ts';
 import { APPLY_LIMITS as LIMITS } from './limits.ts';
 import { type MachinePlans, newReplacements, planMachines, upload, uploadManifests } from './machines.ts';
@@ -129,14 +131,15 @@ async function compare(
     if (plan.change === 'unchanged') unchangedServices.push(name);
     else deployments.push({ request, plan, displaced });
   }
-  const appPlans = new Map<string, DeploymentPlan | undefined>();
-  for (const app of apps) {
+  const appPlans = new Map<string, DeploymentPlan | undefined>(apps.map(({ name }) => [name, undefined]));
+  // Most of a new app's plan is the wait for other devices to claim its name.
+  await forEachLimited(apps, LIMITS.concurrentAppsMax, async (app) => {
     const plan = await planDeployment(client, requestOf(app), signal).catch((error: unknown) => {
       if (!changesNodes || !isFault(error, ERROR_CODE.noNodeMeetsRequirements)) throw error;
       return undefined;
     });
     appPlans.set(app.name, plan);
-  }
+  });
   const workflows =
     file.workflows === undefined
       ? []
@@ -201,6 +204,7 @@ async function applyDifference(difference: Difference, invocation: Invocation, c
     tasks.push({ kind: 'deploy', what: `service ${request.name}`, request, confirmed: null, isUnchanged: false });
   }
   const deployedApps: string[] = [];
+  const concurrent = concurrentApps(apps.map((request) => ({ request, plan: appPlans.get(request.name) })));
   for (const app of apps) {
     const request = requestOf(app);
     const plan = appPlans.get(app.name);
@@ -208,7 +212,8 @@ async function applyDifference(difference: Difference, invocation: Invocation, c
     const isUnchanged = plan !== undefined && linesOf(plan).length === 0 && !installs;
     (isUnchanged ? unchanged : deployedApps).push(app.name);
     const confirmed = invocation.flag('yes') ? null : plan === undefined ? [] : linesOf(plan);
-    tasks.push({ kind: 'deploy', what: `app ${app.name}`, request, confirmed, isUnchanged });
+    const isConcurrent = concurrent.has(app.name);
+    tasks.push({ kind: 'deploy', what: `app ${app.name}`, request, confirmed, isUnchanged, isConcurrent });
   }
   tasks.push(...workflows.map(({ name, definition }): Task => ({ kind: 'workflow', name, definition })));
   tasks.push(...removals.filter((name) => !early.has(name)).map((name): Task => ({ kind: 'remove', name })));
@@ -230,8 +235,9 @@ async function applyDifference(difference: Difference, invocation: Invocation, c
     });
 
   let exit: number = machines.unchecked.length === 0 ? EXIT.ok : EXIT.partlyFailed;
+  const views = await client.call('services.list', {}, { signal });
   for (const name of [...deployments.map(({ request }) => request.name), ...deployedApps, ...unchanged]) {
-    const view = await viewOf(client, name, context);
+    const view = views.find((each) => each.name === name) ?? (await viewOf(client, name, context));
     if (!unchanged.includes(name) || view.state === 'degraded') exit = Math.max(exit, reportRollout(view, context));
   }
   output.document('apply', {

@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { makesChange } from '#agent/features/cluster/config/public/signed-change.ts';
 import { appChange, makesAppChange, plansOrDeploys } from '#agent/features/deploy/services/public/operations.ts';
 import { appLock, type Call, nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
+import { SETTLE_MS } from '#agent/platform/operations/rules.ts';
 import { APPLY_LIMITS as LIMITS } from './limits.ts';
 
 const machineWork = z.object({
@@ -52,6 +53,7 @@ export const application: OperationKind<Application> = {
   input,
   needsAdmin: false,
   patienceMs: LIMITS.installMsMax,
+  settleMs: SETTLE_MS,
   title: ({ file }) => `applying ${file}`,
   locks: ({ names, machines }) => ['apply', ...names.map(appLock), ...machines.map(({ node }) => nodeLock(node))],
   runsOn: ({ node }) => node,

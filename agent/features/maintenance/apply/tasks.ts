@@ -1,15 +1,16 @@
-/** The tasks of an apply file, which its operation performs in order. Each can be repeated. */
+/** The tasks of an apply file, which its operation starts in order. Each can be repeated. */
 import { awaitChange, resultLines } from '#agent/features/cluster/config/public/await-change.ts';
 import type { ChangeInput } from '#agent/features/cluster/config/public/schemas.ts';
 import type { DeployRequest } from '#agent/features/deploy/services/public/deployment.ts';
 import { completeDeployment } from '#agent/features/deploy/services/public/follow-deployment.ts';
+import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { stopService } from '#agent/features/deploy/services/public/stop.ts';
 import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import { reporterOf, type WorkContext } from '#agent/platform/contract/work-context.ts';
 import type { StepContext } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { Fault, isFaultAmong } from '#core/errors/fault.ts';
+import { Fault, isFault, isFaultAmong } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import { errors } from './errors.ts';
@@ -34,6 +35,8 @@ export type Task =
       readonly confirmed: readonly string[] | null;
       /** True if the app stays as it is, so that the deployment only stores its new source. */
       readonly isUnchanged: boolean;
+      /** True if it may start while the deployments directly before it still roll out. */
+      readonly isConcurrent?: boolean;
     }
   | {
       readonly kind: 'workflow';
@@ -43,7 +46,10 @@ export type Task =
   | { readonly kind: 'remove'; readonly name: string };
 
 /** The step context of the apply operation, whose checkpoint is the number of finished tasks. */
-type Context = StepContext<Application, number>;
+export type Context = StepContext<Application, number>;
+
+/** Runs a deployment's commit once the deployments before it are committed. */
+export type InTurn = <Result>(commit: () => Promise<Result>) => Promise<Result>;
 
 export function describeTask(task: Task): string {
   switch (task.kind) {
@@ -62,7 +68,7 @@ export function describeTask(task: Task): string {
   }
 }
 
-export function performTask(task: Task, context: Context): Promise<unknown> {
+export function performTask(task: Task, context: Context, inTurn: InTurn): Promise<unknown> {
   const work = { output: reporterOf(context.emit), signal: context.signal };
   switch (task.kind) {
     case 'settings':
@@ -72,7 +78,7 @@ export function performTask(task: Task, context: Context): Promise<unknown> {
     case 'skills':
       return awaitSkills(context, work);
     case 'deploy':
-      return untilNodesFit(task.what, context, () => deploy(task, context, work));
+      return untilNodesFit(task.what, context, () => deploy(task, context, work, inTurn));
     case 'workflow':
       return untilNodesFit(`workflow ${task.name}`, context, () => changeWorkflow(task, context));
     case 'remove':
@@ -118,12 +124,13 @@ async function deploy(
   { request, confirmed, isUnchanged }: Of<'deploy'>,
   context: Context,
   work: WorkContext,
+  inTurn: InTurn,
 ): Promise<void> {
   const { platform, signal, input } = context;
   const { api } = platform;
   const { name } = request;
   const signed = input.changes.find((each) => each.name === name);
-  const current = (await api.call('services.list', {})).find((each) => each.name === name);
+  const current = await findService(name, context);
   const isCommitted =
     signed !== undefined && current?.version === signed.version && current.revision !== signed.revision;
   const plan = async (): Promise<number> => {
@@ -134,12 +141,25 @@ async function deploy(
     if (signed === undefined) context.emit({ kind: 'data', data: linesOf(planned) });
     return planned.revision;
   };
-  const started = isCommitted
-    ? await api.call('services.deployment', { name })
-    : await api.call('services.deploy', { ...request, ifRevision: await plan() }, { signal });
+  const ifRevision = isCommitted ? undefined : await plan();
   const approve = (id: string): Promise<void> => context.approved(id, { method: 'services.deploy', input: { name } });
-  const until = isUnchanged ? 'committed' : undefined;
-  if (started !== null) await completeDeployment(api, started, work, { approve, until });
+  const committed = await inTurn(async () => {
+    const started = isCommitted
+      ? await api.call('services.deployment', { name })
+      : await api.call('services.deploy', { ...request, ifRevision }, { signal });
+    if (started !== null) await completeDeployment(api, started, work, { approve, until: 'committed' });
+    return started;
+  });
+  if (committed !== null && !isUnchanged) await completeDeployment(api, committed, work, {});
+}
+
+async function findService(name: string, { platform }: Context): Promise<ServiceView | undefined> {
+  try {
+    return (await platform.api.call('services.list', { name }))[0];
+  } catch (error) {
+    if (isFault(error, ERROR_CODE.serviceNotFound)) return undefined;
+    throw error;
+  }
 }
 
 async function changeWorkflow({ name, definition }: Of<'workflow'>, { platform: { api } }: Context): Promise<void> {
@@ -150,7 +170,7 @@ async function changeWorkflow({ name, definition }: Of<'workflow'>, { platform: 
 
 async function remove(name: string, context: Context, { output, signal }: WorkContext): Promise<void> {
   const { api } = context.platform;
-  if (!(await api.call('services.list', {})).some((each) => each.name === name)) return;
+  if ((await findService(name, context)) === undefined) return;
   const approve = (id: string): Promise<void> =>
     context.approved(id, { method: 'services.request-stop', input: { name } });
   const unconfirmed = await stopService(api, name, { output, signal }, approve);
