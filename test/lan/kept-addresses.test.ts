@@ -25,13 +25,13 @@ x-robonet: {failover: always}
 
 const on = (host, script, stdin?) => sh(lan.host(host), script, stdin);
 const eventually = async (host, script) =>
-  (await waitFor(script, { withinMs: 150_000, everyMs: 1_000 }, async () => (await on(host, script)) || true)).value;
+  (await waitFor(script, { withinMs: 100_000, everyMs: 1_000 }, async () => (await on(host, script)) || true)).value;
 const get = (address) => `curl -fsS -m 5 --interface ${OUTSIDE} http://${address}/`;
 
 const base = await dockerTree();
 const lan = useLan(
   () => [
-    { name: 'laptop', programs: laptopPrograms() },
+    { name: 'laptop', kind: 'full', programs: laptopPrograms() },
     { name: 'a', kind: 'full' },
     { name: 'b', kind: 'full' },
     { name: 'c', kind: 'full', base },

@@ -13,6 +13,7 @@ const RISKS = {
   ALERT_RECEIVER_MISSING: 'missing alert receiver, no alert receiver, no alerts',
   SECURITY_FINDING: 'security finding, scan finding',
   DISK_UNUSED: 'unused disk',
+  SERVICE_ADDRESS_CHANGED: 'changed address',
   SERVICES_UNEVEN: 'uneven load, uneven apps',
 };
 

@@ -3,7 +3,12 @@ import { isIPv4 } from 'node:net';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { publishOf } from '#agent/features/deploy/ingress/public/publish-options.ts';
-import { describePorts, hostOf, nodePortsOf } from '#agent/features/deploy/services/public/addresses.ts';
+import {
+  describePorts,
+  hostOf,
+  nodePortsOf,
+  usesNodeAddress,
+} from '#agent/features/deploy/services/public/addresses.ts';
 import { moveApp } from '#agent/features/deploy/services/public/changes.ts';
 import { runDeployment } from '#agent/features/deploy/services/public/deploy.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
@@ -32,6 +37,11 @@ export async function address(invocation: Invocation, context: VerbContext): Pro
   if (floating !== undefined) publish = { ...(publish ?? { http: false }), address: floating };
   if (isRemoval) publish = publish && { ...publish, address: undefined };
   if (publish === spec.publish && !isRemoval) return showAddresses(app, invocation, context);
+  const { http, ports = [] } = spec.publish ?? {};
+  if (!isRemoval && !usesNodeAddress(spec) && ports.length === 0 && typeof http !== 'number')
+    throw new Fault(ERROR_CODE.invalidCommandLine, `${name} has no port that other machines may reach`, {
+      next: 'List one under `ports` in its Compose file. For a web port on 127.0.0.1, add `publish: true` under x-robonet.',
+    });
   const target = { kind: 'spec', spec: { ...spec, publish } } as const;
   return runDeployment({ name, target, ifRevision: revision }, invocation, context);
 }

@@ -39,6 +39,7 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(await up(world, web), /gets no link/);
     assert.equal((await viewOf(world)).spec.publish, undefined);
     assert.doesNotMatch(await up(world, web), /127\.0\.0\.1/);
+    await assert.rejects(world.must('app address films --name cinema'), /no port that other machines may reach/);
 
     assert.match(await up(world, web, { publish: true }), /everybody on the LAN/);
     await sleep(3_000);
@@ -112,6 +113,39 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(await up(world, web, { publish: { direct: true } }), /also from the internet.*direct: false/);
     assert.match(await up(world, web), /up to date/);
     assert.match(await up(world, web, { publish: { direct: false } }), /outside local networks no longer reach/);
+    await world.must('app rollback films');
+    assert.deepEqual((await viewOf(world)).spec.publish, { http: false });
+  },
+
+  async 'a port on one address gets no link, and ties its app to the node with that address'(world) {
+    await Owner.setUp(world, 2, 0);
+    const web = { ports: ['10.77.0.12:8081:8080'] };
+    assert.match(await up(world, web), /films stays on b/);
+    const { publish, on } = (await viewOf(world)).spec;
+    assert.deepEqual([publish, on], [{ http: false }, ['b']]);
+    assert.match(await up(world, web), /up to date/);
+  },
+
+  async "a name and the page's choice of failover outlast edits, and a failed update"(world) {
+    await Owner.setUp(world, 1, 0);
+    const edit = async (web: object, settings: object) => {
+      const target = { kind: 'edit', files: { 'compose.yaml': composeOf(web, settings) } };
+      await world.terminal().api('services.deploy', { name: 'films', target });
+      await sleep(20_000);
+    };
+    await up(world);
+    await edit({}, { failover: 'always' });
+    assert.match(await up(world), /up to date/);
+    await edit({ environment: { A: 'b' } }, {});
+    assert.match(await up(world), /have been edited in the mesh/);
+    assert.equal((await viewOf(world)).spec.failover, 'always');
+
+    const failing = assert.rejects(up(world, { environment: { BEHAVIOUR: 'exits' } }));
+    assert(await world.until(async () => (await viewOf(world)).spec.containers.web.environment, 20_000, 100));
+    await world.robonet('app address films --name cinema');
+    await failing;
+    const { containers, publish } = (await viewOf(world)).spec;
+    assert.deepEqual([containers.web.environment?.BEHAVIOUR, publish], [undefined, { name: 'cinema' }]);
   },
 
   async 'an app from Docker is approved while stopped, and only its mover may then fill and start it'(world) {
@@ -148,5 +182,11 @@ export const scenarios: Record<string, Scenario> = {
     assert.deepEqual([replicas[0].node, spec.containers.web.ports], ['c', [{ host: 80, container: 8080 }]]);
     await assert.rejects(docker.apiWithoutKey('volumes.import', fill), /admin/);
     await assert.rejects(docker.apiWithoutKey('services.deploy', request(true)), /in the mesh already/);
+
+    const warns = async () => /films runs on a, so[^]*app move films c/.test((await world.robonet('status')).out);
+    await world.must('app move films a');
+    assert(await world.until(warns, 30_000, 2_000));
+    await world.must('app move films c');
+    assert(await world.until(async () => !(await warns()), 30_000, 2_000));
   },
 };

@@ -36,7 +36,7 @@ export function describeWebPorts(name: string, spec: ServiceSpec, others: readon
   if (shared.length > 0) {
     const clients = allow.length === 0 ? 'Only clients on local networks' : `Local clients and ${listOf(allow)}`;
     sentences.push(
-      `${name} shares ${describePorts(shared.map(String))} with the other apps, through the mesh's proxy. ${clients} reach it, at ${published}.local or at a node's address. To serve everybody and to see their addresses, as under Docker, set \`publish: {direct: true}\` under x-robonet.`,
+      `${name} shares ${describePorts(shared.map(String))} with the other apps, through the mesh's proxy. ${clients} reach it, at ${published}.local or at a node's address. \`publish: {allow: [NETWORK]}\` adds a network. To serve everybody and to see their addresses, as under Docker, set \`publish: {direct: true}\` under x-robonet.`,
     );
     const rival = others.find(({ ports }) => ports.some((each) => isWebPort(each) && shared.includes(each.port)));
     if (rival !== undefined)

@@ -22,7 +22,7 @@ import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import type { ContainerMount, Containers } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { isConfirmedByOwner } from '../preparation/confirmations.ts';
-import { withAvailableName, withLoopbackPort } from './published-name.ts';
+import { withAvailableName, withLoopbackPort, withoutBoundPage } from './published-name.ts';
 import { withDockerVolumes } from './docker.ts';
 import type { Draft } from './draft.ts';
 import { type ExistingVolumes, planFolders, planReplacedFolders } from './folders.ts';
@@ -132,7 +132,10 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const translation = translatePrivately(draft, source, volumes);
   const asked = withUsableMode(draft, translation);
   const { naming } = translation.app;
-  const fromFile = withLoopbackPort(draft, naming, withDockerVolumes(draft, asked, volumes.names));
+  const fromFile = withoutBoundPage(
+    naming,
+    withLoopbackPort(draft, naming, withDockerVolumes(draft, asked, volumes.names)),
+  );
   const file = { spec: fromFile, isUnpublished: naming === 'off' };
   const merged = await withKeptSettings(draft, file, () => earlierFileOf(draft, source, volumes));
   const app = { ...translation.app, spec: merged };

@@ -11,6 +11,7 @@ import { reservedBytesOf } from '../placement/memory.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { addressEffects } from './address-effects.ts';
 import type { Draft } from './draft.ts';
+import { replacedEdits } from './kept-settings.ts';
 import { selects, canariesOf } from '../records/node-selectors.ts';
 
 export interface PlannedChange {
@@ -28,7 +29,7 @@ export async function effectsOf(draft: Draft, change: PlannedChange): Promise<re
     ...(await restarts(draft, change)),
     ...(await lackOfNodes(draft, change)),
     ...singleNodes(draft, change),
-    ...(change.isUnchanged ? [] : addressEffects(draft, change.spec)),
+    ...(change.isUnchanged ? [] : [...addressEffects(draft, change.spec), ...replacedEdits(draft)]),
     ...floatingAddress(draft, change),
     ...fallback(draft, change),
     ...outsideFiles(change),

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import { memberNamed } from '#agent/platform/peers/selection.ts';
 import { isTiedToNode } from '../placement/devices.ts';
-import type { Target } from '../public/deployment.ts';
+import type { Effect, Target } from '../public/deployment.ts';
 import { SERVICE_FIELDS } from '../public/fields.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { portsOf } from '../public/versions.ts';
@@ -56,16 +56,16 @@ export function predecessorOf({ name, current, parts }: Draft, containers: objec
 export async function withKeptSettings<Spec extends ServiceSpec>(
   draft: Draft,
   { spec: file, isUnpublished }: FileFacts & { readonly spec: Spec },
-  readEarlierFile?: () => Promise<FileFacts | undefined>,
+  readEarlierFile: () => Promise<FileFacts | undefined> | FileFacts | undefined,
 ): Promise<Spec> {
   const { name, parts, isEdit = false } = draft;
   const members = parts.platform.members.list();
   const last = predecessorOf(draft, file.containers);
-  draft.overrides = { settings: [], isComplete: true, isUnpublished };
+  draft.overrides = { settings: [], isComplete: true, isUnpublished, ...(isEdit && { isEdited: true }) };
   if (last === undefined) return file;
 
   const record = parts.records.deploymentsOf(name).overrides;
-  const earlier = record?.isComplete === true ? undefined : await readEarlierFile?.();
+  const earlier = record?.isComplete === true ? undefined : await readEarlierFile();
   const recorded = record?.settings ?? [];
   const inferred = (record?.isComplete === true ? [] : inferOverrides(last, earlier?.spec))
     .filter(({ key }) => !recorded.some((each) => each.key === key))
@@ -80,11 +80,25 @@ export async function withKeptSettings<Spec extends ServiceSpec>(
   const present = { ...last, on: last.on.filter((node) => parts.nodes.find(node) !== undefined) };
   const { spec, kept } = mergeOverrides({ ...file, on }, present, [...recorded, ...inferred].filter(isUsable));
   const inSource = isEdit ? recorded.filter(({ isInSource }) => isInSource === true) : [];
-  draft.overrides = { ...draft.overrides, settings: [...kept, ...inSource] };
+  draft.overrides = { ...draft.overrides, settings: [...kept.map(({ key, base }) => ({ key, base })), ...inSource] };
   if (kept.length > 0)
     draft.effects.push({ kind: 'kept-setting', level: 'notice', subject: name, text: describeKept(name, kept, spec) });
   const keepsNodes = kept.some(({ key }) => key === 'on');
   return withContainerSettings({ ...spec, on: keepsNodes ? spec.on : file.on }, file, last);
+}
+
+/** Returns the definition that a signed `apply` last gave to a service, if its history still has that. */
+export function lastAppliedOf({ name, parts }: Draft): FileFacts | undefined {
+  const spec = parts.records.historyOf(name).findLast(({ author }) => author?.delegation !== undefined)?.spec;
+  return spec == null ? undefined : { spec, isUnpublished: false };
+}
+
+/** Returns the question before the owner's files replace edits that were made in the mesh. */
+export function replacedEdits({ name, current, parts, overrides }: Draft): readonly Effect[] {
+  const wasEdited = current?.containers !== undefined && parts.records.deploymentsOf(name).overrides?.isEdited === true;
+  if (!wasEdited || overrides === undefined || overrides.isEdited === true) return [];
+  const text = `The files of ${name} have been edited in the mesh, as on the web page, and this replaces them. To keep those edits, start from \`robonet app export ${name} FOLDER\`.`;
+  return [{ kind: 'other-origin', level: 'confirm', subject: name, text }];
 }
 
 /** Returns the nodes that the app may use, and notes a choice by `app up --on` as a setting from a command. */

@@ -6,7 +6,7 @@ import { withoutSecret } from '../cluster/rank-nodes.ts';
 import { usesNodeAddress } from '../public/addresses.ts';
 import { refused } from '../public/errors.ts';
 import type { ServiceSpec } from '../public/spec.ts';
-import { versionOf } from '../public/versions.ts';
+import { portsOf, versionOf } from '../public/versions.ts';
 import type { Definition } from '../records/records.ts';
 import type { Draft } from './draft.ts';
 
@@ -28,7 +28,7 @@ export function checkMoveIn(draft: Draft, spec: ServiceSpec, stored: Definition 
     throw refused(`the files of ${name} have changed since its move was prepared`, 'Run the command again.');
 
   const node = parts.nodes.find(moveIn.node ?? '');
-  const hasClients = usesNodeAddress(spec) && spec.publish?.address === undefined;
+  const hasClients = spec.publish?.address === undefined && (usesNodeAddress(spec) || portsOf(spec).length > 0);
   if (node === undefined || !isSelected(node, spec) || !hasClients) return;
   const obstacles = parts.nodes.obstacles(node, name, withoutSecret(spec, newSecret?.name));
   if (obstacles.length > 0)

@@ -1,4 +1,6 @@
 /** Which nodes an app may run on. */
+import { listOf } from '#agent/platform/contract/answers.ts';
+import { boundAddressesOf, hostOf } from '../public/addresses.ts';
 import { errors } from '../public/compose/errors.ts';
 import { dataPathsOf } from '../public/host-data.ts';
 import type { ServiceSpec } from '../public/spec.ts';
@@ -63,12 +65,14 @@ export async function nodesFor(
   if (spec.mode === 'global') return on;
   const notice = (text: string): void => void effects.push({ kind: 'host-path', level: 'notice', subject: name, text });
   const members = draft.acting.members.list();
+  if (on.length === 0) on = nodesWithAddresses(draft, spec);
   if (on.length === 0) {
     if (!isTiedToNode(members, spec, current)) return on;
     const why = whyNotFollowed(members, spec, current);
     if (why !== undefined) notice(`${name} will not follow its device to another node, because ${why}.`);
     if (current !== undefined && current.on.length > 0 && isBoundToNode(current.containers)) on = current.on;
     else if (holder !== undefined && spec.volumes !== undefined) on = [holder];
+    else if (draft.moveIn?.node !== undefined) on = [draft.moveIn.node];
   }
   const known = nodePathsOf(current?.containers);
   const paths = nodePathsOf(spec.containers).filter((path) => !known.includes(path) && !isUsbId(path));
@@ -100,6 +104,23 @@ export async function nodesFor(
       );
   if (isTied) notice(`Its host paths tie ${name} to one node. To choose it, add --on NODE.`);
   return isChosen ? [best.name] : on;
+}
+
+/** Returns the node of an app that publishes a port on one address, which no other node has. Empty for other apps. */
+function nodesWithAddresses({ name, current, moveIn, effects, parts }: Draft, spec: ServiceSpec): readonly string[] {
+  const addresses = boundAddressesOf(spec);
+  if (addresses.length === 0 || spec.replicas > 1) return [];
+  const owner = parts.platform.members.list().find((node) => addresses.includes(hostOf(node)));
+  const hadThem = current !== undefined && addresses.every((each) => boundAddressesOf(current).includes(each));
+  const known = hadThem ? (current.on[0] ?? parts.nodes.replicasOf(name)[0]?.node) : undefined;
+  const node = moveIn?.node ?? owner?.aid ?? known;
+  if (node !== undefined && hadThem && current.on.includes(node)) return current.on;
+  const text =
+    node === undefined
+      ? `${name} runs only on a node that has the address ${listOf(addresses)}. Choose it with --on.`
+      : `${name} stays on ${parts.nodes.nameOf(node)}, because it publishes a port on ${listOf(addresses)}.`;
+  effects.push({ kind: 'port', level: 'notice', subject: name, text });
+  return node === undefined ? [] : [node];
 }
 
 /** Several nodes may have had one name in turn, so a former name never moves a pinned app. */

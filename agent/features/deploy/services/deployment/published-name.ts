@@ -1,7 +1,9 @@
 /** Decides whether an app from a Compose file gets a name, and which port is behind it. */
 import { isWebPort } from '#agent/features/deploy/ingress/public/publication.ts';
+import { isLoopback } from '#agent/platform/workloads/container-spec.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { httpPortsOf, publicationFor, routeTo, usesHostNetwork } from '../cluster/endpoints.ts';
+import { isOneAddress } from '../public/addresses.ts';
 import type { Naming } from '../public/compose/translation/publish.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { isOfPublish } from '../records/overrides.ts';
@@ -29,6 +31,14 @@ export function withLoopbackPort<Spec extends ServiceSpec>(draft: Draft, naming:
     effects.push({ kind: 'private-port', level: 'notice', subject: name, text });
   }
   return spec;
+}
+
+/** Keeps a port on one address, as on a VPN, from the proxy of every node, unless the file asks for a name. */
+export function withoutBoundPage<Spec extends ServiceSpec>(naming: Naming, spec: Spec): Spec {
+  const { publish } = spec;
+  if (publish === undefined || naming === 'asked' || httpPortsOf(spec, isOneAddress).length === 0) return spec;
+  const [http = false] = httpPortsOf(spec, (address) => !isOneAddress(address) && !isLoopback(address));
+  return { ...spec, publish: { ...publish, http } };
 }
 
 async function refusalOf({ parts, name, by, moveIn }: Draft, spec: ServiceSpec): Promise<string | undefined> {

@@ -34,7 +34,7 @@ import {
   KEYS,
   describeRestore,
 } from '../records/records.ts';
-import type { Overrides } from '../records/overrides.ts';
+import { isUnversioned, type Overrides, withSettingsOf } from '../records/overrides.ts';
 import { isPrivileged, rolledBack, versionOf } from '../public/versions.ts';
 import { confirmUpdate } from './delegate-updates.ts';
 import { endingOf, putFallback, removedVersion } from './removed-version.ts';
@@ -229,12 +229,15 @@ export class Registry {
     const existing = records.find(name);
     const { spec: failed, attempt } = existing.value;
     const isNameWithdrawn = rolledBack(failed, healthy).publish === undefined;
-    const spec = {
+    const restored = {
       ...healthy,
       replicas: Math.min(failed.replicas, healthy.replicas || 1),
       stopped: failed.stopped,
       publish: isNameWithdrawn ? undefined : healthy.publish,
     };
+    // A command may have changed such a setting since the healthy version was last assigned.
+    const commanded = records.deploymentsOf(name).overrides?.settings.map(({ key }) => key) ?? [];
+    const spec = withSettingsOf(restored, failed, commanded.filter(isUnversioned));
     const by = platform.authority.sign(platform.authority.ofAgent('services'), subjectOf(name, spec));
     const { checks, writes } = this.#record(name, existing, 'undone', spec, by);
     const value: Deployments = {
@@ -347,6 +350,7 @@ export class Registry {
       },
       replaced: replacedSources(this.#parts, name, source, by),
       sources: keptSources(all, needed, failed),
+      dockerNode: moveIn === undefined ? records.deploymentsOf(name).dockerNode : moveIn.node,
       overrides: overrides ?? records.deploymentsOf(name).overrides,
       formerNodes: moveIn?.node === undefined ? this.#formerNodesOf(name) : [moveIn.node],
     };

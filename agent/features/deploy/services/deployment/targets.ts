@@ -23,7 +23,7 @@ import {
   wholeSource,
 } from '../records/stored-source.ts';
 import type { Draft } from './draft.ts';
-import { withKeptSettings } from './kept-settings.ts';
+import { lastAppliedOf, withKeptSettings } from './kept-settings.ts';
 import { movedTag, planImages } from './images.ts';
 import { planKeptData, planRestoredData, planStartAfterFailure, versionWithoutItsData } from './rollback-data.ts';
 
@@ -51,7 +51,7 @@ export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceS
     case 'spec': {
       const { source, isFromFile = false } = target;
       const spec = isFromFile
-        ? await withKeptSettings(draft, { spec: target.spec, isUnpublished: false })
+        ? await withKeptSettings(draft, { spec: target.spec, isUnpublished: false }, () => lastAppliedOf(draft))
         : target.spec;
       if (JSON.stringify(spec).includes(`${HIDDEN}"`))
         throw refused(`the definition of ${name} has ${HIDDEN} in place of a value`, 'Read it again as an admin.');

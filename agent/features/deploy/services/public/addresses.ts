@@ -1,7 +1,7 @@
 /** The addresses that a service has only while it runs on one node. Pure. */
 import { isWebPort } from '#agent/features/deploy/ingress/public/publication.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
-import { reachablePorts } from '#agent/platform/workloads/container-spec.ts';
+import { isLoopback, publishedPorts, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
 import { parseAddress } from '#mesh/membership/address-policy.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { ServiceSpec } from './spec.ts';
@@ -39,20 +39,43 @@ export const usesNodeAddress = (spec: ServiceSpec): boolean =>
 /** Whether the service has port 80 or 443 of its node to itself. */
 export const usesWebPortOfNode = ({ containers }: ServiceSpec): boolean => reachablePorts(containers).some(isWebPort);
 
+/** Whether a port is published on one address of its node, other than loopback, such as that of a VPN. */
+export const isOneAddress = (address: string | undefined): address is string =>
+  address !== undefined && address !== '::' && !isLoopback(address);
+
+/** Returns the addresses that the service's node must have, because ports are published on them. */
+export function boundAddressesOf({ containers, publish }: ServiceSpec): readonly string[] {
+  const addresses = publishedPorts(containers)
+    .map(({ address }) => address)
+    .filter(isOneAddress);
+  return [...new Set(addresses)].filter((address) => address !== publish?.address);
+}
+
 export function floatingAdvice(name: string, { containers }: ServiceSpec): string {
   const command = containers === undefined ? `service update ${name} --address IP` : `app address ${name} IP`;
   return `\`robonet ${command}\` gives it a floating address, which follows it`;
 }
 
-/**
- * Says which clients lose a service that leaves `from`, as a clause without a final full stop. Undefined if none do, or
- * if they have a floating address to use.
- */
-export function describeClosedAddress(name: string, spec: ServiceSpec, from: Host): string | undefined {
+/** Says where clients reach a service only while it runs on `node`. Undefined if they have a floating address to use. */
+export function describeNodeAddress(spec: ServiceSpec, node: Host): string | undefined {
   if (!usesNodeAddress(spec) || spec.publish?.address !== undefined || spec.replicas !== 1) return undefined;
   const ports = nodePortsOf(spec);
-  const where = ports.length === 0 ? hostOf(from) : `${describePorts(ports)} of ${hostOf(from)}`;
-  return `clients no longer reach ${name} at ${where}; ${floatingAdvice(name, spec)}`;
+  return ports.length === 0 ? hostOf(node) : `${describePorts(ports)} of ${hostOf(node)}`;
+}
+
+/** Says which clients lose a service that leaves `from`, as a clause without a final full stop. Undefined if none do. */
+export function describeClosedAddress(name: string, spec: ServiceSpec, from: Host): string | undefined {
+  const address = describeNodeAddress(spec, from);
+  const local = publishedPorts(spec.containers).flatMap((each) =>
+    isLoopback(each.address) ? [String(each.port)] : [],
+  );
+  const clauses = [
+    ...(local.length === 0
+      ? []
+      : [`programs on ${from.name} no longer reach ${name} at ${describePorts(local)} of 127.0.0.1`]),
+    ...(address === undefined ? [] : [`clients no longer reach ${name} at ${address}; ${floatingAdvice(name, spec)}`]),
+  ];
+  return clauses.length === 0 ? undefined : clauses.join(', and ');
 }
 
 /** Returns `describeClosedAddress` as the warnings of a plan. */

@@ -106,7 +106,7 @@ export const spreadApps = defineChange({
 
 export const moveApp = defineChange({
   name: 'services.move',
-  summary: 'Move an app without volumes to another node. It restarts there.',
+  summary: 'Move a running app to another node. It restarts there.',
   method: 'services.spread',
   input: z.strictObject({ name: z.string(), to: z.string() }),
   plan: (only, { api }) => planMoves(api, only),

@@ -1,5 +1,6 @@
 /** Identifies service definitions. Pure. */
 import { hash } from 'node:crypto';
+import { isWebPort } from '#agent/features/deploy/ingress/public/publication.ts';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 import { containerGrants, publishedPorts, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
 import type { ServiceSpec } from './spec.ts';
@@ -44,9 +45,21 @@ export function rolledBack(current: ServiceSpec, earlier: ServiceSpec): ServiceS
     ...policyOf(current),
     replicas,
     stopped: undefined,
-    publish: current.publish ?? (hasNothingToPublish ? earlier.publish : undefined),
+    publish: withWebPortsOf(earlier, current.publish) ?? (hasNothingToPublish ? earlier.publish : undefined),
     volumes: volumes === undefined ? earlier.volumes : { ...earlier.volumes, ...volumes },
   };
+}
+
+/** Returns `publish` with the forwarding of the ports 80 and 443 that fits the containers of `earlier`. */
+function withWebPortsOf(earlier: ServiceSpec, publish: ServiceSpec['publish']): ServiceSpec['publish'] {
+  if (publish === undefined || earlier.containers === undefined || earlier.publish === undefined) return publish;
+  const isShared = ({ port, protocol = 'tcp' }: NonNullable<typeof publish.ports>[number]): boolean =>
+    isWebPort({ port, protocol });
+  const { ports = [] } = publish;
+  const shared = (earlier.publish.ports ?? []).filter(isShared);
+  if (canonicalJson(shared) === canonicalJson(ports.filter(isShared))) return publish;
+  const all = [...ports.filter((each) => !isShared(each)), ...shared];
+  return { ...publish, http: earlier.publish.http, ports: all.length === 0 ? undefined : all };
 }
 
 /** Whether the definition has a grant or a secret, and therefore needs approval. */

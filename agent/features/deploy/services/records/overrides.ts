@@ -25,6 +25,8 @@ export const overrides = z.object({
   isComplete: z.boolean(),
   /** True if the last file had `publish: false`. */
   isUnpublished: z.boolean().optional(),
+  /** True if the stored source has been edited since it came from the owner's files. */
+  isEdited: z.boolean().optional(),
 });
 export type Overrides = z.infer<typeof overrides>;
 
@@ -45,6 +47,8 @@ const isTree = (value: unknown): value is Tree => typeof value === 'object' && v
 const digestOf = (value: unknown): string | null =>
   value === undefined ? null : hash('sha256', canonicalJson(value)).slice(0, 8);
 export const isOfPublish = (key: string): boolean => key.split(' ')[0] === 'publish';
+/** Whether a setting other than the number of replicas is no part of a version. */
+export const isUnversioned = (key: string): boolean => isOfPublish(key) || key === 'failover' || key === 'canary';
 
 function entriesOf(key: string, value: unknown): readonly (readonly [string, unknown])[] {
   if (value === undefined) return [];
@@ -158,18 +162,28 @@ export function mergeOverrides<Spec extends ServiceSpec>(
   };
   const keys = candidates.map(({ key }) => key).filter(hasOwner);
 
-  const merged = new Map([...wanted].filter(([key]) => !keys.includes(key)));
-  for (const [key, value] of present) if (keys.includes(key)) merged.set(key, value);
-  const differing = changedKeys(merged, present);
-  const fields = FIELDS.filter((field) => keys.some((key) => key.split(' ')[0] === field)).map((field) => {
-    // The present value has its own order of ports, which must not look like a change.
-    const isSame = field === 'publish' && !differing.some(isOfPublish);
-    return [field, isSame ? current.publish : fieldOf(field, merged)] as const;
-  });
   return {
-    spec: { ...file, ...Object.fromEntries(fields) },
+    spec: withSettingsOf(file, current, keys),
     kept: candidates
       .filter(({ key }) => keys.includes(key))
       .map((each) => ({ ...each, base: digestOf(wanted.get(each.key)) })),
   };
+}
+
+/** Returns `spec` with the values that `other` has for these keys. */
+export function withSettingsOf<Spec extends ServiceSpec>(
+  spec: Spec,
+  other: ServiceSpec,
+  keys: readonly string[],
+): Spec {
+  const taken = settingsOf(other);
+  const merged = new Map([...settingsOf(spec)].filter(([key]) => !keys.includes(key)));
+  for (const [key, value] of taken) if (keys.includes(key)) merged.set(key, value);
+  const differing = changedKeys(merged, taken);
+  const fields = FIELDS.filter((field) => keys.some((key) => key.split(' ')[0] === field)).map((field) => {
+    // The other value has its own order of ports, which must not look like a change.
+    const isSame = field === 'publish' && !differing.some(isOfPublish);
+    return [field, isSame ? other.publish : fieldOf(field, merged)] as const;
+  });
+  return { ...spec, ...Object.fromEntries(fields) };
 }

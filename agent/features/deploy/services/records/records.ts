@@ -174,6 +174,8 @@ export const deployments = z.object({
   overrides: overrides.optional(),
   /** The nodes on which the service ran last, here or under Docker. It starts there again, to keep its address. */
   formerNodes: names.optional(),
+  /** The node on which Docker ran the app before it moved in. */
+  dockerNode: z.string().optional(),
 });
 export type Deployments = z.infer<typeof deployments>;
 

@@ -15,6 +15,7 @@ import type { Parts } from '../cluster/parts.ts';
 import type { Definition } from '../records/records.ts';
 import { isPrivileged, versionOf } from '../public/versions.ts';
 import { followedDevicesOf, lackedDevices } from '../placement/devices.ts';
+import { leftDockerAddress } from './docker-address.ts';
 import { deviceProblems, missingDevice, outOfReach } from './device-problems.ts';
 import { diskStopProblem } from '../disk-guard/disk-problems.ts';
 import { describeFailures, isMissingOn, whyUpdateWaits, isExpectedlyAbsent } from '../cluster/global-services.ts';
@@ -108,6 +109,7 @@ export class Problems {
               ...this.#ofRevokedDevice(entry),
               ...this.#leftData(entry),
               ...ulimits(entry),
+              ...leftDockerAddress(this.#parts, entry.key, entry.value.spec),
               ...passwordsOf(entry.key, entry.value.spec),
             ].map((problem) => ({ ...problem, service: entry.key })),
           ),

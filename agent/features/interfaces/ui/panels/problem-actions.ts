@@ -28,7 +28,7 @@ import { cancelAction, resumeAction } from '#agent/features/cluster/changes/publ
 import * as z from 'zod';
 import { pruneImages } from '#agent/features/deploy/images/public/changes.ts';
 import { removeName, renewCertificate } from '#agent/features/deploy/ingress/public/changes.ts';
-import { dismissData, spreadApps } from '#agent/features/deploy/services/public/changes.ts';
+import { dismissData, moveApp, spreadApps } from '#agent/features/deploy/services/public/changes.ts';
 import { deployAction, startAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import {
   dismissLosses,
@@ -62,6 +62,7 @@ const EARLIER_DATA = 'Go back with the earlier data';
 const nodeAction = z.object({ action: z.enum(['reboot', 'update-packages']), on: z.tuple([z.string().min(1)]) });
 const start = z.object({ kind: z.literal('start') });
 const dataChoice = z.object({ kind: z.literal('rollback'), withData: z.boolean() });
+const chosenMove = z.object({ name: z.string(), to: z.string() });
 const placement = z.object({ kind: z.literal('place'), node: z.string() });
 const preparation = z.object({ name: z.literal('services.prepare-node'), input: z.object({ name: z.string() }) });
 
@@ -121,7 +122,11 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     changeAction(api, restoreApp, { name }, { label: 'Restore the backup', danger: true }),
   'services.restart': ({ name = '' }, _, api) => deployAction(api, name, { kind: 'restart' }, { label: 'Restart' }),
   'services.rollback': ({ name = '' }, _, api) => deployAction(api, name, { kind: 'rollback' }, { label: 'Roll back' }),
-  'services.spread': (_names, _input, api) => changeAction(api, spreadApps, {}, { label: 'Spread the apps' }),
+  'services.spread': (_names, { only }, api) => {
+    const { data: move } = chosenMove.safeParse(only);
+    if (move === undefined) return changeAction(api, spreadApps, {}, { label: 'Spread the apps' });
+    return changeAction(api, moveApp, move, { label: `Move back to ${move.to}` });
+  },
   'services.deploy': ({ name = '' }, { adopt, target }, api) => {
     const { data } = placement.safeParse(target);
     if (data !== undefined) return placeAction(api, name, data.node);
