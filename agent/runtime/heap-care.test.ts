@@ -43,7 +43,7 @@ test('growth is collected as soon as the agent is quiet, and then less and less 
   expect(collectionsAfter(20, 150, 0.01)).toBe(1);
   // The pages are unmapped only now.
   expect(collectionsAfter(20, 90, 0.01)).toBe(0);
-  for (const [step, seconds] of [20, 80, 160, 320, 600, 600].entries()) {
+  for (const [step, seconds] of [140, 320, 600, 600].entries()) {
     expect(collectionsAfter(seconds - 20, 93 + 3 * step, 0.01)).toBe(0);
     expect(collectionsAfter(20, 93 + 3 * step, 0.01)).toBe(1);
   }

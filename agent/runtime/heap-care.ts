@@ -21,11 +21,13 @@ const LOOK_MS = 20 * SECOND;
  */
 const GROWTH_BYTES_LARGE = 16 * MIB;
 /**
- * The memory growth that causes a garbage collection after a backoff, which doubles with each collection and resets
+ * The memory growth that causes a garbage collection after a backoff, which grows with each collection and resets
  * after work.
  */
 const GROWTH_BYTES_SMALL = 2 * MIB;
 const BACK_OFF_MS_MIN = LOOK_MS;
+/** The backoff after the first collection that follows work. A collection costs as much CPU time as ten idle seconds. */
+const BACK_OFF_MS_SECOND = 160 * SECOND;
 const BACK_OFF_MS_MAX = 10 * MINUTE;
 /**
  * The CPU use, as a share of one core, above which no garbage collection is forced. A busy agent's heap is in use
@@ -70,7 +72,7 @@ export class HeapCare {
     const growthBytes = residentBytes - this.#lowestBytes;
     if (busyShare > BUSY_SHARE_MAX || growthBytes >= GROWTH_BYTES_LARGE) this.#backOffMs = BACK_OFF_MS_MIN;
     if (busyShare > BUSY_SHARE_MAX || growthBytes < GROWTH_BYTES_SMALL || this.#sinceMs < this.#backOffMs) return;
-    this.#backOffMs = nextBackoffMs(this.#backOffMs, BACK_OFF_MS_MAX);
+    this.#backOffMs = Math.max(BACK_OFF_MS_SECOND, nextBackoffMs(this.#backOffMs, BACK_OFF_MS_MAX));
     this.#release();
   };
 

@@ -1,6 +1,8 @@
 import { setImmediate } from 'node:timers/promises';
+import { encode } from 'dns-packet';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ContainerChecks } from './container-checks.ts';
+import { systemClock } from '../time/clock.ts';
 import { hasLoadedSince } from './podman.ts';
 import { runInTurn } from './container-shell.ts';
 
@@ -85,4 +87,32 @@ test('a check through the runtime is confined like the main process, and Podman 
   expect(JSON.parse(writeText.mock.lastCall[1])).toEqual({ ...confinement, args: ['ping'], terminal: false });
   failing.push('podman');
   expect([await look(), await look()]).toEqual(['healthy', 'unhealthy']);
+});
+
+test('services share the checks of their DNS server, and all notice its failure in time', async () => {
+  let now = 0;
+  const clock = vi.spyOn(systemClock, 'mono').mockImplementation(() => now);
+  onTestFinished(() => clock.mockRestore());
+  const members = ['db', 'web'].map((name, index) => ({ name, hostNumber: index + 2, isPermanent: true }));
+  const responses = members.map(({ name, hostNumber }) => {
+    const answers = [{ type: 'A', name, data: `10.89.0.${hostNumber}` }];
+    return Buffer.concat([encode({ type: 'response', questions: [{ type: 'A', name }], answers })], 1_500);
+  });
+  runInTurn.mockReset().mockResolvedValue(Buffer.concat(responses));
+  const host = { onChange: vi.fn(), wasFrozenWithin: () => false };
+  const services = Array.from({ length: 20 }, () => new ContainerChecks('shop', { read: () => '10.89.0.1' }, host));
+  const statesAfter = async (seconds) => {
+    for (const end = now + seconds * 1_000; now < end; ) {
+      now += 5_000;
+      for (const checks of services) await setImmediate(checks.names(members));
+    }
+    return new Set(services.map((checks) => checks.names(members)));
+  };
+  expect(await statesAfter(5)).toEqual(new Set(['healthy']));
+  runInTurn.mockClear();
+  await statesAfter(60);
+  expect(runInTurn.mock.calls.length).toBeGreaterThanOrEqual(20);
+  expect(runInTurn.mock.calls.length).toBeLessThan(30);
+  runInTurn.mockRejectedValue(new Error('no response'));
+  expect(await statesAfter(35)).toEqual(new Set(['unhealthy']));
 });

@@ -1,8 +1,9 @@
 /** Runs the health checks of one service's containers, and checks that they can resolve each other. */
 import { join } from 'node:path';
 import { decode, encode, RECURSION_DESIRED } from 'dns-packet';
-import { SECOND } from '#core/time/time.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
 import { systemClock } from '../time/clock.ts';
+import { runtimeRecordOf } from './container-exec.ts';
 import type { ServiceFolder } from './container-folder.ts';
 import type { PlannedContainer } from './container-plan.ts';
 import type { HealthCheck } from './containers.ts';
@@ -18,6 +19,8 @@ type State = 'starting' | 'healthy' | 'unhealthy';
 /** Time between checks while the last one has not passed. */
 const FIRST_CHECKS_MS = 2 * SECOND;
 const DNS_TIMING: Timing = { intervalMs: 10 * SECOND, timeoutMs: 10 * SECOND, startPeriodMs: 0, retries: 3 };
+/** The longest time for which the passing DNS checks of the node's other services replace a service's own. */
+const SHARED_DNS_MS = MINUTE;
 
 /**
  * The most commands that one health check runs. Each limits its own time, and the check also fails if no shell runs
@@ -47,6 +50,9 @@ interface Progress {
   /** The command that runs a health check without Podman. Null if there is none. */
   direct?: readonly string[] | null;
 }
+
+/** When a DNS check of any service on the node last passed, in monotonic time. All services share one DNS server. */
+const dnsPassedAt = new WeakMap<MonitorHost, number>();
 
 const succeeds = (command: readonly string[]): Promise<boolean> =>
   runInTurn(command).then(
@@ -99,13 +105,19 @@ export class ContainerChecks {
     const folder = this.#folder;
     const args = commandOf(folder, container);
     if (args === undefined) return null;
-    const output = String(await runInTurn([...CHECKS, 'describe', podmanName(this.#service, container)], timeoutMs));
-    const [runtime = '', id = ''] = output.split(/\s/, 2);
-    const { process } = JSON.parse(output.slice(output.indexOf('\n'))) as { readonly process?: object };
+    const { runtime, id, process } = runtimeRecordOf(folder, container) ?? (await this.#describe(container, timeoutMs));
     if (process === undefined || !folder.exists) return null;
     const file = `${container}.process`;
     folder.writeText(file, JSON.stringify({ ...process, args, terminal: false }));
     return [...CHECKS, 'run_directly', seconds(timeoutMs), runtime, id, join(folder.path, file)];
+  }
+
+  /** Asks Podman how it has started a container. */
+  async #describe(container: string, timeoutMs: number): Promise<{ runtime: string; id: string; process?: object }> {
+    const output = String(await runInTurn([...CHECKS, 'describe', podmanName(this.#service, container)], timeoutMs));
+    const [runtime = '', id = ''] = output.split(/\s/, 2);
+    const { process } = JSON.parse(output.slice(output.indexOf('\n'))) as { readonly process: object };
+    return { runtime, id, process };
   }
 
   /**
@@ -122,6 +134,7 @@ export class ContainerChecks {
       .filter(({ isPermanent }) => isPermanent)
       .map(pidOf)
       .join();
+    if (this.#canSkipNames(instance)) return 'healthy';
     return this.#poll('names', instance, DNS_TIMING, async () => {
       const gateway = this.#folder.read('gateway') ?? '';
       const queries = members.map(({ name }) =>
@@ -130,12 +143,26 @@ export class ContainerChecks {
       const command = [...CHECKS, 'resolve', seconds(DNS_TIMING.timeoutMs), gateway, ...queries];
       const responses = await runInTurn(['nsenter', `--target=${pidOf(asker)}`, '--net', ...command]);
       const packets = members.map((_, index) => decode(responses.subarray(index * RESPONSE_BYTES)));
-      return members.every(({ name, hostNumber }) => {
+      const resolves = members.every(({ name, hostNumber }) => {
         const { answers = [] } =
           packets.find(({ questions }) => questions?.[0]?.name.toLowerCase() === name.toLowerCase()) ?? {};
         return answers.some((each) => each.type === 'A' && each.data === gateway.replace(/\d+$/, String(hostNumber)));
       });
+      if (resolves) dnsPassedAt.set(this.#host, systemClock.mono());
+      return resolves;
     });
+  }
+
+  /**
+   * Whether this service's last DNS check has passed, and so has another service's since. A failure of the DNS server
+   * ends the skipping for all services at once.
+   */
+  #canSkipNames(instance: string): boolean {
+    const own = this.#progress.get('names');
+    if (own?.instance !== instance || own.state !== 'healthy' || own.failures > 0) return false;
+    const now = systemClock.mono();
+    const isOwnRecent = now < own.dueAt - DNS_TIMING.intervalMs + SHARED_DNS_MS;
+    return isOwnRecent && now < (dnsPassedAt.get(this.#host) ?? -Infinity) + DNS_TIMING.intervalMs;
   }
 
   /**

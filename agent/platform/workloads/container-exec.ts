@@ -14,6 +14,25 @@ interface MainProcess {
   readonly user: { readonly additionalGids?: readonly number[] };
 }
 
+/** How the OCI runtime has started a container. */
+export interface RuntimeRecord {
+  readonly runtime: string;
+  readonly id: string;
+  readonly pid: string;
+  /** The path of the OCI configuration. */
+  readonly config: string;
+  readonly process: MainProcess;
+}
+
+/** Reads what the OCI hook has saved. Undefined if the container's script is from a release that saved nothing. */
+export function runtimeRecordOf(folder: ServiceFolder, name: string): RuntimeRecord | undefined {
+  const [runtime = '', id = '', pid = '', config = ''] = folder.read(`${name}.runtime`)?.split('\n') ?? [];
+  const json = trySystemCall(() => readFileSync(config, 'utf8'));
+  if (json === undefined) return undefined;
+  const { process } = JSON.parse(json) as Pick<RuntimeRecord, 'process'>;
+  return { runtime, id, pid, config, process };
+}
+
 /**
  * Prepares a command that is confined like the container's main process. Undefined if only Podman can run it, as in a
  * container with another runtime, or one whose script is from a release that did not write `NAME.runtime`.
@@ -24,10 +43,9 @@ export function execThroughRuntime(
   podmanName: string,
   args: readonly string[],
 ): Confined | undefined {
-  const [runtime = '', id = '', pid = '', config = ''] = folder.read(`${name}.runtime`)?.split('\n') ?? [];
-  const json = basename(runtime) === 'crun' ? trySystemCall(() => readFileSync(config, 'utf8')) : undefined;
-  if (json === undefined) return undefined;
-  const { process } = JSON.parse(json) as { readonly process: MainProcess };
+  const record = runtimeRecordOf(folder, name);
+  if (record === undefined || basename(record.runtime) !== 'crun') return undefined;
+  const { runtime, id, pid, config, process } = record;
   // Podman gives a command other supplementary groups than the main process, and the configuration does not tell which.
   if (process.user.additionalGids !== undefined) return undefined;
   // Under Podman, a command lacks the default HOSTNAME, and has an empty HOME if the user has no home.

@@ -17,7 +17,8 @@ export class Reporter {
   readonly #store: AlertStore;
   readonly #mesh: MeshWatch;
   #breaches: readonly Breach[] = [];
-  #reportedDigest = '';
+  /** The digest of the problems that the coordinator knows. Undefined while this node is the coordinator. */
+  #reportedDigest: string | undefined = '';
   /** A digest of the exceeded thresholds that the coordinator last received, and when they were sent. */
   #sent = { digest: '', at: -Infinity };
   #isSubscribed = false;
@@ -31,6 +32,11 @@ export class Reporter {
 
   tick(): void {
     this.#subscribe();
+    // The coordinator examines its own node in each evaluation.
+    if (this.#mesh.coordinator?.self === true) {
+      this.#reportedDigest = undefined;
+      return;
+    }
     const digest = this.#mesh.problems.ownDigest();
     if (digest !== this.#reportedDigest)
       void this.#send(true).then((isSent) => {

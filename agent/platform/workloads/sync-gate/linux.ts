@@ -71,11 +71,15 @@ export class LinuxSyncGates implements SyncGates {
     const files = existsSync(folder) ? readdirSync(folder) : [];
     const isHolding = files.includes('held');
     const { syncs, waiting, released } = this.#tallyOf(service);
+    const gapOf = (): Gap | undefined => (hasPerl() ? this.#gapOf(service, files) : { cause: 'unsupported' });
     return {
       isHolding,
       waiting: isHolding && waiting > released ? waiting : undefined,
       syncs,
-      gap: hasPerl() ? this.#gapOf(service, files) : { cause: 'unsupported' },
+      // Finding a gap reads several files for each container, and most callers do not need it.
+      get gap() {
+        return gapOf();
+      },
     };
   }
 

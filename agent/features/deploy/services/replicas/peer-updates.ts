@@ -14,6 +14,8 @@ import type { Assignment } from '../records/records.ts';
  */
 const PAUSE_PER_PASS = 30;
 const PAUSE_MS_MAX = 30 * SECOND;
+/** The pause ends early once no further name has come for this long. */
+const QUIET_MS = 8 * SECOND;
 
 interface Running {
   readonly version: string;
@@ -34,6 +36,8 @@ export class PeerUpdates {
   #pausedUntil = -Infinity;
   /** The last directory. It is replaced only when its content changes, so it can be compared by identity. */
   #directory: Directory | undefined;
+  /** The monotonic time at which `#directory` was last replaced. */
+  #changedAt = -Infinity;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -59,13 +63,13 @@ export class PeerUpdates {
   async round(): Promise<void> {
     const { platform, records } = this.#parts;
     const failures: unknown[] = [];
-    let directory: Directory | undefined;
+    if (this.#running.size === 0) return;
+    const directory = this.#currentDirectory();
     const beganAt = platform.clock.mono();
-    const isPaused = beganAt < this.#pausedUntil;
+    const isPaused = beganAt < Math.min(this.#pausedUntil, this.#changedAt + QUIET_MS);
     for (const [name, running] of this.#running) {
       const spec = records.placementOf(name).versions[running.version];
       const { applied } = running;
-      directory ??= this.#currentDirectory();
       if (spec === undefined || applied?.directory === directory) continue;
       try {
         const peers = peersOf({ name, spec }, directory.published, directory.others, directory.lanAddress);
@@ -79,14 +83,16 @@ export class PeerUpdates {
     }
     const passMs = platform.clock.mono() - beganAt;
     if (!isPaused) this.#pausedUntil = beganAt + Math.min(PAUSE_MS_MAX, PAUSE_PER_PASS * passMs);
-    if (this.#running.size > 0) await platform.workloads.containers.followNameServers();
+    await platform.workloads.containers.followNameServers();
     if (failures.length > 0) throw failures[0];
   }
 
   #currentDirectory(): Directory {
     const directory = directoryOf(this.#parts);
-    if (this.#directory === undefined || !isDeepStrictEqual(directory, this.#directory)) this.#directory = directory;
-    return this.#directory;
+    if (this.#directory !== undefined && isDeepStrictEqual(directory, this.#directory)) return this.#directory;
+    this.#directory = directory;
+    this.#changedAt = this.#parts.platform.clock.mono();
+    return directory;
   }
 }
 

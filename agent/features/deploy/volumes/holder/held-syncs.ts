@@ -116,8 +116,9 @@ export class HeldSyncs {
     let looks: number[] = [];
     try {
       while (!this.#hasEnded) {
-        const { waiting, gap, isHolding } = this.#set.parts.gates.state(this.#set.workload);
-        if (!isHolding) return;
+        const gate = this.#set.parts.gates.state(this.#set.workload);
+        if (!gate.isHolding) return;
+        const { waiting, gap } = gate;
         if (gap !== undefined) return await this.#openForGap();
         const ticket = waiting === this.#released ? undefined : waiting;
         if (ticket !== undefined) looks = [...LOOKS_AFTER_SYNC_MS];
