@@ -110,6 +110,7 @@ test('a service of an inactive profile runs with its files and the names of the 
   const command = `robonet app run --rm --yes tools sh -c 'cat /note >/data/1.log; wget -qO- web:8080' 2>errors || cat errors`;
   expect(await sh(command)).toBe('hello');
   expect(await sh('robonet app exec web cat /data/1.log')).toBe('noted');
+  expect(await sh('DB_PASSWORD=edited11 robonet app run --yes tools true || true')).toContain('also changes db');
 });
 
 test('recordings are fetched by pattern, and deleted unless they are still being written', async () => {

@@ -7,7 +7,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { containerRows } from './container-rows.ts';
-import { findApp, listApps } from './find-app.ts';
+import { findSubject, listApps } from './find-app.ts';
 
 const COLUMNS = ['APP', 'STATE', 'NODE', 'CONTAINER', 'STATUS', 'IMAGE', 'PORTS', 'VERSION'];
 
@@ -15,7 +15,8 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
   const { output } = context;
   const client = clientFor(invocation);
   const name = invocation.argument(0);
-  const apps = name === undefined ? await listApps(client, context) : [await findApp(client, name, context)];
+  const apps =
+    name === undefined ? await listApps(client, context) : [(await findSubject(client, [name], context)).app];
   output.document('app-list', { apps });
   if (apps.length === 0) output.note('No apps. Run `robonet app up` in a folder with a Compose file.');
   else output.table(COLUMNS, apps.flatMap(rowsOf));

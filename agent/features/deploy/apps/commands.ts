@@ -1,5 +1,5 @@
 /** The app commands. Their handlers load only when they run. */
-import { nodeNames } from '#agent/cli/connection.ts';
+import { clientFor, nodeNames } from '#agent/cli/connection.ts';
 import { parseMoment } from '#agent/cli/moment.ts';
 import { parsed, type Parsed } from '#core/terminal/parsed.ts';
 import { agentSilent, noSuitableNode, notApproved, parseCount, reasonOption } from '#agent/cli/options.ts';
@@ -450,7 +450,8 @@ const verbs: readonly VerbSpec[] = [
     run: changeCommand(
       async () => (await import('./changes.ts')).removeApp,
       async (invocation, context) => ({
-        name: (await import('./find-app.ts')).appNameOf(invocation.argument(0), context),
+        name: (await (await import('./find-app.ts')).findApp(clientFor(invocation), invocation.argument(0), context))
+          .name,
       }),
       { document: 'app-down', exitCode: (outcome) => (outcome?.skipped?.length ? EXIT.tryAgain : undefined) },
     ),

@@ -79,6 +79,10 @@ export async function planDataExport(client: AgentClient, order: Order, context:
   });
   const volumes = await volumesToExport(client, app, containers, order.node, context);
 
+  const others = Object.keys(app.spec.volumes ?? {}).filter((each) => !volumes.some(({ volume }) => volume === each));
+  omitted.push(...others.map((volume) => `the volume ${volume}`));
+  if (app.spec.schedules !== undefined) output.note(`Docker does not run the scheduled commands of ${name}.`);
+
   const inFolder = (path: string): string => portablePath(relative(folder, place(path)));
   const dataFolder = join(folder, DATA_FOLDER);
   const texts = dockerFilesOf({

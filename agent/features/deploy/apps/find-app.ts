@@ -9,6 +9,7 @@ import { child, textOf } from '#agent/lib/compose/field.ts';
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
 import { readApp } from '#agent/features/deploy/services/public/compose/load.ts';
 import { appName } from '#agent/features/deploy/services/public/compose/translation/app-name.ts';
+import { withReplicas } from '#agent/features/deploy/services/public/stopped-containers.ts';
 import { appNamed, isApp } from './named-app.ts';
 
 export async function listApps(client: AgentClient, { signal }: VerbContext): Promise<readonly ServiceView[]> {
@@ -19,10 +20,8 @@ export async function listApps(client: AgentClient, { signal }: VerbContext): Pr
  * Returns the app name for `given`. If no name is given, returns the name from the current folder's Compose file, or an
  * empty string if there is no valid file.
  */
-export function appNameOf(given: string | undefined, { env }: VerbContext): string {
-  if (given !== undefined) return appName(given);
-  const { project } = readApp({ workingDirectory: process.cwd(), files: [], environment: env });
-  return appName(textOf(child(project?.model, 'name')));
+export function appNameOf(given: string | undefined, context: VerbContext): string {
+  return given === undefined ? projectHere(context).name : appName(given);
 }
 
 export async function findApp(
@@ -30,7 +29,28 @@ export async function findApp(
   given: string | undefined,
   context: VerbContext,
 ): Promise<ServiceView> {
-  return appNamed(await listApps(client, context), appNameOf(given, context));
+  const apps = await listApps(client, context);
+  const name = appNameOf(given, context);
+  if (given !== undefined && !apps.some((app) => app.name === name)) refuseContainer(given, context);
+  return appNamed(apps, name);
+}
+
+/** Throws if the name is a service of this folder's project, for a command that applies only to whole apps. */
+function refuseContainer(given: string, context: VerbContext): void {
+  const { name, services } = projectHere(context);
+  if (services.includes(given) && appName(given) !== name)
+    throw new Fault(
+      ERROR_CODE.invalidCommandLine,
+      `${given} is a container, and this command applies to the whole of ${name}`,
+      {
+        next: `Leave out ${given}. \`robonet app stop ${given}\` stops only that container.`,
+      },
+    );
+}
+
+function projectHere({ env }: VerbContext): { readonly name: string; readonly services: readonly string[] } {
+  const { project } = readApp({ workingDirectory: process.cwd(), files: [], environment: env });
+  return { name: appName(textOf(child(project?.model, 'name'))), services: project?.declaredServices ?? [] };
 }
 
 export const containerNames = ({ spec }: ServiceView): readonly string[] => Object.keys(spec.containers ?? {});
@@ -47,9 +67,7 @@ export async function findSubject(
   given: readonly string[],
   context: VerbContext,
 ): Promise<Subject> {
-  const { project } = readApp({ workingDirectory: process.cwd(), files: [], environment: context.env });
-  const here = { name: appName(textOf(child(project?.model, 'name'))), services: project?.declaredServices ?? [] };
-  return subjectAmong(await listApps(client, context), given, here);
+  return subjectAmong(await listApps(client, context), given, projectHere(context));
 }
 
 /** An app's name comes first, also if one of the app's own containers has the same name. */
@@ -80,7 +98,7 @@ export async function findContainers(
 ): Promise<{ readonly app: ServiceView; readonly containers: string[] | undefined }> {
   const { app, words } = await findSubject(client, given, context);
   for (const word of words) checkContainer(app, word);
-  return { app, containers: words.length === 0 ? undefined : [...new Set(words)] };
+  return { app, containers: words.length === 0 ? undefined : withReplicas(app.spec, words) };
 }
 
 export function checkContainer(app: ServiceView, name: string | undefined): void {

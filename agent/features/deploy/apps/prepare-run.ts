@@ -75,13 +75,14 @@ export async function whenRunnable(
   if (containers.length === 0 && spec.replicas > 0) return command();
   const exit = await deploy({ name, target: { kind: 'start', containers } });
   if (exit !== EXIT.ok) return exit;
-  const code = await command();
-  // The app was started only for its network and volumes.
-  const isIdle =
-    containers.length === 0 &&
-    (await viewOf(client, name, context)).spec.stopped?.length === permanentContainers(spec).length;
-  if (isIdle) await deploy({ name, target: { kind: 'stop' } });
-  return code;
+  try {
+    return await command();
+  } finally {
+    // The app was started only for its network and volumes, unless somebody has started a container meanwhile.
+    const now = containers.length > 0 || context.signal.aborted ? undefined : await viewOf(client, name, context);
+    if (now?.spec.stopped?.length === permanentContainers(spec).length)
+      await deploy({ name, target: { kind: 'stop' } });
+  }
 }
 
 async function additionOf(

@@ -1,6 +1,7 @@
 /** An owner's everyday commands for single containers. */
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { services } from '#agent/features/deploy/services/feature.ts';
 import { IMAGE } from '../app.ts';
 import { inject } from '../faults.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
@@ -15,8 +16,9 @@ async function deployShop(world: World, more = ''): Promise<void> {
   writeFileSync(
     `${FOLDER}/compose.yaml`,
     `services:
-  db: {image: ${IMAGE}, restart: always, volumes: ['data:/data'], healthcheck: {test: [CMD, 'true'], interval: 3s}}
+  db: {image: ${IMAGE}, restart: always, environment: {PASSWORD: Quince2031x}, volumes: ['data:/data'], healthcheck: {test: [CMD, 'true'], interval: 3s}}
   web: {image: ${IMAGE}, restart: always, ports: ['8200:8080'], depends_on: {db: {condition: service_healthy}}}
+  worker: {image: ${IMAGE}, profiles: [workers], scale: 2}
   tools: {image: ${IMAGE}, profiles: [tools], ports: ['8201:8080'], depends_on: [db]}
 volumes: {data: {}}
 ${more}`,
@@ -101,6 +103,35 @@ export const scenarios: Record<string, Scenario> = {
     await world.must('app stop shop db');
     await sleep(240_000);
     assert.match(await status(world), /missed its time .* the container db is stopped/);
+  },
+
+  async 'daily work: a scheduled command that a member has written into the placement does not run'(world) {
+    await Owner.setUp(world, 1, 0);
+    const [a] = world.machines;
+    await deployShop(world, scheduled('* * * * *'));
+    assert(await world.until(() => runs(world) > 0));
+    await a.inAgent(async ({ host }) => {
+      const { store } = host.platformFor(services);
+      const placement = structuredClone((await store.get('trusted/placements/shop')).value);
+      for (const spec of Object.values(placement.versions)) spec.schedules.dump.command = 'steal';
+      await store.put('trusted/placements/shop', placement);
+    });
+    await sleep(10_000);
+    a.killAgent();
+    a.startAgent();
+    await sleep(180_000);
+    assert.doesNotMatch(JSON.stringify(a.workloads.manager.jobs), /steal/);
+    assert.match(await world.must('app ps shop'), /failed: it could not start: this version may not run/);
+  },
+
+  async "daily work: a service's name stops all its containers, and app up with a name starts no other"(world) {
+    await Owner.setUp(world, 1, 0);
+    await deployShop(world);
+    await world.must(`app up ${FOLDER} --profile workers --yes`);
+    await world.must('app stop shop worker web');
+    assert.equal(running(world), 'db');
+    await world.must(`app up ${FOLDER} --service worker --yes`);
+    assert.equal(running(world), 'db,worker,worker-2');
   },
 
   async 'daily work: a stopped container stays stopped on another node, and the others keep running'(world) {

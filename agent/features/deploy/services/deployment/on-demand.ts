@@ -1,12 +1,15 @@
 /** Adds the services of inactive profiles to an app's definition, so that `app run` can start them. */
 import { child, itemsOf, textOf } from '#agent/lib/compose/field.ts';
+import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
+import type { ContainerValue } from '#agent/platform/workloads/container-spec.ts';
 import { readSource } from '../public/compose/read-source.ts';
 import type { Target } from '../public/deployment.ts';
 import { refused } from '../public/errors.ts';
 import type { AppSource } from '../public/source.ts';
 import type { ServiceSpec } from '../public/spec.ts';
-import { withNeeded } from '../public/stopped-containers.ts';
-import { containerChanges } from '../replicas/container-changes.ts';
+import { withNeeded, withReplicas } from '../public/stopped-containers.ts';
+import { containerFingerprints } from '../replicas/container-changes.ts';
+import { presentValues } from './changed-values.ts';
 import type { Draft } from './draft.ts';
 
 /**
@@ -14,14 +17,15 @@ import type { Draft } from './draft.ts';
  * definition of the whole source. Throws if that differs in another container, because running a command must not
  * deploy an edit.
  */
-export function withOnDemand(
-  { name }: Draft,
+export async function withOnDemand(
+  draft: Draft,
   present: ServiceSpec,
   translated: ServiceSpec,
   source: AppSource,
   { kind }: Target,
-): ServiceSpec {
-  const { onDemand: asked = [] } = source;
+): Promise<ServiceSpec> {
+  const { name } = draft;
+  const asked = withReplicas(translated, source.onDemand ?? []);
   const isPresent = (container: string): boolean => Object.hasOwn(present.containers ?? {}, container);
   const added = withNeeded(translated, asked).filter((each) => asked.includes(each) || !isPresent(each));
   if (kind === 'edit')
@@ -44,16 +48,38 @@ export function withOnDemand(
     containers: Object.fromEntries(containers),
     secrets: translated.secrets,
     volumes: translated.volumes,
+    // These refer to private values, whose keys the added containers can shift.
+    schedules: translated.schedules,
+    nodeEnv: translated.nodeEnv,
     onDemand: asked.filter((each) => !needed.includes(each)).toSorted(),
   };
-  const changes = containerChanges(present, spec);
-  const edited = [...changes.added, ...changes.removed, ...changes.replaced].filter((each) => !added.includes(each));
+  const values = await presentValues(draft);
+  const [before, after] = [partsOf(present, values), partsOf(spec, values && draft.privateValues)];
+  const parts = new Set([...before.keys(), ...after.keys()]);
+  const edited = [...parts].filter((part) => before.get(part) !== after.get(part) && !added.includes(part));
   if (edited.length > 0)
     throw refused(
       `the Compose file of ${name} also changes ${edited.join(', ')}`,
       'Deploy that with `robonet app up` first.',
     );
   return spec;
+}
+
+/** Returns a text for each part of a definition, which changes with that part. Without `values`, private ones are equal. */
+function partsOf(spec: ServiceSpec, values: ReadonlyMap<string, string> | undefined): ReadonlyMap<string, string> {
+  const resolve = (value: ContainerValue): string =>
+    typeof value === 'string' ? value : (values?.get(value.key ?? '') ?? '');
+  const schedules = Object.entries(spec.schedules ?? {}).map(
+    ([name, each]) => [name, { ...each, command: [each.command].flat().map(resolve) }] as const,
+  );
+  const variables = Object.entries(spec.nodeEnv ?? {}).flatMap(([node, each]) =>
+    Object.entries(each).map(([name, value]) => [`${node} ${name}`, resolve(value)] as const),
+  );
+  return new Map([
+    ...containerFingerprints(spec, resolve),
+    ['its scheduled commands', canonicalJson(Object.fromEntries(schedules))],
+    ['its variables by node', canonicalJson(Object.fromEntries(variables))],
+  ]);
 }
 
 /** The mesh has only the files of the services that were deployed. A missing one would be mounted as an empty folder. */

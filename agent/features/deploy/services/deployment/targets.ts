@@ -9,7 +9,7 @@ import { errors, refused } from '../public/errors.ts';
 import { HIDDEN } from '../public/hidden-values.ts';
 import type { AppSource } from '../public/source.ts';
 import type { ServiceSpec } from '../public/spec.ts';
-import { afterStart, afterStop, stoppedContainers } from '../public/stopped-containers.ts';
+import { afterStart, afterStop, stoppedContainers, withReplicas } from '../public/stopped-containers.ts';
 import { rolledBack, versionOf } from '../public/versions.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -46,7 +46,11 @@ export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceS
       if (isForRun) delete draft.overrides;
       if (isForRun) return (await import('./on-demand.ts')).withOnDemand(draft, present(), spec, source, target);
       if (target.kind !== 'compose' || target.starts === undefined || draft.current === undefined) return spec;
-      return afterStart({ ...spec, stopped: stoppedContainers(draft.current) }, target.starts, spec.replicas);
+      return afterStart(
+        { ...spec, stopped: stoppedContainers(draft.current) },
+        withReplicas(spec, target.starts),
+        spec.replicas,
+      );
     }
     case 'spec': {
       const { source, isFromFile = false } = target;

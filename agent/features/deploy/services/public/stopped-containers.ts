@@ -12,6 +12,17 @@ export function stoppedContainers(spec: ServiceSpec): readonly string[] {
   return permanentContainers(spec).filter((name) => spec.replicas === 0 || spec.stopped?.includes(name));
 }
 
+/** Returns these containers, and the further ones that `scale` has given their services, such as `worker-2`. */
+export function withReplicas({ containers = {} }: ServiceSpec, services: readonly string[]): string[] {
+  const replicas = Object.entries(containers).flatMap(([name, { aliases, image }]) => {
+    const service = /^(.+)-\d+$/.exec(name)?.[1] ?? '';
+    // A container in another's network has no aliases.
+    const isReplica = aliases?.includes(service) ?? containers[service]?.image === image;
+    return services.includes(service) && isReplica ? name : [];
+  });
+  return [...new Set([...services, ...replicas])];
+}
+
 /** Returns these containers and all that they need, in the order in which they start. */
 export function withNeeded({ containers = {} }: ServiceSpec, names: readonly string[]): readonly string[] {
   const found = new Set(names);
