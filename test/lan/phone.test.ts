@@ -329,6 +329,7 @@ describe.each([
     await confirmPlan('Apply');
     await reports('notes is running');
     await serves('hello\nwelcome');
+    await section('Settings');
     await shows('Change the variable GREETING of web from "hello" to "welcome".');
   });
 
@@ -387,7 +388,7 @@ describe.each([
   test('a question names what has no copy or no backup', async () => {
     await click('Ask');
     await page.keyboard.type('Is my data safe?\n');
-    await shows(isAlone ? /No copy on a second node.*of notes/ : /All data is on at least two nodes/);
+    await shows(isAlone ? /No copy on a second node.*of notes/ : /No data lacks a copy|All data is on/);
     await inspect('answer');
     await click('Close');
     await click('Ask');

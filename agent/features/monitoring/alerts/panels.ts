@@ -28,7 +28,7 @@ async function load(request: PanelRequest): Promise<readonly Block[]> {
 function removeAction(api: ApiCaller, name: string, names: readonly string[]): Action {
   const withoutReceiver = async (): Promise<{ settings: AlertSettings }> => {
     const document = parseDocument((await api.call('alerts.source', {})).source);
-    document.deleteIn(['receivers', names.indexOf(name)]);
+    if (isSeq(document.get('receivers'))) document.deleteIn(['receivers', names.indexOf(name)]);
     return { settings: await settingsIn(api, FILE, document.toString()) };
   };
   return changeAction(api, applyRules, withoutReceiver, {
@@ -36,7 +36,9 @@ function removeAction(api: ApiCaller, name: string, names: readonly string[]): A
     subject: name,
     state: names,
     danger: true,
-    show: () => ({ steps: [`Remove the receiver ${name}. The rules stay as they are.`] }),
+    show: ({ resolved }) => ({
+      steps: [`Remove the receiver ${name}.`, `Alerts then go to ${resolved.receivers.join(', ') || 'nobody'}.`],
+    }),
     warnings: names.length === 1 ? ['It is the only receiver, so nobody will hear of a failure.'] : [],
     after: () => ({ message: `The receiver ${name} is removed.` }),
   });
@@ -79,7 +81,11 @@ async function summary({ api }: PanelRequest): Promise<readonly Block[]> {
   const isFailing = problems.some(({ code }) => code === 'ALERT_UNDELIVERED');
   const fault = suspended ?? (isFailing ? `${receivers.join(', ')}: a message was not delivered` : undefined);
   const lack = receivers.length === 0 ? 'None yet, so nobody hears of a failure' : fault;
-  const state = { text: lack ?? receivers.join(', '), tone: lack === undefined ? 'good' : 'warning' } as const;
+  const state = {
+    text: lack ?? receivers.join(', '),
+    tone: lack === undefined ? 'good' : 'warning',
+    link: { panel: 'receivers' },
+  } as const;
   // Offer no Add while delivery is suspended, because adding a receiver would silently resume the suspended receivers
   // too.
   const actions = [...(suspended === undefined ? [add] : []), ...(receivers.length === 0 ? [] : [send, edit])];

@@ -125,7 +125,7 @@ export const scenarios: Record<string, Scenario> = {
     const ask = () => world.must('do is my data safe');
     assert.match(await ask(), /at risk\.\s+No copy[^:]*: the volume files of app1\.\s+No backup: app1/);
     await world.must(`backup run ${BACKUP} --system-disk`);
-    assert.doesNotMatch(await ask(), /No backup|All data/);
+    assert.doesNotMatch(await ask(), /No backup|No data lacks/);
   },
 
   async 'a backup without objects counts its volumes'(world) {

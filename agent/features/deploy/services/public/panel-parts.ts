@@ -6,7 +6,7 @@ import type { Action, Cell, PanelRequest, Text, Tone } from '#agent/platform/con
 import { messageOf } from '#core/node/command-line/report.ts';
 import { deployService } from './deploy-change.ts';
 import type { DeploymentPlan, DeploymentView, DeployRequest, Target } from './deployment.ts';
-import type { ServiceView } from './schemas.ts';
+import type { ContainerView, ServiceView } from './schemas.ts';
 import { stateWord } from './state-words.ts';
 
 const TONES: Readonly<Record<string, Tone>> = {
@@ -24,8 +24,8 @@ const TONES: Readonly<Record<string, Tone>> = {
 export const toneCell = (state: string): Cell => ({ text: state, tone: TONES[state] ?? 'critical' });
 export const stateCell = (service: ServiceView): Cell => toneCell(stateWord(service));
 
-/** Returns the CPU and memory cells, summed over the replicas that report those values. */
-export function usageCells(replicas: ServiceView['replicas']): readonly Cell[] {
+/** Returns the CPU and memory cells, summed over the replicas or containers that report those values. */
+export function usageCells(replicas: readonly Pick<ContainerView, 'cpuPercent' | 'memoryBytes'>[]): readonly Cell[] {
   const sum = (field: 'cpuPercent' | 'memoryBytes'): number | null =>
     replicas.reduce<number | null>(
       (total, { [field]: value }) => (value === undefined ? total : (total ?? 0) + value),

@@ -118,6 +118,10 @@ export function fieldSentence(diff: FieldDiff): string {
   const withoutDigests = (value: string | null): string | undefined => value?.replace(/ \([\da-f]{12,}\)/g, '');
   const looksAlike = after !== null && withoutDigests(before) === withoutDigests(after);
   if (field === 'image' && looksAlike) return `Change ${subjectOf(diff)} to another build of ${after}.`;
+  // The page shows the text of a file as a difference.
+  const isFile = field === 'mounts' && [before, after].every((text) => text?.startsWith('file with ') ?? true);
+  if (isFile && after !== null)
+    return `${before === null ? 'Add' : 'Change'} the file ${diff.key} of ${diff.container}.`;
   if (field === 'mounts' && looksAlike) return `Change the files in ${subjectOf(diff)}.`;
   return sentenceOf(fieldStep(diff));
 }

@@ -1,7 +1,8 @@
 /** The page of one app, in sections. */
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
-import type { DeploymentView } from '#agent/features/deploy/services/public/deployment.ts';
+import type { DeploymentView, Target } from '#agent/features/deploy/services/public/deployment.ts';
 import {
+  deployAction,
   describeDeployment,
   logBlock,
   stopOrStartAction,
@@ -10,7 +11,9 @@ import {
 } from '#agent/features/deploy/services/public/panel-parts.ts';
 import { writtenPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
 import { appBackupBlock } from '#agent/features/maintenance/backups/public/panel-parts.ts';
-import type { Block, Notice, PanelRequest } from '#agent/platform/contract/panel.ts';
+import { permanentContainers } from '#agent/features/deploy/services/public/stopped-containers.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Block, Notice, PanelRequest, Row } from '#agent/platform/contract/panel.ts';
 import { noticeOf } from '../panels/problems.ts';
 import { type Blocks, failureBlock, type Snapshot } from '../panels/shared.ts';
 import { endUpdateAction, removeAction, restartAction, updateAction } from './changes.ts';
@@ -69,7 +72,7 @@ async function overview(request: Request, app: ServiceView): Promise<Blocks> {
         replicas === 0 ? removeAction(api, app) : stopOrStartAction(api, app),
       ],
     },
-    ...(containers === undefined ? [] : [containersTable(app)]),
+    ...(containers === undefined ? [] : [containersTable(api, app)]),
     ...(mode === 'global' ? [nodesTable(api, app)] : []),
   ];
 }
@@ -124,16 +127,23 @@ function noticesOf(
   return [{ ...describeDeployment(deployment), next: `Begun ${formatDate(deployment.startedAt)}.`, actions }, ...own];
 }
 
-function containersTable({ spec, replicas }: ServiceView): Block {
-  const rows = Object.entries(spec.containers ?? {}).map(([name, { image, ports = [] }]) => {
-    const states = replicas.flatMap(({ containers = [] }) =>
-      containers.filter((each) => each.name === name).map(({ state }) => state),
-    );
-    const state = [...new Set(states)].join(', ') || (spec.replicas === 0 ? 'stopped' : 'unknown');
+function containersTable(api: ApiCaller, { name: app, spec, replicas }: ServiceView): Block {
+  const names = permanentContainers(spec);
+  const rows = names.map((name): Row => {
+    const { image = '', ports = [] } = spec.containers?.[name] ?? {};
+    const instances = replicas.flatMap(({ containers = [] }) => containers.filter((each) => each.name === name));
+    const isStopped = spec.replicas === 0 || spec.stopped?.includes(name) === true;
+    const state = [...new Set(instances.map((each) => each.state))].join(', ') || (isStopped ? 'stopped' : 'unknown');
     const published = ports.map(
       ({ host = 'any', container, protocol }) => `${host} → ${container}${protocol === 'udp' ? ' (UDP)' : ''}`,
     );
-    return { cells: [name, toneCell(state), { text: image, code: true }, published.join(', ')] };
+    const target = { kind: isStopped ? 'start' : 'stop', containers: [name] } satisfies Target;
+    const label = isStopped ? 'Start' : 'Stop';
+    return {
+      cells: [name, toneCell(state), ...usageCells(instances), { text: image, code: true }, published.join(', ')],
+      actions: names.length > 1 && spec.replicas > 0 ? [deployAction(api, app, target, { label })] : [],
+    };
   });
-  return { kind: 'table', title: 'Containers', columns: ['Container', 'State', 'Image', 'Ports'], rows, empty: '' };
+  const columns = ['Container', 'State', 'CPU', 'Memory', 'Image', 'Ports'];
+  return { kind: 'table', title: 'Containers', columns, rows, empty: '' };
 }

@@ -8,7 +8,7 @@ import type { Action, Field, Values } from '#agent/platform/contract/panel.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { checkFiles } from './changes.ts';
-import { differencesOf } from './file-differences.ts';
+import { differencesOf, mountedDifferences } from './file-differences.ts';
 import { failoverField, setsFailover, withFailover } from './failover.ts';
 import { type InlineVariable, inlineVariables, withVariables } from './variables.ts';
 
@@ -69,6 +69,7 @@ export function editActions(
       ...shared,
       label: 'Variables',
       form: () => read().then(variableFields),
+      show: ({ resolved }) => ({ differences: mountedDifferences(spec, resolved.spec) }),
     }),
     changeAction(api, deployService, ofFiles, {
       ...shared,

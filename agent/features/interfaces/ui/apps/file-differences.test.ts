@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { fieldDiffs } from '#agent/features/deploy/services/public/difference.ts';
+import { fieldSentence } from '#agent/features/deploy/services/public/plan-texts.ts';
 import { differencesOf, mountedDifferences } from './file-differences.ts';
 
 const diff = (before, after) => differencesOf(new Map([['f', before]]), new Map([['f', after]]))[0]?.lines;
@@ -34,4 +36,9 @@ test('a mounted file shows no password, and a private one is left out', () => {
   const files = mountedDifferences(mounting('port: 1\npassword: hunter22x'), mounting('port: 2\npassword: hunter22x'));
   expect(files).toEqual([{ file: '/etc/app.conf in web', lines: ['-port: 1', '+port: 2', ' password: (hidden)'] }]);
   expect(mountedDifferences(mounting('port: 1'), mounting({ key: 'private' }))).toEqual([]);
+});
+
+test("a plan's sentence names a changed file, and leaves its text to the difference", () => {
+  const diffs = fieldDiffs(mounting('port: 1'), mounting('port: 2'));
+  expect(diffs.map(fieldSentence)).toEqual(['Change the file /etc/app.conf of web.']);
 });

@@ -35,11 +35,18 @@ const OPERATION_KINDS: Readonly<Record<string, string>> = {
   [NODE_INTERRUPTIONS.release]: 'update.agents',
   [NODE_INTERRUPTIONS.network]: 'network.change',
 };
-const BY_REQUEST: readonly string[] = [
-  NODE_INTERRUPTIONS.reboot,
-  NODE_INTERRUPTIONS.shutdown,
-  NODE_INTERRUPTIONS.serviceRestart,
-];
+/** The operation of the high-risk request that causes each interruption, if a request does. */
+const REQUEST_OPERATIONS: Readonly<Record<string, string>> = {
+  [NODE_INTERRUPTIONS.reboot]: 'reboot',
+  [NODE_INTERRUPTIONS.shutdown]: 'shutdown',
+  [NODE_INTERRUPTIONS.serviceRestart]: 'service-restart',
+};
+
+/** Returns the approved requests whose next step is on this node. */
+const requestsAt = ({ status }: Fleet, aid: string): Fleet['status']['approvals'] =>
+  status.approvals.filter(
+    ({ phase, targets, outcomes }) => phase === 'certified' && targets[outcomes.length]?.aid === aid,
+  );
 
 export async function holdParts(api: ApiCaller, fleet: Fleet, node: NodeView): Promise<HoldParts> {
   const [row] = await api
@@ -71,7 +78,7 @@ export async function holdParts(api: ApiCaller, fleet: Fleet, node: NodeView): P
 
 /** Returns no button for a change that a schedule has started, or that only the command which waits for it can end. */
 function cancelActions(api: ApiCaller, fleet: Fleet, node: NodeView, { what, app }: Waiting): readonly Action[] {
-  const { operations = [], releases, status } = fleet;
+  const { operations = [], releases } = fleet;
   const { aid, name, capabilities } = node;
   if (app !== null && what === interruptionByNewVersion(app).what)
     return [deployAction(api, app, { kind: 'rollback' }, { label: '' })];
@@ -83,21 +90,15 @@ function cancelActions(api: ApiCaller, fleet: Fleet, node: NodeView, { what, app
   );
   if (operation !== undefined) return [cancelAction(api, operation.id)];
   if (what === describeUpdate(releases?.rollout?.version ?? '')) return [cancelUpdateAction(api)];
-  const request = status.approvals.find(
-    ({ phase, targets, outcomes }) => phase === 'certified' && targets[outcomes.length]?.aid === aid,
-  );
-  return request !== undefined && BY_REQUEST.includes(what) ? [cancelRequestAction(request.id)] : [];
+  const request = requestsAt(fleet, aid).find((each) => each.operation === REQUEST_OPERATIONS[what]);
+  return request === undefined ? [] : [cancelRequestAction(request.id)];
 }
 
 /** Whether the mesh's records show a change that may be waiting for this node. */
-export function mayHaveWaitingChange(
-  { status, operations = [], releases, apps = [] }: Fleet,
-  { aid, name }: NodeView,
-): boolean {
+export function mayHaveWaitingChange(fleet: Fleet, { aid, name }: NodeView): boolean {
+  const { operations = [], releases, apps = [] } = fleet;
   return (
-    status.approvals.some(
-      ({ phase, targets, outcomes }) => phase === 'certified' && targets[outcomes.length]?.aid === aid,
-    ) ||
+    requestsAt(fleet, aid).length > 0 ||
     operations.some((each) => isOpen(each) && JSON.stringify(each.input).includes(aid)) ||
     (releases?.rollout?.state === 'running' &&
       releases.nodes.some((each) => each.name === name && each.state !== 'current')) ||

@@ -99,7 +99,7 @@ export function MorePage({ page }: { page: Page }): JSX.Element {
       {isByAddress && connection().base !== '' && (
         <NoticeView
           tone="warning"
-          text={`This device is paired at ${location.host}, which has stopped answering.`}
+          text={`This device is paired at ${location.host}, which has stopped serving it.`}
           next={`It goes on through ${page.via}, but gets no updates of this page. If that address is gone for good, get a code under Devices, and type it at ${connection().base}.`}
         />
       )}

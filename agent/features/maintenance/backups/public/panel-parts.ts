@@ -21,7 +21,7 @@ export async function appBackupBlock(request: PanelRequest, { name, spec }: Serv
       ['Last backup', backedUpAt === null && !hasData ? 'never' : backupDateCell(request, backedUpAt)],
       ['Oldest backup', since === null ? null : backupDateCell(request, since)],
       ['Backed up', isPartial ? { text: 'only in part', tone: 'warning', link: { panel: 'backups' } } : null],
-      ['Next step', backedUpAt === null ? { text: 'Open Backups', link: { panel: 'backups' } } : null],
+      ['Next step', isRestorable || !hasData ? null : { text: 'Open Backups', link: { panel: 'backups' } }],
     ],
     actions: isRestorable ? [restoreAppAction(request, name, spec.mode === 'global')] : [],
   };

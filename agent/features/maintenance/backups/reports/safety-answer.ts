@@ -22,7 +22,7 @@ export async function safetyAnswer(store: Store, { api, now }: AnswerContext): P
   ]);
   const findings = [...copies, ...backups];
   const verdict =
-    findings.length === 0 ? 'All data is on at least two nodes, and in a backup.' : 'Some data is at risk.';
+    findings.length === 0 ? 'No data lacks a copy on a second node, or a recent backup.' : 'Some data is at risk.';
   const hasStore = store.objects > 0 || !store.complete || store.nodes.some(({ state }) => state !== 'ok');
   return { text: [verdict, ...findings, ...(hasStore ? [statusAnswer(store).text] : [])].join(' ') };
 }
