@@ -10,7 +10,7 @@ export const STREAM_LIMITS = {
    */
   chunkBytes: 252 * 1024,
   /** The most streams that one member may open on another; more are refused. */
-  streamsPerPeerMax: 512,
+  streamsPerPeerMax: 1_024,
   /** The most streams that a node serves in total; more are refused. */
   streamsMax: 2_048,
   /**

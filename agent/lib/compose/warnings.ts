@@ -49,10 +49,6 @@ export const WARNINGS = {
   writableFileCopied: 'harmful',
 
   externalVolumeEmpty: 'harmful',
-
-  externalNetwork: 'harmful',
-
-  joinedNetworks: 'harmful',
 } as const satisfies Record<string, WarningClass>;
 
 export type WarningKind = keyof typeof WARNINGS;

@@ -206,9 +206,12 @@ function networkArguments(spec: ContainerSpec, { service }: Placement): readonly
   ];
 }
 
-/** The names of a container on its network. The second is the one that Compose gives it. */
+/** The name that Compose gives a container. */
+export const composeName = (service: string, name: string): string => `${service}-${name}-1`;
+
+/** The names of a container on its network. */
 export function namesOf(service: string, name: string, { aliases = [] }: ContainerSpec): readonly string[] {
-  return [...new Set([name, `${service}-${name}-1`, ...aliases])];
+  return [...new Set([name, composeName(service, name), ...aliases])];
 }
 
 /**

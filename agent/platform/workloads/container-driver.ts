@@ -9,12 +9,11 @@ import { systemdHasController } from '../sandbox/this-machine.ts';
 import { containerUnit, podmanName } from './container-arguments.ts';
 import { withheldContainers } from './container-devices.ts';
 import { execThroughRuntime } from './container-exec.ts';
-import { serviceFiles } from './container-files.ts';
+import { networkFiles, serviceFiles } from './container-files.ts';
 import { ServiceFolder } from './container-folder.ts';
 import { inspectJob, startJob } from './container-jobs.ts';
 import { ContainerMonitor } from './container-monitor.ts';
 import { isNetworkDamaged, networkScript, NETWORKS_FOLDER, serviceOfNetwork } from './container-network.ts';
-import { peerFiles } from './container-peers.ts';
 import {
   hasCompleted,
   hostPortsOf,
@@ -27,7 +26,8 @@ import {
   specsOf,
 } from './container-plan.ts';
 import { awaitStarts, bindTo, hasEnded, launchErrorOf, showUnits, starterUnit, stopUnits } from './container-units.ts';
-import type { ContainerGroup, ExecOptions, Job, JobState, Peer } from './containers.ts';
+import type { ContainerGroup, ExecOptions, Job, JobState, ServiceNetwork } from './containers.ts';
+import { DockerNeighbours } from './docker-neighbours.ts';
 import { isInTheWay, listenersOf } from './listening.ts';
 import { NameServers } from './name-servers.ts';
 import { execInContainer, runAsRoot, temporaryContainer } from './podman.ts';
@@ -47,7 +47,7 @@ import { rootShells } from './root-shell.ts';
 import type { MonitorHost } from './container-checks.ts';
 
 const UNFINISHED = 'unfinished';
-const digestOf = (peers: readonly Peer[] = []): string => hash('sha256', JSON.stringify(peers));
+const digestOf = (network?: ServiceNetwork): string => hash('sha256', JSON.stringify(network ?? null));
 
 /**
  * Starts, inspects and stops the containers of services. Every step can be interrupted: while the file `waiting` exists
@@ -55,6 +55,7 @@ const digestOf = (peers: readonly Peer[] = []): string => hash('sha256', JSON.st
  */
 export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsPort' | 'start' | 'stop'> {
   readonly nameServers: NameServers;
+  readonly dockerNeighbours = new DockerNeighbours();
   readonly #root: string;
   readonly #host: MonitorHost;
   /** The monitor of each service, by service name. */
@@ -81,7 +82,10 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     const previous = folder.exists ? folder.readPlan() : undefined;
     const plan = planOf(service, group, previous);
     const hasMemoryController = systemdHasController('memory');
-    const files = serviceFiles({ service, group, plan, folder: folder.path, hasMemoryController });
+    const files = serviceFiles(
+      { service, group, plan, folder: folder.path, hasMemoryController },
+      folder.read('peers.records'),
+    );
     const finished = previous === undefined ? [] : await this.#takeOver(service, previous);
     const missing = plan.containers.map((each) => each.name).filter((each) => !finished.includes(each));
     const settled = [...finished, ...(service.unstarted ?? [])];
@@ -104,7 +108,7 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
       return run(systemdRun({ name: unit, description, mode: 'supervised', properties, command }));
     };
     if (previous === undefined) {
-      folder.writeText('peers.applied', digestOf(service.peers));
+      folder.writeText('peers.applied', digestOf(service.network));
       const down = `ExecStopPost=${folder.script('start', 'down').join(' ')}`;
       await launch(unitOf(name), DESCRIPTION_PREFIX + version, ['/bin/true'], ['RemainAfterExit=yes', down]);
     }
@@ -173,14 +177,25 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     return hostNumber === undefined ? undefined : folder.read('gateway')?.replace(/\d+$/, String(hostNumber));
   }
 
-  async setPeers(service: string, peers: readonly Peer[]): Promise<void> {
+  namesAt(service: string, virtual: string): readonly string[] {
+    const records = this.#folderOf(service).read('peers.records')?.split('\n') ?? [];
+    return (
+      records
+        .find((line) => line.startsWith(`peer ${virtual} `))
+        ?.split(/[ ,]+/)
+        .slice(2) ?? []
+    );
+  }
+
+  async setNetwork(service: string, network: ServiceNetwork): Promise<void> {
     const folder = this.#folderOf(service);
-    if (folder.read('peers.applied') === digestOf(peers) || folder.readPlan().version === undefined) return;
+    if (folder.read('peers.applied') === digestOf(network) || folder.readPlan().version === undefined) return;
     folder.writeText('peers.applied', UNFINISHED);
-    folder.write(peerFiles(peers));
+    folder.write(networkFiles(service, folder.readPlan(), network, folder.read('peers.records')));
+    await rootShells.run(['timeout', '120', ...folder.script('firewall.sh')]);
     await rootShells.run(['timeout', '120', ...folder.script('start', 'peers')]);
     // A start may have written other peers meanwhile.
-    if (folder.read('peers.applied') === UNFINISHED) folder.writeText('peers.applied', digestOf(peers));
+    if (folder.read('peers.applied') === UNFINISHED) folder.writeText('peers.applied', digestOf(network));
   }
 
   async removeLeftovers(services: readonly string[]): Promise<void> {

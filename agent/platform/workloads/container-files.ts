@@ -1,27 +1,43 @@
 /** The scripts and files from which systemd runs a service's containers. Pure. */
 import { join } from 'node:path';
 import { seconds, shellFunction, shellVariables } from './container-arguments.ts';
+import { firewallFiles } from './container-firewall.ts';
 import { bundlePath, file } from './container-mounts.ts';
 import { networkScript } from './container-network.ts';
-import { peerFiles } from './container-peers.ts';
-import { type ServiceContext, specsOf } from './container-plan.ts';
+import { peerFiles, routesOf } from './container-peers.ts';
+import { type Plan, type ServiceContext, specsOf } from './container-plan.ts';
 import { neededBy } from './container-spec.ts';
 import { containerFiles } from './container-script.ts';
-import type { BundledFile } from './containers.ts';
+import type { BundledFile, ServiceNetwork } from './containers.ts';
 import { SERVICE_SCRIPT } from './shell/scripts.ts';
 
 /** Returns all scripts and files of a service, with paths relative to the service's folder. */
-export function serviceFiles(context: ServiceContext): readonly BundledFile[] {
+export function serviceFiles(context: ServiceContext, records?: string): readonly BundledFile[] {
   const { service, group, plan } = context;
   return [
     file('start', startScript(context)),
     file('dockerenv', '', 0o755),
-    ...peerFiles(service.peers ?? []),
+    ...networkFiles(service.name, plan, service.network ?? { peers: [] }, records),
     ...Object.entries(group.bundles).flatMap(([digest, files]) =>
       files.map((each) => ({ ...each, path: join(bundlePath(digest), each.path) })),
     ),
     ...plan.containers.flatMap((container) => containerFiles(context, container)),
   ];
+}
+
+/**
+ * Returns the files that say what the containers may reach, which are renewed while they run. `records` is the present
+ * text of `peers.records`.
+ */
+export function networkFiles(
+  service: string,
+  plan: Plan,
+  network: ServiceNetwork,
+  records?: string,
+): readonly BundledFile[] {
+  const routes = routesOf(network.peers, records);
+  const routed = plan.containers.filter(({ name }) => network.internal?.includes(name) !== true);
+  return [...peerFiles(routes, routed), ...firewallFiles(service, plan, network, routes)];
 }
 
 function startScript({ service: { name: service, isOffline }, group, plan, folder }: ServiceContext): string {

@@ -32,6 +32,8 @@ export function fingerprintOf(spec: ContainerSpec, resolve: Resolve, context: un
     dependsOn: undefined,
     restartWith: undefined,
     networks: undefined,
+    internalNetworks: undefined,
+    aliasNetworks: undefined,
   };
   return hash('sha256', canonicalJson([settings, context]));
 }

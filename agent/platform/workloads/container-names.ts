@@ -1,6 +1,7 @@
 /** A container's /etc/hosts and /etc/resolv.conf, as Docker writes them, and where it finds its peers. Pure. */
 import { join } from 'node:path';
 import { containerUnit, namesOf, shellFunction, shellVariables } from './container-arguments.ts';
+import { portGroupOf } from './container-firewall.ts';
 import { DOCKER_DNS, PODMAN_DOMAIN } from './container-peers.ts';
 import {
   networkOwnerOf,
@@ -9,7 +10,7 @@ import {
   type ServiceContext,
   specsOf,
 } from './container-plan.ts';
-import type { ContainerSpec } from './container-spec.ts';
+import type { Containers, ContainerSpec } from './container-spec.ts';
 
 const DOCKER_HOSTS = `127.0.0.1\tlocalhost
 ::1\tlocalhost ip6-localhost ip6-loopback
@@ -28,6 +29,29 @@ const hasMount = ({ mounts = [] }: ContainerSpec, path: string): boolean =>
 const usesDockerDns = (spec: ContainerSpec): boolean =>
   spec.network === undefined && (spec.dns ?? []).length === 0 && !hasMount(spec, RESOLV_CONF);
 
+/** Returns the names of a sibling that go into a container's hosts file, because the DNS server would not serve it. */
+export function listedNames(
+  service: string,
+  specs: Containers,
+  own: ContainerSpec,
+  sibling: string,
+): readonly string[] {
+  const { networks = [], internalNetworks = [], dns = [] } = own;
+  const spec = specs[sibling] as ContainerSpec;
+  // With its own DNS servers, Podman 4.3 does not resolve the other containers.
+  if (dns.length > 0) return namesOf(service, sibling, spec);
+  const shared = networks.filter((network) => spec.networks?.includes(network));
+  // The DNS server knows one network, so it would answer with every container that has the alias.
+  const contested = (spec.aliases ?? []).filter(
+    (alias) =>
+      Object.values(specs).some((other) => other !== spec && other.aliases?.includes(alias)) &&
+      (spec.aliasNetworks?.[alias] ?? shared).some((network) => shared.includes(network)),
+  );
+  // An internal container's reverse look-ups are rejected, for which some resolvers wait.
+  const isReverseNeeded = shared.length > 0 && internalNetworks.length === networks.length;
+  return isReverseNeeded ? [sibling, ...contested] : contested;
+}
+
 /**
  * Returns the options and shell definitions with which shell/routes.sh sets up a container's name resolution.
  * `print_hosts` needs the container's `$id`.
@@ -45,12 +69,10 @@ export function nameResolutionOf(
     return owner === undefined ? each : ownerOf(owner);
   };
   const node = network === 'host' ? '127.0.0.1' : '$gateway';
-  // With its own DNS servers, Podman 4.3 does not resolve the other containers.
-  const siblings = plan.containers.flatMap(({ name: other, hostNumber }) =>
-    dns.length === 0 || hostNumber === undefined
-      ? []
-      : `$subnet.${String(hostNumber)}\t${namesOf(service.name, other, specs[other] as ContainerSpec).join(' ')}`,
-  );
+  const siblings = plan.containers.flatMap(({ name: other, hostNumber }) => {
+    const names = hostNumber === undefined ? [] : listedNames(service.name, specs, spec, other);
+    return names.length === 0 ? [] : `$subnet.${String(hostNumber)}\t${names.join(' ')}`;
+  });
   const fullName = spec.domainName === undefined ? '' : `${hostname}.${spec.domainName} `;
   const lines = [
     network === 'host' ? '$(cat /etc/hosts)' : DOCKER_HOSTS,
@@ -65,6 +87,7 @@ export function nameResolutionOf(
     COPIES_RESOLV: network === 'host' && dns.length === 0 && !hasMount(spec, RESOLV_CONF),
     DNS_SEARCH: dnsSearch.join(' '),
     UNIT: containerUnit(service.name, name),
+    PORT_GROUP: portGroupOf(service.name, name),
     DOCKER_DNS,
     PODMAN_DOMAIN,
   });

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { quoted } from './container-arguments.ts';
 import { networkScript } from './container-network.ts';
-import { peerFiles } from './container-peers.ts';
+import { peerFiles, routesOf } from './container-peers.ts';
 import { portZoneVariables } from './container-udp.ts';
 import { ROUTE_FUNCTIONS } from './shell/scripts.ts';
 
@@ -38,7 +38,7 @@ test("a container's packets do not reach the node's loopback addresses", () => {
 test('a UDP sender that keeps its port follows a peer to another node', () => {
   const sendTo = (address) =>
     [
-      ...peerFiles([{ names: ['logs.local'], address }]).map(
+      ...peerFiles(routesOf([{ names: ['logs.local'], address }])).map(
         ({ path, content }) => `echo ${quoted([content])} | base64 -d >${path}`,
       ),
       `route_peers $$; ${SEND} $(cut -f 1 peers.virtual):514; ${SHOW_COUNT}`,

@@ -1,13 +1,20 @@
 /** A service's network, which shell/network.sh creates and removes. Pure. */
+import { hash } from 'node:crypto';
 import { DYNAMIC_UIDS } from '../sandbox/accounts.ts';
 import { shellVariables } from './container-arguments.ts';
-import { CONTAINER_DATA } from './containers.ts';
+import { CONTAINER_DATA, VIRTUAL_RANGE } from './containers.ts';
 import { DNS_FUNCTIONS, NETWORK_FUNCTIONS } from './shell/scripts.ts';
 
 /** Where Podman keeps each network, as NAME.json. */
 export const NETWORKS_FOLDER = '/etc/containers/networks';
 
 export const tableOf = (service: string): string => `inet robonet_${service.replaceAll('-', '_')}`;
+
+/** The table that separates the ports of the service's bridge. */
+export const bridgeTableOf = (service: string): string => tableOf(service).replace('inet', 'bridge');
+
+/** Returns a positive 31-bit number that stands for a name in the kernel, as a conntrack mark or an interface group. */
+export const kernelIdOf = (name: string): string => String((hash('sha256', name, 'buffer').readUInt32BE() >>> 1) | 1);
 
 /** The table of `OutsideTraffic`, which exists only during an update. A service's name has no dot. */
 export const trafficTableOf = (service: string): string => `${tableOf(service)}.traffic`;
@@ -24,6 +31,9 @@ export function networkScript(service: string, rest: string): string {
   const variables = shellVariables({
     SERVICE: service,
     TABLE: tableOf(service),
+    BRIDGE_TABLE: bridgeTableOf(service),
+    MARK: kernelIdOf(service),
+    VIRTUAL_RANGE,
     TRAFFIC_TABLE: trafficTableOf(service),
     SANDBOX_UIDS: `${String(DYNAMIC_UIDS.first)}-${String(DYNAMIC_UIDS.last)}`,
     NETWORKS_FOLDER,

@@ -5,15 +5,12 @@
  */
 import { isIPv4 } from 'node:net';
 import { file } from './container-mounts.ts';
-import { freeNumber } from './container-plan.ts';
+import { freeNumber, type PlannedContainer } from './container-plan.ts';
 import { hostName } from './container-spec.ts';
 import { peerZoneRules } from './container-udp.ts';
 import type { BundledFile, Peer } from './containers.ts';
 
-/**
- * The range of the last two bytes of a peer's virtual address in 198.19.0.0/16, which is reserved for benchmarks (RFC
- * 2544) and so not routed.
- */
+/** The range of the last two bytes of a peer's virtual address in `VIRTUAL_RANGE`. */
 const VIRTUAL_HOSTS = { first: 1, count: 65_534 };
 /** Marks the lines of a hosts file that shell/routes.sh keeps current. */
 const MARK = '# roboNet';
@@ -21,35 +18,70 @@ const MARK = '# roboNet';
 export const DOCKER_DNS = '127.0.0.11';
 export const PODMAN_DOMAIN = 'dns.podman';
 
+export interface Route {
+  readonly names: readonly string[];
+  readonly ports: Peer['ports'];
+  readonly shared: Peer['shared'];
+  /** The address of the peer's node, or a placeholder for this node. */
+  readonly node: string;
+  readonly virtual: string;
+  /** The address that the names resolve to. */
+  readonly resolved: string;
+}
+
+/** Returns the number of the virtual address of each name in `peers.records`. */
+function numbersIn(records: string): ReadonlyMap<string, number> {
+  const lines = [...records.matchAll(/^peer 198\.19\.(\d+)\.(\d+) +(.*)$/gm)];
+  return new Map(
+    lines.flatMap(([, high, low, names = '']) =>
+      names.split(',').map((name) => [name, 256 * Number(high) + Number(low)]),
+    ),
+  );
+}
+
 /**
- * Returns the hosts entries, DNS records and nftables rules with which containers reach these peers. `peers.direct` has
- * the nodes' own addresses, for containers that get no rules.
+ * Gives each peer its virtual address, and leaves out invalid names and addresses. A peer keeps the address that it has
+ * in `records`, because a running program may have resolved it.
  */
-export function peerFiles(peers: readonly Peer[]): readonly BundledFile[] {
-  const taken = new Set<number>();
-  const routes = peers.flatMap(({ names: given, address, ports, isDirect }) => {
-    const names = given.filter((name) => hostName.safeParse(name).success);
+export function routesOf(peers: readonly Peer[], records = ''): readonly Route[] {
+  const earlier = numbersIn(records);
+  const taken = new Set(earlier.values());
+  const given = new Set<number>();
+  return peers.flatMap(({ names: all, address, ports, isDirect, shared }) => {
+    const names = all.filter((name) => hostName.safeParse(name).success);
     if (names[0] === undefined || (address !== undefined && !isIPv4(address))) return [];
-    const number = freeNumber(names[0], VIRTUAL_HOSTS, taken);
+    const id = shared !== undefined && names.includes(shared.id) ? shared.id : names[0];
+    const kept = earlier.get(id);
+    const number = kept === undefined || given.has(kept) ? freeNumber(id, VIRTUAL_HOSTS, taken) : kept;
     taken.add(number);
+    given.add(number);
     const virtual = `198.19.${String(number >> 8)}.${String(number & 255)}`;
     const resolved = isDirect === true && address !== undefined ? address : virtual;
-    return [{ names, ports, node: address ?? '@node', virtual, resolved }];
+    return [{ names, ports, node: address ?? '@node', virtual, resolved, shared }];
   });
-  const hosts = (key: 'node' | 'resolved'): string =>
-    routes.map((route) => `${route[key]}\t${route.names.join(' ')} ${MARK}\n`).join('');
+}
+
+/**
+ * Returns the hosts entries, DNS records and nftables rules with which containers reach these peers. `peers.direct` has
+ * the nodes' own addresses, for containers that get no rules. `routed` are the containers that may reach other machines.
+ */
+export function peerFiles(routes: readonly Route[], routed: readonly PlannedContainer[] = []): readonly BundledFile[] {
+  const hosts = (key: 'node' | 'resolved', listed: readonly Route[]): string =>
+    listed.map((route) => `${route[key]}\t${route.names.join(' ')} ${MARK}\n`).join('');
+  const answersAtNode = ({ shared, ports = [] }: Route): boolean => shared === undefined || ports.length > 0;
   // The fields are an id, the IPv4 and IPv6 addresses, and the names.
   const records = routes.map(({ resolved, names }) => {
     const qualified = names.map((name) => `${name}.${PODMAN_DOMAIN}`);
     return `peer ${resolved}  ${[...names, ...qualified].join()}\n`;
   });
-  const translations = routes.flatMap(({ virtual, node, ports }) => {
+  const translations = routes.flatMap(({ virtual, node, ports, shared }) => {
     if (ports === undefined) return [`ip daddr ${virtual} dnat to ${node}`];
-    return [
-      `ip daddr ${virtual} ip protocol icmp dnat to ${node}`,
-      ...ports.flatMap((port) => portRules(port, node)).map((rule) => `ip daddr ${virtual} ${rule}`),
-    ];
+    const sources = shared === undefined ? [''] : sourcesOf(routed.filter(({ name }) => shared.clients.includes(name)));
+    const rules = [`ip protocol icmp dnat to ${node}`, ...ports.flatMap((port) => portRules(port, node))];
+    return sources.flatMap((source) => rules.map((rule) => `${source}ip daddr ${virtual} ${rule}`));
   });
+  // The node's firewall decides on the other ports of a container on a shared network.
+  const closed = routes.filter(({ shared }) => shared === undefined);
   const rules = `table ip robonet
 delete table ip robonet
 table ip robonet {
@@ -60,7 +92,7 @@ table ip robonet {
   }
   chain unpublished {
     type filter hook output priority 0
-    ${routes.map(({ virtual }) => `ip daddr ${virtual} reject`).join('\n    ')}
+    ${closed.map(({ virtual }) => `ip daddr ${virtual} reject`).join('\n    ')}
   }
   chain from_loopback {
     type nat hook postrouting priority 100
@@ -73,12 +105,20 @@ table ip robonet {
 }
 `;
   return [
-    file('peers.virtual', hosts('resolved')),
+    file('peers.virtual', hosts('resolved', routes)),
     file('peers.records', records.join('')),
-    file('peers.direct', hosts('node')),
+    file('peers.direct', hosts('node', routes.filter(answersAtNode))),
     file('peers.nft', rules),
     file('peers.zones', peerZoneRules(routes)),
   ];
+}
+
+/** Returns the match for packets of these containers, or no match if there is no container. */
+function sourcesOf(containers: readonly PlannedContainer[]): readonly string[] {
+  const numbers = containers.flatMap(({ hostNumber }) =>
+    hostNumber === undefined ? [] : `0.0.0.${String(hostNumber)}`,
+  );
+  return numbers.length === 0 ? [] : [`ip saddr & 0.0.0.255 { ${numbers.join(', ')} } `];
 }
 
 function portRules({ protocol, container, host, count }: NonNullable<Peer['ports']>[number], node: string): string[] {

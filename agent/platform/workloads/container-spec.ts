@@ -175,8 +175,15 @@ export const containerSpec = z.strictObject({
     .union([z.enum(['host', 'none']), z.strictObject({ container: containerName })])
     .optional()
     .describe("default: the service's private network"),
-  networks: list(hostName).describe('other services on these find its published ports; default: SERVICE_default'),
+  networks: list(hostName).describe(
+    'the containers on these reach it, also of other services; default: SERVICE_default',
+  ),
+  internalNetworks: list(hostName).describe('those of `networks` that lead nowhere else'),
   aliases: list(hostName),
+  aliasNetworks: z
+    .record(hostName, z.array(hostName).readonly())
+    .optional()
+    .describe('the networks of each alias that does not apply on all of them'),
   dns: list(address),
   dnsSearch: list(hostName),
   extraHosts: z.record(hostName, z.union([hostAddress, z.array(hostAddress).readonly()])).optional(),

@@ -11,15 +11,16 @@ import { shellVariables } from './container-arguments.ts';
 /** The range of conntrack zones to choose from. Zone 0 is the default, and so is left out. */
 const ZONES = { first: 1, count: 65_535 };
 
+/** Returns the rule that puts UDP flows to a virtual address into the zone of the address that it now leads to. */
+export const zoneRule = (virtual: string, target: string): string =>
+  `ip daddr ${virtual} ip protocol udp ct original zone set ${String(freeNumber(target, ZONES, new Set()))}`;
+
 /**
  * Returns nftables rules for a container's network namespace that put UDP flows to each node into their own conntrack
  * zone, so only the flows of a moved peer start anew.
  */
 export function peerZoneRules(routes: readonly { readonly virtual: string; readonly node: string }[]): string {
-  const rules = routes.map(({ virtual, node }) => {
-    const zone = freeNumber(node, ZONES, new Set());
-    return `ip daddr ${virtual} ip protocol udp ct original zone set ${String(zone)}`;
-  });
+  const rules = routes.map(({ virtual, node }) => zoneRule(virtual, node));
   return `table ip robonet_zones
 delete table ip robonet_zones
 table ip robonet_zones {

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { containerArguments, quoted, resolverOf } from './container-arguments.ts';
 import { serviceFiles } from './container-files.ts';
 import { MOUNT_FUNCTIONS } from './shell/scripts.ts';
-import { peerFiles } from './container-peers.ts';
+import { peerFiles, routesOf } from './container-peers.ts';
 import { keepsVolumes, planOf } from './container-plan.ts';
 import { hasEnded, launchErrorOf } from './container-units.ts';
 import { isInTheWay, listenersIn, whyUnreachable } from './listening.ts';
@@ -206,7 +206,7 @@ test.each([
 
 test("a peer's name or address cannot add a rule or a line", () => {
   const peers = [{ names: ['a\nb'] }, { names: ['a'], address: '192.0.2.1; flush ruleset' }];
-  expect(peerFiles(peers)).toEqual(peerFiles([]));
+  expect(peerFiles(routesOf(peers))).toEqual(peerFiles([]));
 });
 
 test('a volume whose filling broke off is filled again, and one with data is left alone', () => {

@@ -8,6 +8,11 @@ export const CONTAINERS_SKILL = 'containers';
 export const CONTAINER_DATA = '/var/lib/robonet-containers';
 export const IMAGE_REPOSITORY = 'localhost/robonet';
 
+/** The range of the peers' virtual addresses, which is reserved for benchmarks (RFC 2544) and so not routed. */
+export const VIRTUAL_RANGE = '198.19.0.0/16';
+/** The source address of the agent's connections for containers of other nodes, by which an update holds them. */
+export const RELAY_SOURCE = '127.19.0.1';
+
 export const containerSkills = (engine: ContainerEngine): readonly string[] =>
   engine.isInstalled() ? [CONTAINERS_SKILL] : [];
 
@@ -91,6 +96,50 @@ export interface Peer {
     readonly host: number;
     readonly count: number;
   }[];
+  /** Set for a container on a shared network. Its other ports are reached at `address`, or else through the relay. */
+  readonly shared?: {
+    readonly service: string;
+    /** The one of `names` that only this container has. The peer keeps its virtual address under it. */
+    readonly id: string;
+    /** The containers of this service that share a network with the peer. No other reaches it. */
+    readonly clients: readonly string[];
+    /** The container's own address, if it runs on this node. */
+    readonly address?: string | undefined;
+    readonly isRelayed?: boolean;
+  };
+}
+
+/** Where the agent accepts a service's connections to relayed peers. */
+export interface RelayAddress {
+  readonly port: number;
+  /** The first three bytes of a loopback address, from which it expects them. */
+  readonly source: string;
+}
+
+/** What the containers of a service may reach. It can change while they run. */
+export interface ServiceNetwork {
+  readonly peers: readonly Peer[];
+  /** True if another service is on one of its networks. */
+  readonly isShared?: boolean;
+  readonly relay?: RelayAddress | undefined;
+  /** The pairs of containers that share no network, each in both orders. */
+  readonly apart?: readonly (readonly [string, string])[];
+  /** The containers that are only on internal networks. */
+  readonly internal?: readonly string[];
+  /** The host names of the service's own containers. */
+  readonly ownNames?: readonly string[];
+}
+
+/** A container that Docker runs on this node. */
+export interface DockerNeighbour {
+  /** Its Compose project, or the empty string. */
+  readonly project: string;
+  /** Its Compose service, or else its name. */
+  readonly container: string;
+  readonly names: readonly string[];
+  readonly networks: readonly string[];
+  /** Undefined while it is stopped. */
+  readonly address: string | undefined;
 }
 
 export interface ExecOptions {
@@ -173,8 +222,12 @@ export interface ContainerEngine {
    * order.
    */
   hostPorts(service: string): Promise<readonly number[]>;
-  /** Updates the peers that the service's running containers can reach. It costs nothing if they are unchanged. */
-  setPeers(service: string, peers: readonly Peer[]): Promise<void>;
+  /** Updates what the service's running containers can reach. It costs nothing if that is unchanged. */
+  setNetwork(service: string, network: ServiceNetwork): Promise<void>;
+  /** Returns the names of the peer that has this virtual address in the service's containers. */
+  namesAt(service: string, virtual: string): Promise<readonly string[]>;
+  /** Returns Docker's containers on the networks that a service had there before it moved in. */
+  dockerNeighbours(service: string): Promise<readonly DockerNeighbour[]>;
   /** Gives the running containers the node's name servers. It costs little if those are unchanged. */
   followNameServers(): Promise<void>;
   /** Blocks sandboxed commands from the unpublished ports of services whose firewall lacks that rule. */

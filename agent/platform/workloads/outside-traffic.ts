@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { MINUTE } from '#core/time/time.ts';
 import type { Port } from '../machine/machine.ts';
 import { trafficTableOf } from './container-network.ts';
+import { RELAY_SOURCE } from './containers.ts';
 import { runAsRoot } from './root-script.ts';
 
 export type TrafficState = 'paused' | 'counted' | 'unwatched';
@@ -77,9 +78,10 @@ const pauseOf = (table: string, bridge: string): string => `${removalOf(table)}t
 }
 `;
 
-/** The added rule counts the clients that come through this node's proxy, or from one of its programs. */
+/** The added rules count the clients that come through this node's proxy or relay, or from one of its programs. */
 const resumptionOf = (table: string): string => `flush chain ${table} paused
 add rule ${table} output oifname @bridges fib saddr type local ct status dnat jump received
+add rule ${table} output oifname @bridges ct original ip saddr ${RELAY_SOURCE} jump received
 `;
 
 class NftablesTraffic implements OutsideTraffic {

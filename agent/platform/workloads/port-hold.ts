@@ -7,6 +7,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isIP, isIPv4 } from 'node:net';
 import { join } from 'node:path';
 import type { PublishedPort } from './container-spec.ts';
+import { RELAY_SOURCE, VIRTUAL_RANGE } from './containers.ts';
 import { hostPortsIn } from './listening.ts';
 import { runAsRoot } from './root-script.ts';
 import { MINUTE } from '#core/time/time.ts';
@@ -44,7 +45,7 @@ function rangesOf(published: readonly PublishedPort[]): readonly string[] {
  * Returns the nftables rules that drop clients' packets to a service. Its own containers, behind `gateway` or on
  * loopback, still reach each other.
  */
-function rulesOf(service: string, hold: Hold, hostPorts: readonly number[], gateway: string): string {
+export function rulesOf(service: string, hold: Hold, hostPorts: readonly number[], gateway: string): string {
   const { connections, published, probedPort } = hold;
   const drop = connections === 'new' ? 'ct state new drop' : 'drop';
   const groups = Map.groupBy(published, ({ protocol, address = '' }) => {
@@ -64,7 +65,12 @@ function rulesOf(service: string, hold: Hold, hostPorts: readonly number[], gate
         // A reply would acknowledge a request that arrived before the hold.
         `${connection} ct direction reply ct status dnat ${drop}`,
       ]),
+    ...(isIPv4(gateway) ? [`ct original ip saddr ${RELAY_SOURCE} ct original ip daddr ${gateway}/24 ${drop}`] : []),
   ];
+  // Where a connection from this node's containers on a shared network leads is known only after its translation.
+  const fromPeers = isIPv4(gateway)
+    ? `ct original ip daddr ${VIRTUAL_RANGE} ct reply ip saddr ${gateway}/24 ${drop};`
+    : '';
   const onHost = (match: string): string => (hostPorts.length === 0 ? '' : `${match} ${setOf(hostPorts)} ${drop};`);
   // The priority is after connection tracking, and before Podman's translation of addresses.
   return `${removalOf(service)}table ${tableOf(service)} {
@@ -72,6 +78,7 @@ function rulesOf(service: string, hold: Hold, hostPorts: readonly number[], gate
     ${rules.join('\n    ')}
   }
   chain prerouting { type filter hook prerouting priority -150; jump held; ${onHost('iifname != lo fib daddr type local tcp dport')} }
+  chain forward { type filter hook forward priority -3; ${fromPeers} }
   chain output { type filter hook output priority -150; jump held; ${onHost('oifname != lo tcp sport')} }
 }
 `;
@@ -115,7 +122,9 @@ class NftablesHolds implements PortHolds {
       const rules = rulesOf(service, hold, hostPorts, this.#gatewayOf(service));
       if (rules === this.#applied.get(service)) return;
       writeFileSync(this.#markerOf(service), hostPorts.join(' '));
-      if (hold.published.length > 0 || hold.usesHostNetwork) await runAsRoot({ script: 'nft "$1"', words: [rules] });
+      const mayHavePeers = read(join(this.#runDirectory, 'containers', service, 'firewall.nft')) !== '';
+      if (hold.published.length > 0 || hold.usesHostNetwork || mayHavePeers)
+        await runAsRoot({ script: 'nft "$1"', words: [rules] });
       this.#applied.set(service, rules);
     });
   }

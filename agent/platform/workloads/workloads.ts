@@ -1,6 +1,12 @@
 /** `platform.workloads`: starts what this node runs for the mesh, and lists it (docs/internals/workloads.md). */
 import type { Mechanism, MissingMechanism } from '../sandbox/strict/mechanism.ts';
-import type { ContainerEngine, ContainerFigures, ContainerGroup, ContainerStatus, Peer } from './containers.ts';
+import type {
+  ContainerEngine,
+  ContainerFigures,
+  ContainerGroup,
+  ContainerStatus,
+  ServiceNetwork,
+} from './containers.ts';
 import type { Principal } from '../contract/principal.ts';
 import type { Spawned } from '../sandbox/execution.ts';
 import type { SandboxCommand } from '../sandbox/sandbox.ts';
@@ -53,7 +59,7 @@ export interface ServiceWorkload
    * They keep their own files.
    */
   readonly unstarted?: readonly string[] | undefined;
-  readonly peers?: readonly Peer[] | undefined;
+  readonly network?: ServiceNetwork | undefined;
   /** If true, the service's containers reach only each other, and their ports are not published. */
   readonly isOffline?: boolean | undefined;
   readonly volumes?: AttachedVolumes | undefined;

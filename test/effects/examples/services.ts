@@ -92,6 +92,10 @@ export const peer: Examples = {
   }),
   'services.exec-here': onApps(inContainer, { ...REACHES_DATA, to: holder, body: [] }),
   'services.drill-here': onApps((_scene, name) => ({ name, bytes: 0 }), { body: drillBody }),
+  'services.connect': example(
+    { client: 'proxy', name: 'vault', container: 'db', port: 22 },
+    { body: [], fails: /runs no container/ },
+  ),
   'services.fill-here': example(grantedPath, { body: archive }),
   'services.tail': onApps(named, { to: holder }),
 };

@@ -9,6 +9,7 @@ import { isWithin } from '#agent/features/deploy/services/public/compose/source-
 import type { DockerVolume } from '#agent/features/deploy/services/public/deployment.ts';
 import type { App } from '#agent/features/deploy/services/public/compose/translation/app.ts';
 import { type ContainerSpec, startOrder } from '#agent/platform/workloads/container-spec.ts';
+import { dockerEndpoints } from '#agent/platform/workloads/docker-neighbours.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 
@@ -19,11 +20,12 @@ const dockerContainer = z.object({
   State: z.object({ Running: z.boolean() }),
   Config: z.object({ Image: z.string(), Labels: z.record(z.string(), z.string()).nullable() }),
   HostConfig: z.object({ RestartPolicy: z.object({ Name: z.string() }) }),
+  NetworkSettings: dockerEndpoints,
   Mounts: z.array(
     z.object({ Type: z.string(), Name: z.string().optional(), Source: z.string(), Destination: z.string() }),
   ),
 });
-type DockerContainer = z.infer<typeof dockerContainer>;
+export type DockerContainer = z.infer<typeof dockerContainer>;
 /** A Docker container, with the names that the app uses for the container and for its image. */
 export type Matched = DockerContainer & { readonly container: string; readonly image: string };
 

@@ -15,12 +15,14 @@ import type { DeploymentPlan, DeployRequest } from '#agent/features/deploy/servi
 import { planOf } from '#agent/features/deploy/services/public/plan-texts.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { AppSource } from '#agent/features/deploy/services/public/source.ts';
+import { allowDockerNetworks } from '#agent/platform/workloads/docker-neighbours.ts';
 import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { ignoreFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
+import { requireKnownInternal, sharedWithDocker } from './docker-networks.ts';
 import {
   docker,
   dockerContainers,
@@ -41,7 +43,10 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
   if (app.spec.mode === 'global')
     throw refused(`${name} has separate volumes on each node`, 'Use `robonet volume import`.');
   await requireUnused(client, name);
-  const containers = matchContainers(app, source.project ?? name, await dockerContainers());
+  const inDocker = await dockerContainers();
+  const containers = matchContainers(app, source.project ?? name, inDocker);
+  await requireKnownInternal(client, app, containers);
+  const shared = sharedWithDocker(name, containers, inDocker);
   const images = new Map(containers.map(({ image, Image }) => [image, Image]));
   const fromDocker = await volumesToCopy(app, containers);
   const node = await ownNodeOf(client, invocation);
@@ -73,6 +78,7 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
     const connection = (['socket', 'context'] as const)
       .filter((option) => invocation.text(option) !== undefined)
       .map((option) => `--${option}=${invocation.text(option)}`);
+    allowDockerNetworks(name, shared.networks);
     for (const [image, id] of images) {
       output.note(printable(`Copying the image ${image}.`));
       await outputOf([...selfCommand(), 'image', 'push', ...connection, id, image], 'Remove the cause, and try again.');
@@ -94,7 +100,11 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
       output.note(await conclude(client, name, stopped).catch(messageOf));
     }
   };
-  return runLocalChange({ plan: { steps, warnings: remarks }, asks: 'always', run }, invocation, context);
+  return runLocalChange(
+    { plan: { steps, warnings: [...remarks, ...shared.warnings] }, asks: 'always', run },
+    invocation,
+    context,
+  );
 }
 
 /** Returns the identity of this machine, if it is a node of the client's mesh. The client may talk to another node. */

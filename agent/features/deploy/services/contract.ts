@@ -30,6 +30,7 @@ import {
   folderListing,
   fileComparison,
 } from './public/schemas.ts';
+import { tunnelMessage } from '#agent/platform/calls/tunnel.ts';
 import type { StepContext } from '#agent/platform/feature.ts';
 import type { CatalogUpdates } from './public/catalog-update.ts';
 
@@ -551,6 +552,19 @@ export const contract = {
       upload: 'bytes',
       output: execOutput,
     },
+    'services.connect': {
+      summary: "Carry a connection from the caller's container to one of this node that shares a network with it.",
+      access: 'read',
+      touches: 'unprotected',
+      input: z.object({
+        client: serviceName,
+        name: serviceName,
+        container: containerName,
+        port: z.int().min(1).max(65_535),
+      }),
+      upload: 'bytes',
+      output: tunnelMessage,
+    },
     'services.drill-here': {
       summary: 'Start, check and remove an isolated copy of an app on this node.',
       access: 'work',
@@ -589,6 +603,7 @@ export const contract = {
     SCHEDULED_COMMAND_FAILED: "the last run of an app's scheduled command has failed, or was left out",
     SCHEDULED_COMMAND_MISSED: "an app's scheduled command is due, and cannot start",
     SERVICE_DATA_LEFT: 'a service no longer runs on a node that has data in its folder',
+    SERVICE_PEER_UNREACHABLE: 'an app cannot connect to an app on another node that shares a network with it',
     SERVICE_FILES_KEPT: "an app lacks some of the owner's files or edits in a writable folder",
     SERVICE_SOURCE_READ: 'the private files of an app were exported',
     SERVICE_ADDRESS_CHANGED: 'an app has left the node on which Docker ran it, and has no floating address',

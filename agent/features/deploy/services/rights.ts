@@ -8,11 +8,16 @@ import { partsOfId } from './public/operations.ts';
 import type { Parts } from './cluster/parts.ts';
 import { privateFilesOf } from './records/stored-source.ts';
 
-export function touchesOf({ platform, permissions }: Parts): Touches<'services'> {
+export function touchesOf({ platform, permissions, records }: Parts): Touches<'services'> {
   const app =
     (action: string) =>
     ({ name }: { readonly name: string }): readonly Touch[] => [permissions.touchOf(name, action)];
-  const exec = app('run commands in it');
+  const exec = ({ name }: { readonly name: string }): readonly Touch[] => [
+    permissions.touchOf(name, 'run commands in it'),
+    ...permissions
+      .protectedNeighbours(name, records.definitions.local.get(name)?.value.spec)
+      .map((other) => permissions.touchOf(other, `run commands in ${name}, which shares a network with it`)),
+  ];
   const restart = app('restart its containers');
   const drill = app('start a copy of it');
   /**

@@ -35,6 +35,8 @@ import { Revert } from './deployment/revert.ts';
 import type { ScheduleRunner } from './schedules/runner.ts';
 import { Scheduler } from './scheduling/scheduler.ts';
 import { sendPrivatePart } from './records/stored-source.ts';
+import { connectForRelay, Relay } from './replicas/relay.ts';
+import { serveTunnel } from '#agent/platform/calls/tunnel.ts';
 import { supervisorOf } from './replicas/supervisor.ts';
 import { listHistory, listServices } from './status/views.ts';
 import { VolumeLink } from './data/volume-link.ts';
@@ -82,7 +84,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     appKeys: new AppKeys(platform, records),
     progress: new EventEmitter<{ change: [] }>().setMaxListeners(0),
   };
-  const supervisor = supervisorOf(parts);
+  const relay = new Relay(parts);
+  const supervisor = supervisorOf(parts, relay);
   const registry = new Registry(parts);
   const preparations = new Preparations(parts, registry);
   const preloader = new Preloader(parts);
@@ -330,6 +333,9 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         const output = execInContainer(parts, command, upload, signal);
         yield* mayWrite ? local.whileKeepingData(command.name, output) : output;
       },
+      async *'services.connect'(request, context) {
+        yield* serveTunnel(await connectForRelay(parts, context.from, request), context);
+      },
       async *'services.drill-here'(request, { upload, signal }) {
         yield await drills.runHere(request, upload, signal);
       },
@@ -344,6 +350,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       ...problems.list(local.report()),
       ...preparation.problems(),
       ...(schedules?.problems() ?? []),
+      ...relay.problems(),
       ...parts.replacedFolders.problems(),
       ...forecastProblems(diskGuard.forecasts()),
       ...kills.problems(local.report().replicas.map(({ name }) => name)),
@@ -355,6 +362,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     overview: () => overviewOf(parts),
     stop: async () => {
       for (const unsubscribe of subscriptions) unsubscribe();
+      relay.close();
       await local.close();
     },
   };

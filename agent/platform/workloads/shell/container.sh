@@ -117,6 +117,7 @@ on_once() {
   user=$3
   term=$4
   shift 4
+  echo "$HOST_NUMBER" >"$number.copy-of"
   store_secrets >/dev/null 2>&1 || true
   if [ $# = 0 ]; then with_own_command create_one_off; else create_one_off "$@"; fi
   join_peers "$id"
@@ -176,6 +177,8 @@ on_created() {
   fi
   # Docker's mode of /.
   root=$(grep -o '"root":{"path":"[^"]*' "$config") && chmod u+w "${root##*\"}" && link_locks "${root##*\"}" "$pid"
+  # The container must not run without its isolation.
+  join_bridge "$pid" || exit 1
   connect "$pid"
   exit 0
 }

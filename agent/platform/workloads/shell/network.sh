@@ -28,6 +28,7 @@ add_sandbox_chain() {
   nft "table $TABLE { $(sandbox_chain); }"
 }
 
+# Another service's rules may still lead to an address of this network that its earlier owner had, so the mark must fit.
 # The second chain is needed because Podman lets the bridge route loopback addresses, and a container can send raw packets.
 isolate() {
   nft "table $TABLE
@@ -36,6 +37,7 @@ isolate() {
       chain forward {
         type filter hook forward priority -1
         oifname $bridge iifname != $bridge ct state new ct status & dnat == 0 drop
+        oifname $bridge ct state new ct original ip daddr $VIRTUAL_RANGE ct mark != $MARK drop
       }
       chain loopback {
         type filter hook prerouting priority -300
@@ -86,13 +88,19 @@ admit() {
 }
 
 dns_rule() { iptables -w "$1" INPUT -i "$bridge" -p udp -m multiport --dports 53,10053 -j ACCEPT; }
+relay_rule() { iptables -w "$1" INPUT -i "$bridge" -d 127.0.0.0/8 -m conntrack --ctstate DNAT -j ACCEPT; }
 
-# Docker's DNS server is inside each container, where no firewall of the node applies.
+# Docker's DNS server is inside each container, where no firewall of the node applies. Nor does one to its networks.
 allow_own_network() {
   ruleset=$(nft --terse --stateless list ruleset)
   admit input "iifname \"$bridge\" udp dport { 53, 10053 } accept"
   admit forward "iifname \"$bridge\" oifname \"$bridge\" accept"
-  if iptables -w -S INPUT | grep -E 'INPUT (-j )?(DROP|REJECT)'; then dns_rule -C || dns_rule -I; fi
+  admit input "iifname \"$bridge\" ip daddr 127.0.0.0/8 ct status dnat accept"
+  admit forward "ct original ip daddr $VIRTUAL_RANGE ct status dnat accept"
+  if iptables -w -S INPUT | grep -E 'INPUT (-j )?(DROP|REJECT)'; then
+    dns_rule -C || dns_rule -I
+    relay_rule -C || relay_rule -I
+  fi
 }
 
 # Prints the name of a network from before a reboot. Reading Podman's files takes far less time than starting Podman.
@@ -173,6 +181,7 @@ suspend_service() {
   rm -f "$DNS_FOLDER/robonet-$SERVICE".*.peers
   reload_dns
   nft "delete table $TABLE" || true
+  nft "delete table $BRIDGE_TABLE" || true
 } >/dev/null 2>&1
 
 # Removes everything but the volumes. The network goes after the containers, so that an interrupted run can be repeated.
@@ -186,5 +195,6 @@ remove_service() {
     [ -n "$own" ] || rm -f "$NETWORKS_FOLDER/robonet-$SERVICE".*.json
   fi
   nft "delete table $TABLE"
+  nft "delete table $BRIDGE_TABLE"
   rm -rf "$CONTAINER_DATA/.files/${SERVICE:?}"
 }

@@ -79,6 +79,18 @@ allow_hairpin() {
   done
 }
 
+# join_bridge PID: puts the container's port of the bridge into the interface group by which firewall.nft knows it.
+join_bridge() {
+  [ "$NETWORK_MODE" = private ] && [ -s firewall.nft ] || return 0
+  # The bridge may be new, and then lacks a setting.
+  sh ./firewall.sh || return
+  grep -q '^table bridge' firewall.nft || return 0
+  link=$(nsenter --target="$1" --net ip -oneline link show eth0) || return
+  index=${link#*@if}
+  port=$(ip -oneline link show | sed -n "s/^${index%%:*}: \([^@:]*\).*/\1/p")
+  ip link set dev "$port" group "$PORT_GROUP"
+}
+
 # load_rules PID FILE...: replaces the rules in the network namespace of that process.
 load_rules() {
   target=$1
@@ -126,7 +138,10 @@ connect() {
 
 renew_peers() {
   lock
-  if [ -e "$NAME.init" ] && read -r pid <"$NAME.init" && is_own "$pid"; then add_peers "$pid"; fi
+  if [ -e "$NAME.init" ] && read -r pid <"$NAME.init" && is_own "$pid"; then
+    add_peers "$pid"
+    join_bridge "$pid"
+  fi
 }
 
 # Must run after Podman has published the ports.

@@ -5,6 +5,7 @@ export const HOST_PATH_FUNCTIONS = shellScript(import.meta.url, 'host-path.sh');
 export const MOUNT_FUNCTIONS = shellScript(import.meta.url, 'mounts.sh');
 export const DNS_FUNCTIONS = shellScript(import.meta.url, 'dns.sh');
 export const NETWORK_FUNCTIONS = shellScript(import.meta.url, 'network.sh');
+export const FIREWALL_SCRIPT = shellScript(import.meta.url, 'firewall.sh');
 export const ROUTE_FUNCTIONS = shellScript(import.meta.url, 'routes.sh');
 export const SERVICE_SCRIPT = shellScript(import.meta.url, 'service.sh');
 export const CONTAINER_SCRIPT = shellScript(import.meta.url, 'container.sh');

@@ -72,6 +72,7 @@ up() {
     fi
     create_network
   fi
+  error=$(sh ./firewall.sh 2>&1) || fail "its networks cannot be set up: $error"
   first_failure=
   unstarted=
   for name; do

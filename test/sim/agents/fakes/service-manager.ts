@@ -140,7 +140,9 @@ export class FakeServiceManager<Running extends Program> {
       attach: () => Promise.reject(new Error('a simulated container runs no commands')),
       build: () => Promise.reject(new Error('a simulated machine builds no images')),
       clearBuildCache: () => Promise.resolve(),
-      setPeers: () => Promise.resolve(),
+      setNetwork: () => Promise.resolve(),
+      namesAt: () => Promise.resolve([]),
+      dockerNeighbours: () => Promise.resolve([]),
       followNameServers: () => Promise.resolve(),
       upgradeFirewalls: () => Promise.resolve(),
       removeLeftovers: async (names) => {

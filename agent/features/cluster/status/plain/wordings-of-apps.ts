@@ -34,6 +34,7 @@ export const APP_WORDINGS: Wordings = {
     'Whatever that command saves or cleans up is out of date.',
     'Start or restart the app.',
   ],
+  SERVICE_PEER_UNREACHABLE: ['{text}', 'The app may not work until it can connect.'],
   SERVICE_FILES_KEPT: ['{text}', 'The app keeps the files that it had.'],
   SERVICE_DEVICE_AMBIGUOUS: [
     '{apps} cannot tell two devices apart',

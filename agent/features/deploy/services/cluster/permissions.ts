@@ -15,6 +15,7 @@ import {
 } from '#agent/platform/definitions/protected-services.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { Write } from '#mesh/store/types.ts';
+import { neighboursOf } from '../public/networks.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import type { Definition, Records } from '../records/records.ts';
 import { isPrivileged, reachesBeyondItself, versionOf, withdraws } from '../public/versions.ts';
@@ -107,6 +108,29 @@ export class Permissions {
 
   touchOf(name: string, action: string): Touch {
     return { kind: 'app', name, action, isProtected: this.isProtected(name) };
+  }
+
+  /**
+   * Returns the protected services that share a network with this definition. Its containers reach their unpublished
+   * ports, so whoever controls it must be allowed to control them.
+   */
+  protectedNeighbours(name: string, spec: ServiceSpec | undefined): readonly string[] {
+    const all = this.#records.all().map(({ key, value }) => ({ name: key, spec: value.spec }));
+    return neighboursOf({ name, spec: spec ?? {} }, all).flatMap((other) =>
+      this.isProtected(other.name) ? other.name : [],
+    );
+  }
+
+  /** Whether this definition shares a network with a protected service that the principal may not change. */
+  reachesClosedService(name: string, spec: ServiceSpec, by: Principal): boolean {
+    // The preparation of a move from Docker has been approved with its networks.
+    const prepared = isMovingIn(this.#platform, name, by)
+      ? this.#records.definitions.local.get(name)?.value.spec
+      : undefined;
+    const approved = this.protectedNeighbours(name, prepared);
+    return this.protectedNeighbours(name, spec)
+      .filter((other) => !approved.includes(other))
+      .some((other) => (by.isManager === true ? !this.isOpenToManagers(other) : this.isClosedTo(other, by)));
   }
 
   /** Whether the service is protected, and the principal is neither an admin nor moving it in from Docker. */

@@ -192,6 +192,26 @@ test("a member's comment in a protected app is refused, not dropped", async () =
   await expect(b.client.call('services.deploy', { name, target })).rejects.toThrow('only an admin may save');
 });
 
+test("an app on a protected app's network needs an admin, because it reaches the unpublished ports", async () => {
+  const onNetwork = (name, web = {}) => {
+    const file = { ...JSON.parse(composeFile(web)), networks: { default: { name, external: true } } };
+    return { kind: 'compose', source: { files: { 'compose.yaml': JSON.stringify(file) } } };
+  };
+  await deploy('safe', onNetwork('strongroom', { privileged: true }));
+  await deploy('door', onNetwork('strongroom'));
+  await eventually(async () => expect(await b.client.call('services.source', { name: 'door' })).not.toBeNull());
+  const planOf = (name, target) => b.client.call('services.plan', { name, target });
+  expect((await planOf('guest', onNetwork('lobby'))).needsApproval).toBe(false);
+  const joining = await planOf('guest', onNetwork('strongroom'));
+  expect(joining.needsApproval).toBe(true);
+  expect(joining.effects.map(({ text }) => text).join()).toContain(
+    'guest shares the network strongroom with door, safe',
+  );
+  expect((await planOf('door', onNetwork('strongroom', { command: ['scan'] }))).needsApproval).toBe(true);
+  const exec = async () => Array.fromAsync(await b.client.stream('services.exec', { name: 'door', command: ['sh'] }));
+  await expect(exec()).rejects.toThrow('safe is protected');
+});
+
 test('a manager edits an app, but sees no private value', async () => {
   const name = 'journal';
   await deploy(name, compose({ environment: { KEY: '${KEY}' } }, { '.env': 'KEY=hunter1' }));

@@ -12,6 +12,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { addressEffects } from './address-effects.ts';
 import type { Draft } from './draft.ts';
 import { replacedEdits } from './kept-settings.ts';
+import { sharedNetworks } from './shared-networks.ts';
 import { selects, canariesOf } from '../records/node-selectors.ts';
 
 export interface PlannedChange {
@@ -30,6 +31,7 @@ export async function effectsOf(draft: Draft, change: PlannedChange): Promise<re
     ...(await lackOfNodes(draft, change)),
     ...singleNodes(draft, change),
     ...(change.isUnchanged ? [] : [...addressEffects(draft, change.spec), ...replacedEdits(draft)]),
+    ...networks(draft, change),
     ...floatingAddress(draft, change),
     ...fallback(draft, change),
     ...outsideFiles(change),
@@ -122,6 +124,11 @@ function excessMemory({ name, parts, newSecret }: Draft, { spec }: PlannedChange
   return [{ kind: 'source', level: 'notice', subject: name, text }];
 }
 
+function networks({ name, current, parts }: Draft, { spec }: PlannedChange): readonly Effect[] {
+  const all = parts.records.all().map(({ key, value }) => ({ name: key, spec: value.spec }));
+  return sharedNetworks({ name, spec }, current, all);
+}
+
 /** An app gets a floating address for its uptime, which waiting for its node would defeat. */
 export function floatingAddress({ name, current }: Draft, { spec }: PlannedChange): readonly Effect[] {
   const isNew = spec.publish?.address !== undefined && current?.publish?.address === undefined;
@@ -174,9 +181,12 @@ function grants({ name, parts }: Draft, { spec, needsApproval }: PlannedChange):
   if (!needsApproval) return [];
   const where = isGlobal(spec) ? ` on ${describeNodes(parts.nodes.withNames(spec))}` : '';
   const what = spec.containers === undefined ? `Service ${name} (\`${describeProgram(spec)}\`)` : name;
+  const neighbours = parts.permissions.protectedNeighbours(name, spec);
+  const isPlain = !isPrivileged(spec) && !parts.permissions.isProtected(name) && neighbours.length > 0;
+  const privileges = isPlain ? `access to the ports of ${neighbours.join(', ')}` : describePrivileges(spec, name);
   const text =
-    spec.replicas === 0
+    spec.replicas === 0 && !isPlain
       ? `${name} is protected, and will be stopped.`
-      : `${what} will run${where} with ${describePrivileges(spec, name)}.`;
+      : `${what} will run${where} with ${privileges}.`;
   return [{ kind: 'grant', level: 'confirm', subject: name, text }];
 }

@@ -139,6 +139,7 @@ export class Registry {
     const onlyScales =
       !isNewVersion && diffOf({ ...before, replicas: spec.replicas, stopped: spec.stopped }, spec).length === 0;
     const exceedsManager = by.isManager === true && !onlyScales && !permissions.isOpenToManagers(name);
+    const exceedsCaller = isClosed || (isNewVersion && permissions.reachesClosedService(name, spec, by));
     const isMovingIn = request.moveIn !== undefined;
     const isPreparation = request.moveIn?.isPreparation === true;
     const takesWebPort = isPreparation && usesWebPort(name, spec) && !platform.authority.actsAsAdmin(by);
@@ -147,7 +148,7 @@ export class Registry {
       needsGrant ||
       exceedsManager ||
       takesWebPort ||
-      (delegated === undefined && isClosed);
+      (delegated === undefined && exceedsCaller);
     if (ifRevision !== undefined && ifRevision !== revision)
       throw ifRevision === 0
         ? refused(`${name} already exists with another definition`, `Use \`robonet service update ${name}\`.`)

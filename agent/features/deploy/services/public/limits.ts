@@ -40,6 +40,12 @@ export const SERVICE_LIMITS = {
   restartMs: 2 * SECOND,
   /** How long a process must stay up to count as healthy. */
   minUptimeMs: 2 * SECOND,
+  /** The most connections from one node's containers to unpublished ports on another node. */
+  relayedMax: 512,
+  /** How long such a connection may be idle before its container is probed. */
+  relayKeepAliveMs: 30 * SECOND,
+  /** How long a connection that another node has declined is reported, unless a later one succeeds. */
+  relayProblemMs: 10 * MINUTE,
   /** Time between health checks. */
   checkMs: 5 * SECOND,
   /** Time between health checks while a replica starts. */

@@ -45,7 +45,7 @@ export type ScheduleSpec = Readonly<z.infer<typeof scheduleSpec>>;
  */
 export const serviceSpec = z.strictObject({
   command: z.array(text).readonly().default([]).describe('the program and its arguments; empty with `containers`'),
-  containers: containersSchema.optional().describe('by name; they run together on one node and one private network'),
+  containers: containersSchema.optional().describe('by name; they run together on one node'),
   replicas: z.int().min(0).max(LIMITS.replicasMax).default(1).describe('at most one runs on each node'),
   needs: z.string().max(1_000).default('').describe('what a node must have, as for `robonet run --needs`'),
   on: z.array(nodeReference).readonly().default([]).describe('only these nodes'),

@@ -1,11 +1,13 @@
 /** Keeps the names of other services and the name servers current in this node's containers, in one pass for all of them. */
 import { isDeepStrictEqual } from 'node:util';
 import { lansOf } from '#agent/features/deploy/ingress/public/lans.ts';
-import type { Peer } from '#agent/platform/workloads/containers.ts';
+import type { DockerNeighbour, ServiceNetwork } from '#agent/platform/workloads/containers.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { presenceOn } from '../cluster/presence.ts';
 import { addsOnlyPublishedNames, peersOf, type PlacedService } from './peers.ts';
+import type { Relay } from './relay.ts';
+import { isolationOf, joinedBy, neighboursOf } from '../public/networks.ts';
 import type { Assignment } from '../records/records.ts';
 
 /**
@@ -19,8 +21,10 @@ const QUIET_MS = 8 * SECOND;
 
 interface Running {
   readonly version: string;
-  /** The directory and the peers that the service's containers have now. Undefined while that is unknown. */
-  applied?: { readonly directory: Directory; readonly peers: readonly Peer[] } | undefined;
+  /** The directory and the network that the service's containers have now. Undefined while that is unknown. */
+  applied?:
+    | { readonly directory: Directory; readonly inDocker: readonly DockerNeighbour[]; readonly network: ServiceNetwork }
+    | undefined;
 }
 
 interface Directory {
@@ -31,6 +35,7 @@ interface Directory {
 
 export class PeerUpdates {
   readonly #parts: Parts;
+  readonly #relay: Relay;
   /** The services that have containers on this node, by name. */
   readonly #running = new Map<string, Running>();
   #pausedUntil = -Infinity;
@@ -39,22 +44,26 @@ export class PeerUpdates {
   /** The monotonic time at which `#directory` was last replaced. */
   #changedAt = -Infinity;
 
-  constructor(parts: Parts) {
+  constructor(parts: Parts, relay: Relay) {
     this.#parts = parts;
+    this.#relay = relay;
   }
 
-  forStart(own: Assignment): readonly Peer[] {
-    const { published, others, lanAddress } = this.#currentDirectory();
+  async forStart(own: Assignment): Promise<ServiceNetwork> {
     this.#running.delete(own.name);
-    return peersOf(own, published, others, lanAddress);
+    const inDocker = await this.#parts.platform.workloads.containers.dockerNeighbours(own.name);
+    return this.#networkOf(own, await this.#currentDirectory(), inDocker);
   }
 
   /**
    * Records which version of a service runs on this node. `version` is undefined if the service has no containers here.
+   * Returns whether that has changed.
    */
-  observe(name: string, version: string | undefined): void {
+  observe(name: string, version: string | undefined): boolean {
+    if (this.#running.get(name)?.version === version) return false;
     if (version === undefined) this.#running.delete(name);
-    else if (this.#running.get(name)?.version !== version) this.#running.set(name, { version });
+    else this.#running.set(name, { version });
+    return true;
   }
 
   /**
@@ -64,36 +73,79 @@ export class PeerUpdates {
     const { platform, records } = this.#parts;
     const failures: unknown[] = [];
     if (this.#running.size === 0) return;
-    const directory = this.#currentDirectory();
+    const directory = await this.#currentDirectory();
     const beganAt = platform.clock.mono();
     const isPaused = beganAt < Math.min(this.#pausedUntil, this.#changedAt + QUIET_MS);
     for (const [name, running] of this.#running) {
       const spec = records.placementOf(name).versions[running.version];
       const { applied } = running;
-      if (spec === undefined || applied?.directory === directory) continue;
+      if (spec === undefined) continue;
       try {
-        const peers = peersOf({ name, spec }, directory.published, directory.others, directory.lanAddress);
-        if (isPaused && applied !== undefined && addsOnlyPublishedNames(applied.peers, peers)) continue;
+        const inDocker = await platform.workloads.containers.dockerNeighbours(name);
+        if (applied?.directory === directory && isDeepStrictEqual(applied.inDocker, inDocker)) continue;
+        const network = await this.#networkOf({ name, spec }, directory, inDocker);
+        if (isPaused && applied !== undefined && canWait(applied.network, network)) continue;
+        // A start that began meanwhile has written the rules of its own version.
+        if (this.#running.get(name) !== running) continue;
         running.applied = undefined;
-        await platform.workloads.containers.setPeers(name, peers);
-        running.applied = { directory, peers };
+        await platform.workloads.containers.setNetwork(name, network);
+        running.applied = { directory, inDocker, network };
       } catch (error) {
         failures.push(error);
       }
     }
     const passMs = platform.clock.mono() - beganAt;
     if (!isPaused) this.#pausedUntil = beganAt + Math.min(PAUSE_MS_MAX, PAUSE_PER_PASS * passMs);
+    this.#relay.resetAbandoned();
     await platform.workloads.containers.followNameServers();
     if (failures.length > 0) throw failures[0];
   }
 
-  #currentDirectory(): Directory {
-    const directory = directoryOf(this.#parts);
+  async #networkOf(
+    own: Pick<Assignment, 'name' | 'spec'>,
+    directory: Directory,
+    inDocker: readonly DockerNeighbour[],
+  ): Promise<ServiceNetwork> {
+    const { published, others, lanAddress } = directory;
+    const peers = peersOf(own, published, others, lanAddress, inDocker);
+    const relay = await this.#relay.serve(own.name, peers);
+    const isShared = inDocker.length > 0 || neighboursOf(own, others).length > 0;
+    return { peers, relay, isShared, ...isolationOf(own, others) };
+  }
+
+  async #currentDirectory(): Promise<Directory> {
+    const directory = await withAddresses(this.#parts, directoryOf(this.#parts));
     if (this.#directory !== undefined && isDeepStrictEqual(directory, this.#directory)) return this.#directory;
     this.#directory = directory;
     this.#changedAt = this.#parts.platform.clock.mono();
     return directory;
   }
+}
+
+const withoutPeers = (network: ServiceNetwork): ServiceNetwork => ({ ...network, peers: [] });
+
+function canWait(before: ServiceNetwork, after: ServiceNetwork): boolean {
+  return (
+    addsOnlyPublishedNames(before.peers, after.peers) && isDeepStrictEqual(withoutPeers(before), withoutPeers(after))
+  );
+}
+
+/** Adds the addresses of this node's containers, for the services that share a network. */
+async function withAddresses({ platform }: Parts, directory: Directory): Promise<Directory> {
+  const users = Map.groupBy(
+    directory.others.flatMap((each) => [...new Set(joinedBy(each))]),
+    (network) => network,
+  );
+  const others: PlacedService[] = [];
+  for (const other of directory.others) {
+    const isShared = joinedBy(other).some((network) => users.get(network)?.length !== 1);
+    const addresses: Record<string, string | undefined> = {};
+    if (isShared && other.node === undefined)
+      for (const container of Object.keys(other.spec.containers ?? {}))
+        addresses[container] = await platform.workloads.containers.addressOf(other.name, container);
+    others.push({ ...other, addresses });
+  }
+  return { ...directory, others };
 }
 
 /**
@@ -118,7 +170,15 @@ function directoryOf(parts: Parts): Directory {
       // The members' link may use IPv6, which the containers lack.
       const address = hosts.find(({ service }) => service === name)?.address ?? ofLink;
       const spec = versions[replica?.version ?? ''] ?? value.spec;
-      return { name, spec, address, here: presenceOn(platform.members.self(), spec, records.placementOf(name)) };
+      const here = presenceOn(platform.members.self(), spec, records.placementOf(name));
+      return {
+        name,
+        spec,
+        address,
+        here,
+        node: node?.self === false ? node.aid : undefined,
+        isProtected: rank(name) === 0,
+      };
     });
   const published = hosts.map(({ host, service, address }) => ({
     host,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { peerFiles } from '#agent/platform/workloads/container-peers.ts';
+import { peerFiles, routesOf } from '#agent/platform/workloads/container-peers.ts';
 import { addsOnlyPublishedNames, peersOf } from './peers.ts';
 
 const ports = [{ host: 15_432, container: 5_432 }];
@@ -13,15 +13,47 @@ test("another project's default network leads to its published ports", () => {
   ]);
 });
 
-test.each([{ ports }, { networks: ['home'] }, { networks: ['home'], ports: [{ ...ports[0], address: '127.0.0.1' }] }])(
-  'the container %j is no peer',
-  (db) => expect(namesFrom(app('other', { db }))).toEqual([]),
+test.each([{ ports }, { networks: ['office'] }, { network: 'host' }])('the container %j is no peer', (db) =>
+  expect(namesFrom(app('other', { db }))).toEqual([]),
 );
 
-test('an app that joins a network cannot take a domain or a name that is in use', () => {
+test('a container without published ports is reached at its own address on this node, and else through the relay', () => {
+  const client = app('wiki', { web: { networks: ['home'] }, cache: {} });
+  const other = app('other', { db: { networks: ['home'], ports: [{ ...ports[0], address: '127.0.0.1' }] } });
+  const peerAt = (location) => peersOf(client, [], [{ ...other, ...location }]);
+  expect(peerAt({ addresses: { db: '10.89.1.2' } })).toMatchObject([
+    { ports: [], shared: { clients: ['web'], address: '10.89.1.2' } },
+  ]);
+  expect(peerAt({ node: 'b' })).toMatchObject([{ ports: [], shared: { node: 'b', isRelayed: true } }]);
+  // Another node's replica of a global app never answers for this node's.
+  expect(peerAt({ node: 'b', here: 'placed' })[0].shared.isRelayed).toBeUndefined();
+});
+
+test('an app that joins a network cannot take a name that is in use, or a domain from a protected app', () => {
   const first = app('first', { db: { networks: ['home'], ports } });
   const late = app('late', { db: { networks: ['home'], ports, aliases: ['WEB', 'localhost', 'bank.example'] } });
-  expect(namesFrom(first, late)).toEqual(['db', 'first-db-1', 'late-db-1']);
+  const peers = peersOf(own, [], [{ ...own, isProtected: true }, first, late]);
+  expect(peers.flatMap(({ names }) => names)).toEqual(['db', 'first-db-1', 'late-db-1']);
+  expect(namesFrom(late)).toContain('bank.example');
+});
+
+test('a container keeps its names and its virtual address while it moves in from Docker', () => {
+  const inDocker = (address) => ({ project: 'my_db', container: 'db', names: ['pg'], networks: ['home'], address });
+  const moved = app('my-db', { db: { networks: ['home'], aliases: ['pg'] } });
+  const stages = [
+    peersOf(own, [], [], undefined, [inDocker('172.18.0.2')]),
+    peersOf(own, [], [moved], undefined, [inDocker('172.18.0.2')]),
+    peersOf(own, [], [], undefined, [inDocker(undefined)]),
+    peersOf(own, [], [moved], undefined, [inDocker(undefined)]),
+  ].map((peers) => routesOf(peers));
+  for (const routes of stages)
+    expect(routes).toMatchObject([{ names: ['db', 'my-db-db-1', 'pg'], virtual: stages[0][0].virtual }]);
+  expect(stages.map(([{ shared }]) => shared.dockerAddress)).toEqual([
+    '172.18.0.2',
+    '172.18.0.2',
+    undefined,
+    undefined,
+  ]);
 });
 
 test.each([
@@ -33,7 +65,7 @@ test.each([
 ])(
   'a peer on this node is at its LAN address, which a possible DNS server also resolves: %j, %s',
   (server, name, address) => {
-    const files = peerFiles(peersOf(app('hole', { server }), [{ host: 'wiki.internal' }], [], '192.0.2.7'));
+    const files = peerFiles(routesOf(peersOf(app('hole', { server }), [{ host: 'wiki.internal' }], [], '192.0.2.7')));
     expect(atob(files.find(({ path }) => path === name).content)).toContain(address);
   },
 );

@@ -1,9 +1,11 @@
 /** The names under which the containers of a service reach other services. Pure. */
+import { appName } from '../public/compose/translation/app-name.ts';
 import { effectiveContainers } from '../public/containers.ts';
-import { namesOf } from '#agent/platform/workloads/container-arguments.ts';
-import { type ContainerSpec, isLoopback, publishedPorts } from '#agent/platform/workloads/container-spec.ts';
-import type { Peer } from '#agent/platform/workloads/containers.ts';
+import { composeName, namesOf } from '#agent/platform/workloads/container-arguments.ts';
+import { isLoopback, publishedPorts } from '#agent/platform/workloads/container-spec.ts';
+import type { DockerNeighbour, Peer } from '#agent/platform/workloads/containers.ts';
 import type { Presence } from '../cluster/presence.ts';
+import { joinedBy, membersOf, namesOn, neighboursOf, networkKey, networksOf } from '../public/networks.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 
 const DNS_PORT = 53;
@@ -15,20 +17,28 @@ export interface PlacedService {
   readonly address: string | undefined;
   /** Set for a global service that is meant for this node. */
   readonly here?: Presence | undefined;
+  /** The identity of the node at `address`. Undefined for this node, and while no node runs the service. */
+  readonly node?: string | undefined;
+  /** The addresses of its containers on this node, by name. */
+  readonly addresses?: Readonly<Record<string, string | undefined>>;
+  readonly isProtected?: boolean;
+}
+
+type Location = Pick<NonNullable<Peer['shared']>, 'address' | 'isRelayed'> & {
+  readonly node?: string;
+  /** The address of a container that Docker runs. Docker's firewall admits only the node's own programs. */
+  readonly dockerAddress?: string | undefined;
+};
+
+/** A peer, with what the relay needs to find a container on a shared network. */
+export interface RoutedPeer extends Peer {
+  readonly shared?: NonNullable<Peer['shared']> & Location & { readonly container: string };
 }
 
 interface PublishedName {
   readonly host: string;
   readonly service?: string | null;
   readonly address: string | undefined;
-}
-
-/**
- * Returns the networks that a container joins. Underscores become dashes, as they do between a Compose project's name
- * and its app's name.
- */
-function networksOf(service: string, { network, networks = [`${service}_default`] }: ContainerSpec): readonly string[] {
-  return network === undefined ? networks.map((name) => name.replaceAll('_', '-')) : [];
 }
 
 /**
@@ -41,7 +51,7 @@ function answersAtGateway({ containers = {} }: ServiceSpec): boolean {
 
 /**
  * Returns the names and routes by which a service's containers reach other services. The service's own names take
- * precedence, then the published names, then the names of `others` in their order.
+ * precedence, then the published names, then those of containers that Docker runs, then those of `others` in their order.
  *
  * The names of a global service mean its replica on this node, even while that is down, so that a robot never gets the
  * data of another robot. The route uses the gateway where possible, because a node loses `lanAddress` with its Wi-Fi.
@@ -52,7 +62,8 @@ export function peersOf(
   published: readonly PublishedName[],
   others: readonly PlacedService[],
   lanAddress?: string,
-): readonly Peer[] {
+  inDocker: readonly DockerNeighbour[] = [],
+): readonly RoutedPeer[] {
   // A DNS server such as Pi-hole passes what it resolves on to the LAN.
   const servesDns = Object.values(containers).some(({ ports = [] }) =>
     ports.some((port) => port.container === DNS_PORT),
@@ -65,31 +76,59 @@ export function peersOf(
     if (other.here === 'absent') return { address: undefined, ports: [] };
     return { address: answersAtGateway(other.spec) && !servesDns ? undefined : lanAddress };
   };
-  const joined = new Set(Object.values(containers).flatMap((each) => networksOf(service, each)));
-  const onSharedNetworks = others.flatMap((other) =>
-    Object.entries(other.name === service ? {} : effectiveContainers(other.spec))
-      .filter(([, each]) => networksOf(other.name, each).some((network) => joined.has(network)))
-      .map(([name, each]) => ({
-        // Any member can join a network, and must not be able to answer for a domain.
-        names: namesOf(other.name, name, each).filter((alias) => !alias.includes('.')),
-        ports: (each.ports ?? []).flatMap(({ host, container, count = 1, protocol = 'tcp', address: bound }) =>
-          host === undefined || isLoopback(bound) ? [] : { protocol, container, host, count },
-        ),
-      }))
-      .filter(({ ports }) => ports.length > 0)
-      .map((peer) => ({ ...peer, ...routeTo(other, other.address) })),
+  const self = { name: service, spec: { containers } };
+  const joined = joinedBy(self);
+  const isProtected = others.find(({ name }) => name === service)?.isProtected === true;
+  const locate = (other: PlacedService, container: string): Location =>
+    isOnThisNode(other) || other.node === undefined
+      ? { address: other.addresses?.[container] }
+      : { node: other.node, isRelayed: true };
+  const onSharedNetworks = neighboursOf(self, others).flatMap((other) =>
+    Object.entries(effectiveContainers(other.spec)).flatMap(([container, each]): RoutedPeer[] => {
+      const clients = membersOf(self, networksOf(other.name, each));
+      if (clients.length === 0) return [];
+      // Any member can deploy an unprotected service, which must not answer for a domain that a protected one calls.
+      const mayUseDomains = !isProtected || other.isProtected === true;
+      const names = namesOn(joined, other.name, container, each).filter((name) => mayUseDomains || !name.includes('.'));
+      const ports = (each.ports ?? []).flatMap(
+        ({ host, container: own, count = 1, protocol = 'tcp', address: bound }) =>
+          host === undefined || isLoopback(bound) ? [] : { protocol, container: own, host, count },
+      );
+      const shared = {
+        service: other.name,
+        id: composeName(other.name, container),
+        container,
+        clients,
+        ...locate(other, container),
+      };
+      return [{ names, ports, shared, ...routeTo(other, other.address) }];
+    }),
   );
+  const leftInDocker = inDocker.flatMap(({ project, container, names, networks, address }): RoutedPeer[] => {
+    const app = appName(project);
+    const clients = membersOf(self, networks.map(networkKey));
+    // Docker keeps the stopped containers of a project that has moved in.
+    const hasMoved = address === undefined && others.some(({ name }) => name === app);
+    if (clients.length === 0 || hasMoved) return [];
+    const id = app === '' ? container : composeName(app, container);
+    const location = address === undefined ? {} : { dockerAddress: address, isRelayed: true };
+    const shared = { service: app, id, container, clients, ...location };
+    return [{ names: [...new Set([container, id, ...names])], address: undefined, ports: [], shared }];
+  });
   const own = Object.entries(containers).flatMap(([name, each]) => [
     ...namesOf(service, name, each),
     ...Object.keys(each.extraHosts ?? {}),
   ]);
   const taken = new Set(['localhost', ...own].map((name) => name.toLowerCase()));
-  const candidates: readonly Peer[] = [
+  const candidates: readonly RoutedPeer[] = [
     ...published.map(({ host, service: owner, address }) => {
       const other = others.find(({ name }) => name === owner);
       return { names: [host], ...routeTo(other, address), isDirect: servesDns };
     }),
+    // While Docker runs a project, its app in the mesh is at most prepared.
+    ...leftInDocker.filter(({ shared }) => shared?.dockerAddress !== undefined),
     ...onSharedNetworks,
+    ...leftInDocker,
   ];
   return candidates.flatMap((peer) => {
     const names = peer.names.filter((name) => !taken.has(name.toLowerCase()));

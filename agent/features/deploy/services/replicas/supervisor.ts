@@ -17,6 +17,7 @@ import { prepareGroup } from './local-containers.ts';
 import type { Parts } from '../cluster/parts.ts';
 import type { Assignment } from '../records/records.ts';
 import { PeerUpdates } from './peer-updates.ts';
+import type { Relay } from './relay.ts';
 import { withVariables } from '../records/node-selectors.ts';
 
 export type ProcessState = WorkloadState;
@@ -39,11 +40,15 @@ export interface Supervisor extends Omit<Workloads['services'], 'exec' | 'start'
   exec(assignment: Assignment, secrets: Secrets, command: readonly string[], timeoutMs: number): Promise<CommandResult>;
 }
 
-export function supervisorOf(parts: Parts): Supervisor {
+export function supervisorOf(parts: Parts, relay: Relay): Supervisor {
   const { platform, publisher, devices, records } = parts;
   const { services } = platform.workloads;
-  const peers = new PeerUpdates(parts);
-  platform.loop('updating the names in containers', { every: LIMITS.checkMs }, () => peers.round());
+  const peers = new PeerUpdates(parts, relay);
+  // A service that has started may have new addresses, which its peers need at once.
+  const wakeOn = [(wake: () => void) => services.onChange(wake)];
+  const updates = platform.loop('updating the names in containers', { every: LIMITS.checkMs, wakeOn }, () =>
+    peers.round(),
+  );
   const groups = new WeakMap<Assignment, ContainerGroup>();
   const prepared = (assignment: Assignment, secrets: Secrets): ServiceWorkload => {
     const unstarted = unstartedOf(parts, assignment);
@@ -70,7 +75,7 @@ export function supervisorOf(parts: Parts): Supervisor {
     ...services,
     inspect: async (name) => {
       const state = await services.inspect(name);
-      peers.observe(name, state?.containers && state.version);
+      if (peers.observe(name, state?.containers && state.version)) updates.wake();
       return state;
     },
     prepare: async (assignment, onProgress) =>
@@ -84,7 +89,8 @@ export function supervisorOf(parts: Parts): Supervisor {
       const missingDevices = await devices.record(assignment);
       const workload = prepared(assignment, secrets);
       const group = workload.group && devices.resolve(assignment.name, workload.group);
-      await services.start({ ...workload, group, missingDevices, volumes, peers: peers.forStart(assignment) });
+      const network = group && (await peers.forStart(assignment));
+      await services.start({ ...workload, group, missingDevices, volumes, network });
     },
     releaseDevices,
     stopChanged: async (assignment, secrets, keepsServing) => {
@@ -99,6 +105,7 @@ export function supervisorOf(parts: Parts): Supervisor {
       await publisher.drain(name);
       peers.observe(name, undefined);
       await services.stop(name, records.keepsContainers(name, platform.members.self().aid));
+      relay.forget(name);
     },
     exec: (assignment, secrets, command, timeoutMs) =>
       services.exec(workloadOf(withVariables(assignment), secrets), command, timeoutMs),

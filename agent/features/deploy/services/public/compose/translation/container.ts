@@ -11,7 +11,16 @@ import { child, entriesOf, type Field, itemsOf, textOf } from '#agent/lib/compos
 import { checkDockerReliance, DOCKER_GATEWAY } from './docker-reliance.ts';
 import type { Draft } from './draft.ts';
 import type { Mounts } from './mounts.ts';
-import { aliasesOf, networkOf, networksOf, ownerOf, portsOf } from './network.ts';
+import {
+  aliasesOf,
+  aliasNetworksOf,
+  internalNetworksOf,
+  isInternal,
+  networkOf,
+  networksOf,
+  ownerOf,
+  portsOf,
+} from './network.ts';
 import { millisecondsOf, numberOf } from './settings.ts';
 
 const CONDITIONS: Readonly<Record<string, string>> = {
@@ -136,7 +145,12 @@ export function containerOf(
   const aliases = aliasesOf(draft, name, service);
   if (spec['network'] === undefined) {
     set('container_name', 'aliases', () => aliases, child(service, 'container_name') ?? service);
-    set('networks', 'networks', () => networksOf(draft, service), child(service, 'networks') ?? service);
+    const networks = child(service, 'networks') ?? service;
+    set('networks', 'networks', () => networksOf(draft, service), networks);
+    set('networks', 'internalNetworks', () => internalNetworksOf(draft, service), networks);
+    set('networks', 'aliasNetworks', () => aliasNetworksOf(draft, name, service), networks);
+  }
+  if (spec['network'] === undefined && !isInternal(draft, service)) {
     set('ports', 'ports', () => portsOf(draft, itemsOf(child(service, 'ports'))), child(service, 'ports') ?? service);
   } else {
     const ports = draft.take(service, 'ports');
@@ -144,7 +158,7 @@ export function containerOf(
       findings.warn(
         'portsWithoutNetwork',
         ports.at,
-        'ports have no effect with this network_mode, as in Docker; remove them',
+        `ports have no effect ${spec['network'] === undefined ? 'on an internal network' : 'with this network_mode'}, as in Docker; remove them`,
       );
   }
   set('extra_hosts', 'extraHosts', extraHostsOf);
@@ -164,7 +178,7 @@ export function containerOf(
     .of(name, service)
     .flatMap(([item, mount]) => check('the mount', item, 'mounts', [mount]) ?? []);
   if (checked.length > 0) spec['mounts'] = checked;
-  // Containers of an app reach all of each other's ports.
+  // Containers on one network reach all of each other's ports.
   draft.take(service, 'expose');
   draft.take(service, 'profiles');
   // `app up --watch` reads these on the user's computer.

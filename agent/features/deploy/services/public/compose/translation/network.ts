@@ -1,4 +1,4 @@
-/** Ports, names and network modes. All containers of an app share one private network. */
+/** Ports, names, networks and network modes. */
 import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
 import { child, entriesOf, type Field, FieldError, itemsOf, textOf } from '#agent/lib/compose/field.ts';
 import { portRange } from '#agent/lib/compose/short-forms.ts';
@@ -44,14 +44,57 @@ export function aliasesOf(draft: Draft, name: string, service: Field): readonly 
   return [...new Set(names)].filter((alias) => alias !== '' && alias !== name);
 }
 
+/** Returns the name that a network of the file has in Docker. */
+const nameInDocker = ({ project: { model } }: Draft, key: string): string =>
+  textOf(child(model, 'networks', key, 'name')) || key;
+
+/** Returns the names in Docker of a service's networks. Empty if it has the host's network, another container's or none. */
+function joinedBy(draft: Draft, service: Field): readonly string[] {
+  const mode = textOf(child(service, 'network_mode'));
+  if (/^(?:host$|none$|service:|container:)/.test(mode)) return [];
+  // Docker's default bridge has no names, so it is not shared with other apps.
+  if (mode === 'bridge' || mode === 'default') return [`${textOf(child(draft.project.model, 'name'))}_bridge`];
+  return mode === '' ? entriesOf(child(service, 'networks')).map(([key]) => nameInDocker(draft, key)) : [mode];
+}
+
+/** Returns the names in Docker of a service's networks that have `internal: true`. */
+export function internalNetworksOf(draft: Draft, service: Field): readonly string[] {
+  return entriesOf(child(service, 'networks'))
+    .filter(([key]) => child(draft.project.model, 'networks', key, 'internal')?.value === true)
+    .map(([key]) => nameInDocker(draft, key));
+}
+
+/** Whether all networks of a service are internal. Docker publishes no port of such a container. */
+export function isInternal(draft: Draft, service: Field): boolean {
+  const count = internalNetworksOf(draft, service).length;
+  return count > 0 && count === joinedBy(draft, service).length;
+}
+
 /**
- * Returns the names that a service's networks have in Docker. Undefined if it is only on the project's default network.
+ * Returns the names that a service's networks have in Docker. Undefined if it is only on a default network, and the
+ * project isolates nothing.
  */
-export function networksOf({ project: { model } }: Draft, service: Field): readonly string[] | undefined {
-  const names = entriesOf(child(service, 'networks')).map(
-    ([key]) => textOf(child(model, 'networks', key, 'name')) || key,
+export function networksOf(draft: Draft, service: Field): readonly string[] | undefined {
+  const project = textOf(child(draft.project.model, 'name'));
+  const names = joinedBy(draft, service);
+  const isDefault = names.every((name) => name === `${project}_default` || name === `${project}_bridge`);
+  const isApart = servicesOf(draft)
+    .map(([, other]) => joinedBy(draft, other))
+    .some((others) => others.length > 0 && !others.some((name) => names.includes(name)));
+  return isDefault && !isApart && internalNetworksOf(draft, service).length === 0 ? undefined : names;
+}
+
+/** Returns the networks of each alias that a service has on only some of its networks. */
+export function aliasNetworksOf(draft: Draft, name: string, service: Field): ContainerSpec['aliasNetworks'] {
+  const networks = entriesOf(child(service, 'networks'));
+  const everywhere = [name, textOf(child(service, 'container_name')), textOf(child(service, 'hostname'))];
+  const uses = networks.flatMap(([key, network]) =>
+    [...new Set(itemsOf(child(network, 'aliases')).map(textOf))].map((alias) => ({ alias, key })),
   );
-  return names.every((name) => name === `${textOf(child(model, 'name'))}_default`) ? undefined : names;
+  const scoped = [...Map.groupBy(uses, ({ alias }) => alias)]
+    .filter(([alias, own]) => own.length < networks.length && !everywhere.includes(alias))
+    .map(([alias, own]) => [alias, own.map(({ key }) => nameInDocker(draft, key))] as const);
+  return scoped.length === 0 ? undefined : Object.fromEntries(scoped);
 }
 
 /** Converts Compose's ports to a container's ports, joining consecutive ports into one range. */
@@ -101,33 +144,12 @@ export function portsOf(draft: Draft, items: readonly Field[]): readonly Port[] 
 }
 
 export function checkNetworks(draft: Draft): void {
-  const networks = entriesOf(child(draft.project.model, 'networks'));
-  for (const [name, network] of networks) {
-    const [driver, external] = ['driver', 'external', 'attachable'].map((key) => draft.take(network, key));
+  for (const [, network] of entriesOf(child(draft.project.model, 'networks'))) {
+    const [driver] = ['driver', 'external', 'attachable', 'internal'].map((key) => draft.take(network, key));
     if (driver !== undefined && !['bridge', 'overlay'].includes(textOf(driver)))
       draft.findings.error(
         driver.at,
         `the network driver ${textOf(driver)} is not supported; publish the ports, or use network_mode: host`,
-      );
-    if (external !== undefined)
-      draft.findings.warn(
-        'externalNetwork',
-        external.at,
-        `on the network ${name}, apps reach only each other's published ports; list the ports that they need under \`ports\``,
-      );
-  }
-  const joined = servicesOf(draft)
-    .map(([name, service]) => ({ name, field: child(service, 'networks') }))
-    .filter(({ field }) => entriesOf(field).length > 0);
-  for (const [index, { name, field }] of joined.entries()) {
-    const apart = joined
-      .slice(0, index)
-      .find((other) => !entriesOf(field).some(([network]) => child(other.field, network) !== undefined));
-    if (field !== undefined && apart !== undefined)
-      return draft.findings.warn(
-        'joinedNetworks',
-        field.at,
-        `an app has one network, so ${name} and ${apart.name} can reach each other; deploy them as two apps to separate them`,
       );
   }
 }

@@ -31,10 +31,6 @@ const HARMLESS: readonly Row[] = [
     'networks.[^.]+.(?:ipv[46]_address|link_local_ips|priority|gw_priority)|ipam|enable_ipv6',
     "addresses are assigned automatically; refer to a container by its service's name",
   ],
-  [
-    'internal',
-    'the containers can reach the LAN and the internet; use `network_mode: none` for one that needs no network',
-  ],
   ['driver_opts.com.docker.network.(?:bridge.name|driver.mtu)', "the node names the network's bridge and sets its MTU"],
   ['external_links', 'containers find other apps by name on a network that they share'],
   ['develop', 'roboNet builds and deploys after a watched change, and runs no command in a container'],

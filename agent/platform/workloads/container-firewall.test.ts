@@ -1,0 +1,165 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { encode } from 'dns-packet';
+import { expect, onTestFinished, test } from 'vitest';
+import { networkFiles } from './container-files.ts';
+import { portGroupOf } from './container-firewall.ts';
+import { ServiceFolder } from './container-folder.ts';
+import { listedNames } from './container-names.ts';
+import { networkScript } from './container-network.ts';
+import { routesOf } from './container-peers.ts';
+import { rulesOf } from './port-hold.ts';
+
+/** The containers of the service `app`, by the last byte of their addresses. */
+const NUMBERS = { web: 2, db: 3, both: 4 };
+const plan = { containers: Object.entries(NUMBERS).map(([name, hostNumber]) => ({ name, hostNumber })) };
+const ISOLATED = {
+  apart: [
+    ['web', 'db'],
+    ['db', 'web'],
+  ],
+  internal: ['db'],
+  ownNames: ['both', 'a-name-of-more-than-sixteen-bytes.test'],
+};
+const peerAt = (location, clients = ['web']) => ({
+  names: ['wiki'],
+  ports: [],
+  shared: { service: 'other', id: 'wiki', clients, ...location },
+});
+const [{ virtual }] = routesOf([peerAt({})]);
+
+/** Prints its local address to each client, and with a second argument also the client's. */
+const SERVER = `$server = IO::Socket::INET->new(LocalPort => shift, Listen => 9) or die; fork and exit; close STDOUT; close STDERR;
+  while ($client = $server->accept) { print $client $client->sockhost, @ARGV ? " " . $client->peerhost : "", "\\n"; close $client }`;
+const CLIENT = `$socket = IO::Socket::INET->new(PeerAddr => shift, LocalAddr => shift, Timeout => 1); print $socket ? <$socket> : "no\\n"`;
+
+/**
+ * Runs a script on a node with the service's rules, and returns its lines. The node has the namespaces `web`, `db` and
+ * `both` on one bridge, `other` on another, and `lan`. Each of them, and the node, serves port 80.
+ */
+function onNode(network, script) {
+  const folder = new ServiceFolder(mkdtempSync(join(tmpdir(), 'firewall-')));
+  onTestFinished(() => rmSync(folder.path, { recursive: true }));
+  folder.write(networkFiles('app', plan, { peers: [], ...network }));
+  folder.writeText('gateway', '10.89.0.1\n');
+  folder.writeText('bridge', 'podman0\n');
+  const setUp = `PATH=$PATH:/usr/sbin; cd ${folder.path}; mount -t tmpfs none /run
+    inside() { name=$1; shift; nsenter --net=/run/netns/$name "$@"; }
+    serve() { perl -MIO::Socket::INET -e '${SERVER}' "$@"; }
+    get() { inside $1 perl -MIO::Socket::INET -e '${CLIENT}' $2 $3; }
+    add_bridge() { ip link add $1 up type bridge; ip address add $2.1/24 dev $1; }
+    add_host() {
+      ip netns add $1; ip link add $1 up master $2 group $5 type veth peer name eth0 netns $1
+      inside $1 sh -c "ip link set eth0 up; ip address add $3.$4/24 dev eth0; ip route add default via $3.1"
+      inside $1 perl -MIO::Socket::INET -e '${SERVER}' 80
+    }
+    ip link set lo up; echo 1 >/proc/sys/net/ipv4/ip_forward; serve 80
+    add_bridge podman0 10.89.0; add_bridge podman1 10.89.1; add_bridge eth 192.0.2
+    add_host other podman1 10.89.1 2 0; add_host lan eth 192.0.2 2 0; ip route add default via 192.0.2.2
+    ${Object.entries(NUMBERS)
+      .map(([name, number]) => `add_host ${name} podman0 10.89.0 ${number} ${portGroupOf('app', name)}`)
+      .join('\n')}
+    ${networkScript('other', 'bridge=podman1; isolate')}
+    ${networkScript('app', 'bridge=podman0; isolate')}
+    sh ./firewall.sh`;
+  const namespaces = ['--map-root-user', '--net', '--mount', '--pid', '--fork', '--mount-proc'];
+  const { stdout, stderr } = spawnSync('unshare', [...namespaces, 'sh', '-ec', `${setUp}\n${script}`], {
+    encoding: 'utf8',
+  });
+  expect(stderr).toBe('');
+  return stdout.trim().split('\n');
+}
+
+const count = (name, hook, match) =>
+  `inside ${name} nft 'table ip seen { chain seen { type filter hook ${hook} priority 0; ${match} counter; }; }'`;
+const SHOW_COUNT = "nft list table ip seen | grep -o 'packets [0-9]*'";
+
+test('containers that share no network do not reach each other, not even through the gateway', () => {
+  const script = `get web 10.89.0.4:80; get db 10.89.0.4:80; get both 10.89.0.3:80; get web 10.89.0.3:80
+    ${count('db', 'input', 'tcp dport 80')}
+    inside web ip route add 10.89.0.3 via 10.89.0.1; get web 10.89.0.3:80; inside db ${SHOW_COUNT}`;
+  expect(onNode(ISOLATED, script)).toEqual(['10.89.0.4', '10.89.0.4', '10.89.0.3', 'no', 'no', 'packets 0']);
+});
+
+test('an internal container reaches neither the LAN nor the node, also as a one-off copy or with a forged address', () => {
+  const script = `for from in web db; do get $from 192.0.2.2:80; get $from 10.89.0.1:80; done
+    ${count('lan', 'input', 'tcp dport 80')}
+    inside db ip address add 10.89.0.200/24 dev eth0; get db 192.0.2.2:80 10.89.0.200
+    echo 3 >200.copy-of; sh ./firewall.sh; get db 192.0.2.2:80 10.89.0.200; get db 10.89.0.4:80 10.89.0.200
+    inside lan ${SHOW_COUNT}`;
+  expect(onNode(ISOLATED, script)).toEqual([
+    '192.0.2.2',
+    '10.89.0.1',
+    'no',
+    'no',
+    'no',
+    'no',
+    '10.89.0.4',
+    'packets 0',
+  ]);
+});
+
+test("an internal container's DNS queries pass only for the names of containers", () => {
+  const names = ['both', 'BoTh.dns.podman', ISOLATED.ownNames[1], 'wiki', 'both.example.com', 'secret.example.com'];
+  const ask = (name) => {
+    const query = encode({ type: 'query', questions: [{ type: 'A', name }] }).toString('hex');
+    const send = `IO::Socket::INET->new(Proto => "udp", PeerAddr => "10.89.0.1:53")->send(pack "H*", "${query}")`;
+    return `inside db perl -MIO::Socket::INET -e '${send}'; ${SHOW_COUNT}`;
+  };
+  const script = `nft 'table ip seen { chain seen { type filter hook input priority 0; udp dport 53 counter; }; }'
+    inside db busybox ping -c 1 -W 1 10.89.0.1 >/dev/null || true
+    ${names.map(ask).join('\n')}`;
+  const lines = onNode({ ...ISOLATED, isShared: true, peers: [peerAt({}, ['db'])] }, script);
+  expect(lines).toEqual([1, 2, 3, 4, 4, 4].map((packets) => `packets ${packets}`));
+});
+
+test('only the containers on a shared network reach a peer on this node, and an update holds them', () => {
+  const network = { ...ISOLATED, isShared: true, peers: [peerAt({ address: '10.89.1.2' }, ['web', 'db'])] };
+  const hold = rulesOf('other', { connections: 'all', published: [] }, [], '10.89.1.1');
+  const script = `for from in web db both; do get $from ${virtual}:80; done; get web 10.89.1.2:80
+    nft '${hold}'; get web ${virtual}:80`;
+  expect(onNode(network, script)).toEqual(['10.89.1.2', '10.89.1.2', 'no', 'no', 'no']);
+});
+
+test('a route to an address that another service has taken over leads nowhere', () => {
+  const network = { isShared: true, peers: [peerAt({ address: '10.89.1.2', service: 'gone' })] };
+  expect(onNode(network, `get web ${virtual}:80`)).toEqual(['no']);
+});
+
+test('the relay learns the peer and the port of a connection, and is closed to the LAN and the node', () => {
+  const network = { isShared: true, relay: { port: 4000, source: '127.8.9' }, peers: [peerAt({ isRelayed: true })] };
+  const script = `serve 4000 peerhost; for port in 1 5432 65535; do get web ${virtual}:$port; done
+    get both ${virtual}:1; get lan 192.0.2.1:4000; get web 10.89.0.1:4000
+    perl -MIO::Socket::INET -e '${CLIENT}' 127.0.0.1:4000 127.8.9.1
+    nft list ruleset >saved; nft flush ruleset; nft -f saved`;
+  const host = virtual.slice('198.19.'.length);
+  const seen = [`127.0.${host} 127.8.9.1`, `127.21.${host} 127.8.9.56`, `127.255.${host} 127.8.9.255`];
+  expect(onNode(network, script)).toEqual([...seen, 'no', 'no', 'no', 'no']);
+});
+
+test("an update holds the relay's connections, but not the agent's probes", () => {
+  const hold = rulesOf('app', { connections: 'all', published: [] }, [], '10.89.0.1');
+  const from = (source) => `perl -MIO::Socket::INET -e '${CLIENT}' 10.89.0.2:80 ${source}`;
+  const script = `${from('127.19.0.1')}; nft '${hold}'; ${from('127.19.0.1')}; ${from('10.89.0.1')}`;
+  expect(onNode({ isShared: true }, script)).toEqual(['10.89.0.2', 'no', '10.89.0.2']);
+});
+
+test('rules that no longer apply are removed', () => {
+  const script = ': >firewall.nft; sh ./firewall.sh; get web 10.89.0.3:80; get db 192.0.2.2:80';
+  expect(onNode(ISOLATED, script)).toEqual(['10.89.0.3', '192.0.2.2']);
+});
+
+test('an alias that two containers have on different networks means the one on the own network', () => {
+  const on = (network) => ({ networks: [network], aliases: ['db'] });
+  const specs = { old: on('one'), new: on('two'), web: { networks: ['two'] } };
+  expect(['old', 'new'].map((sibling) => listedNames('app', specs, specs.web, sibling))).toEqual([[], ['db']]);
+});
+
+test('a peer keeps its address when a name that it shares with another changes hands', () => {
+  const peer = (id, ...names) => ({ names: [...names, id], ports: [], shared: { id } });
+  const records = 'peer 198.19.1.2  web,a-web-1\npeer 198.19.3.4  b-web-1';
+  const routes = routesOf([peer('b-web-1', 'web'), peer('a-web-1')], records);
+  expect(routes.map((route) => route.virtual)).toEqual(['198.19.3.4', '198.19.1.2']);
+});
