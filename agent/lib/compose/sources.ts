@@ -31,6 +31,8 @@ export interface Host {
   readonly home: string;
   readonly read: (path: string) => TextFile;
   readonly kindOf: (path: string) => 'missing' | 'file' | 'empty folder' | 'folder';
+  /** Whether a file is too large to be copied with the source, or cannot be read. */
+  readonly isPartial?: (path: string) => boolean;
   /** The absolute paths of the files whose read-only mounts must be private values. */
   readonly privateFiles?: ReadonlySet<string>;
   /** Returns one of those files, and undefined for any other path. */

@@ -32,6 +32,7 @@ export const WARNINGS = {
   firstPortOfRange: 'harmless',
   dockerAddress: 'harmless',
   sharedRollout: 'harmless',
+  fileOnEachNode: 'harmless',
   ignoredKey: 'harmless',
   dockerSocket: 'harmless',
   imageInsteadOfBuild: 'harmless',
@@ -46,9 +47,7 @@ export const WARNINGS = {
   logDriver: 'refused',
   tmpfsOption: 'refused',
 
-  writableFileCopied: 'harmful',
-
-  externalVolumeEmpty: 'harmful',
+  privateFile: 'harmful',
 } as const satisfies Record<string, WarningClass>;
 
 export type WarningKind = keyof typeof WARNINGS;

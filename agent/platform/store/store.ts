@@ -34,10 +34,10 @@ interface AttributedWrites<Value> {
   put(key: string, value: Value, options?: Pick<PutOptions, 'ifRevision'>): Promise<Committed>;
   delete(key: string): Promise<Committed>;
   /**
-   * Requests approval of a transaction. `others` are another feature's writes, with full keys, which the same approval
-   * then covers.
+   * Requests approval of a transaction. `others` has the checks and writes of other features, with full keys, which
+   * the same approval then covers.
    */
-  requestApproval(transaction: Transaction<Value>, reason: string, others?: readonly Write[]): Promise<PendingWrite>;
+  requestApproval(transaction: Transaction<Value>, reason: string, others?: Transaction): Promise<PendingWrite>;
 }
 
 /**
@@ -96,9 +96,15 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
       transactFor(this.#store, principal, this.qualify(transaction));
     return {
       transact,
-      requestApproval: (transaction, reason, others = []) => {
+      requestApproval: (transaction, reason, others = { writes: [] }) => {
         const own = this.qualify(transaction);
-        return requestFor(this.#store, principal, { ...own, writes: [...own.writes, ...others] }, reason);
+        const checks = [...(own.checks ?? []), ...(others.checks ?? [])];
+        return requestFor(
+          this.#store,
+          principal,
+          { ...own, checks, writes: [...own.writes, ...others.writes] },
+          reason,
+        );
       },
       put: (key, value, { ifRevision } = {}) => {
         const checks: Check[] = ifRevision === undefined ? [] : [{ kind: 'revision', key, equals: ifRevision }];

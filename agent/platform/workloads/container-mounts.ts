@@ -21,6 +21,14 @@ export const bundlePath = (digest: string): string => join('bundles', digest.sli
 export const copyPathOf = (service: string, container: string, index: number): string =>
   join(CONTAINER_DATA, '.files', service, `${container}.${String(index)}`);
 
+/** Returns the name of the folder in which a node keeps an image's volume for which the container has no mount. */
+export const unmountedVolumeOf = (container: string, target: string): string =>
+  `_${container}${target.replace(/[^\w.]/g, '-').slice(0, 60)}-${hash('sha256', target).slice(0, 8)}`;
+
+/** Returns the folders that an image declares as volumes, and that are neither a mount nor inside one. */
+export const unmountedAmong = (declared: readonly string[], mounts: readonly ContainerMount[]): readonly string[] =>
+  declared.filter((target) => !mounts.some((mount) => `${target}/`.startsWith(`${mount.target}/`)));
+
 /**
  * Host paths that get a placeholder if they are missing. Docker would create a folder there, on which the node's own
  * programs then fail. Debian 13 has no /etc/timezone.
@@ -67,13 +75,11 @@ export function mountsOf(
 ): readonly Mounted[] {
   const resolve = resolverOf(service.secrets ?? {});
   const giveIfPrivate = (copy: string): string => `give_if_private ${quoted([copy, localImage(image.digest), user])}`;
-  const unnamed = image.volumes
-    .filter((target) => !mounts.some((mount) => `${target}/`.startsWith(`${mount.target}/`)))
-    .map((target): ContainerMount => ({
-      type: 'volume',
-      source: `_${name}${target.replace(/[^\w.]/g, '-').slice(0, 60)}-${hash('sha256', target).slice(0, 8)}`,
-      target,
-    }));
+  const unnamed = unmountedAmong(image.volumes, mounts).map((target): ContainerMount => ({
+    type: 'volume',
+    source: unmountedVolumeOf(name, target),
+    target,
+  }));
   return [...mounts, ...unnamed].map((mount, index): Mounted => {
     const bind = (source: string, ...options: readonly string[]): string =>
       `--volume=${source}:${mount.target}:${[mount.type === 'text' || ('readOnly' in mount && mount.readOnly === true) ? 'ro' : 'rw', ...options].join()}`;
@@ -84,6 +90,12 @@ export function mountsOf(
         const { subpath } = mount;
         const source = subpath === undefined ? volume : join(SUBPATHS, `${service.name}.${name}.${String(index)}`);
         const path = quoted([source]);
+        if (mount.isFile === true && subpath !== undefined)
+          return {
+            option: bind(source, 'nosuid', 'nodev'),
+            steps: [`hold_file ${quoted([source, volume, ...subpath.split('/')])}`],
+            cleanUp: `release_file ${path}`,
+          };
         const steps = [
           ...(given === undefined ? [`mkdir -p ${quoted([volume])}`] : []),
           ...(subpath === undefined ? [] : [`hold_folder ${quoted([source, volume, ...subpath.split('/')])}`]),
@@ -144,9 +156,10 @@ export function mountsOf(
       }
       case 'files': {
         const copy = copyPathOf(service.name, name, index);
+        const step = mount.readOnly === true ? 'copy_bundle' : 'keep_copy';
         return {
           option: bind(copy, 'nosuid', 'nodev'),
-          steps: [`copy_bundle ${bundlePath(mount.source)} ${copy}`, giveIfPrivate(copy)],
+          steps: [`${step} ${bundlePath(mount.source)} ${copy}`, giveIfPrivate(copy)],
         };
       }
       case 'text': {

@@ -71,6 +71,7 @@ const mount = z.discriminatedUnion('type', [
       })
       .optional()
       .describe('mount only this folder of the volume'),
+    isFile: z.boolean().optional().describe("`subpath` is a single file, and `files` is the owner's version of it"),
     noCopy: z.boolean().optional().describe("do not fill an empty volume with the image's files"),
     files: digestSchema.optional().describe('from `images.put-files`; fills an empty volume'),
     ownerFiles: z

@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { conditionOfStop, stopAndWait } from '#agent/features/deploy/services/public/changes.ts';
 import { defineChange } from '#agent/platform/changes/change.ts';
 import { appNamed } from './named-app.ts';
+import { renameApp } from './rename-change.ts';
 
 export const removeApp = defineChange({
   name: 'apps.down',
@@ -29,4 +30,4 @@ export const removeApp = defineChange({
   },
 });
 
-export const changes = [removeApp];
+export const changes = [removeApp, renameApp];

@@ -441,6 +441,25 @@ const verbs: readonly VerbSpec[] = [
     run: async (invocation, context) => (await import('./export-command.ts')).exportApp(invocation, context),
   },
   {
+    name: 'rename',
+    summary: 'give an app another name; it keeps its data, history and settings',
+    arguments: [
+      { form: '<app>', text: 'the present name, also of an app that was removed' },
+      { form: '<new-name>', text: 'the name that it gets' },
+    ],
+    options: [{ flags: '--yes', text: 'do not ask for confirmation' }, dryRunOption],
+    examples: [['robonet app rename notes wiki', 'after renaming its folder from notes to wiki']],
+    exits: [notApproved, agentSilent],
+    run: changeCommand(
+      async () => (await import('./rename-change.ts')).renameApp,
+      async (invocation, context) => {
+        const { appNameOf } = await import('./find-app.ts');
+        return { name: appNameOf(invocation.argument(0), context), to: appNameOf(invocation.argument(1), context) };
+      },
+      { document: 'app-status' },
+    ),
+  },
+  {
     name: 'down',
     summary: 'stop and remove an app; its data stays',
     arguments: [app],

@@ -77,7 +77,11 @@ export function matchContainers(app: App, project: string, all: readonly DockerC
   const twice = matched.find((one) => matched.some(({ image, Image }) => image === one.image && Image !== one.Image));
   if (twice !== undefined) throw refused(`Docker runs two versions of ${twice.image}`, APPLY_FILES);
 
-  const copied = [...matched.flatMap(volumesOf).map(({ Source }) => Source), ...app.folders.values()];
+  const copied = [
+    ...matched.flatMap(volumesOf).map(({ Source }) => Source),
+    ...app.folders.values(),
+    ...app.files.values(),
+  ];
   const other = all
     .filter(({ Id, State }) => State.Running && !matched.some((each) => each.Id === Id))
     .find(
@@ -94,11 +98,17 @@ export function matchContainers(app: App, project: string, all: readonly DockerC
 /**
  * Returns the target path of a mount whose source differs between the app's definition and Docker's container, if any.
  */
-function changedMount({ folders }: App, { mounts = [] }: ContainerSpec, found: DockerContainer): string | undefined {
+function changedMount(
+  { folders, files }: App,
+  { mounts = [] }: ContainerSpec,
+  found: DockerContainer,
+): string | undefined {
   const changed = mounts.find((mount) => {
     if (mount.type !== 'volume' && mount.type !== 'host') return false;
     const actual = found.Mounts.find(({ Destination }) => Destination === mount.target);
     if (actual?.Type !== 'bind') return actual === undefined || folders.has(mount.source);
+    const file = files.get(mount.source);
+    if (file !== undefined) return real(file) !== real(actual.Source);
     const path = mount.type === 'host' ? mount.source : folders.get(mount.source);
     const subpath = mount.type === 'volume' ? (mount.subpath ?? '') : '';
     return path === undefined || real(join(path, subpath)) !== real(actual.Source);

@@ -22,7 +22,7 @@ export const documents = {
     .loose()
     .describe('`app config`; without `v` and `type`, the output of `docker compose config --format json`'),
   'app-status': documentOf('app-status', serviceView.shape).describe(
-    '`app up`, `app update`, `app rollback`, `app restart`, `app stop`, `app start`, `app pin`, `app unpin`, `app address`',
+    '`app up`, `app update`, `app rollback`, `app restart`, `app stop`, `app start`, `app rename`, `app pin`, `app unpin`, `app address`',
   ),
   'app-history': documentOf('app-history', { name: z.string(), versions: z.array(versionView) }).describe(
     '`app history`',

@@ -157,8 +157,17 @@ export const contract = {
       role: 'user',
       risk: 'read',
       touches: 'unprotected',
-      input: query.extend({ storedOnly: z.boolean().optional().describe('ask no registry') }),
-      output: imagePin,
+      input: query.extend({
+        storedOnly: z.boolean().optional().describe('ask no registry'),
+        withVolumes: z.boolean().default(false),
+      }),
+      output: imagePin.extend({
+        volumes: z
+          .array(z.string())
+          .readonly()
+          .optional()
+          .describe('with `withVolumes`: the folders that it declares as volumes; absent if it cannot be read now'),
+      }),
     },
     'images.inspect': {
       summary: 'As `images.resolve`, with the time of the build that the image states.',

@@ -11,7 +11,7 @@ import { USE_ADMIN_KEY } from '#agent/platform/policy/touches.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
 import { checkExpansion } from './compression.ts';
 import type { PullProgress } from './contract.ts';
@@ -37,6 +37,8 @@ export const objectOf = (digest: string): string => systemName(`images/${hexOf(d
 const layersOf = (variants: readonly Variant[]): readonly Descriptor[] => [
   ...new Map(variants.flatMap(({ layers }) => layers).map((layer) => [layer.digest, layer])).values(),
 ];
+const volumesOf = (variants: readonly Variant[]): readonly string[] =>
+  [...new Set(variants.flatMap(({ settings }) => settings.volumes))].sort();
 
 interface Freshness {
   readonly refresh?: boolean;
@@ -154,11 +156,37 @@ export class Library {
     return { digest, architectures };
   }
 
+  /** Like `resolve`, with the folders that the image declares as volumes, unless the file store cannot be read now. */
+  async resolveWithVolumes(
+    image: string,
+    freshness: Freshness,
+    signal: AbortSignal,
+  ): Promise<ImagePin & { volumes?: readonly string[] }> {
+    const known = this.find(image);
+    if (known === undefined || !isEnough(known.value, freshness)) {
+      const { digest, variants } = await this.#lookUp(image, freshness, signal);
+      return { ...this.#pinOf(digest, variants), volumes: volumesOf(variants) };
+    }
+    const { architectures } = known.value;
+    const read: ReadDocument = async (digest) => this.document(await this.objects(), digest);
+    const found = await variantsOf(known.key, architectures, read).catch(ignoreFault);
+    return { digest: known.key, architectures, ...(found && { volumes: volumesOf(found.variants) }) };
+  }
+
   async inspect(
     image: string,
     freshness: Freshness,
     signal: AbortSignal,
   ): Promise<ImagePin & { createdAt: number | null }> {
+    const { digest, variants } = await this.#lookUp(image, freshness, signal);
+    return { ...this.#pinOf(digest, variants), createdAt: variants[0]?.createdAt ?? null };
+  }
+
+  async #lookUp(
+    image: string,
+    freshness: Freshness,
+    signal: AbortSignal,
+  ): Promise<{ digest: string; variants: readonly Variant[] }> {
     const known = this.find(image);
     const client = new ImageSource(this.#platform, parseReference(image), signal);
     const digest =
@@ -166,8 +194,7 @@ export class Library {
     const objects = digest === known?.key ? await this.objects() : undefined;
     const read: ReadDocument = (each, kind) =>
       objects?.has(objectOf(each)) === true ? this.document(objects, each) : client.document(each, kind);
-    const variants = await this.#variantsFor(image, digest, read);
-    return { ...this.#pinOf(digest, variants), createdAt: variants[0]?.createdAt ?? null };
+    return { digest, variants: await this.#variantsFor(image, digest, read) };
   }
 
   async *pull(

@@ -66,7 +66,8 @@ export function start(platform: Platform): Service<'images'> {
     },
     api: {
       'images.inspect': ({ image, ...freshness }, { signal }) => library.inspect(image, freshness, signal),
-      'images.resolve': ({ image, ...freshness }, { signal }) => library.resolve(image, freshness, signal),
+      'images.resolve': ({ image, withVolumes, ...freshness }, { signal }) =>
+        withVolumes ? library.resolveWithVolumes(image, freshness, signal) : library.resolve(image, freshness, signal),
       'images.newest': ({ images }) => Object.fromEntries(images.map((image) => [image, tags.check(image)])),
       'images.pull': ({ image, ...freshness }, { principal, signal }) =>
         library.as(principal).pull(image, freshness, signal, nonAdminOf(principal)),

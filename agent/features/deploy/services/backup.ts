@@ -51,7 +51,9 @@ async function itemOf(
   }
   for (const member of members.list())
     for (const { path } of records.foldersOn(member.aid).filter((folder) => folder.name === name))
-      omitted.push(`${path} on ${member.name}, which is in no volume of ${name} (move its data to one, or delete it)`);
+      omitted.push(
+        `${path} on ${member.name}, which is in no volume of ${name} (deploy the app again, move the data to a volume, or delete it)`,
+      );
   const overrides = overridesOf(members, spec, records.placementOf(name));
   return {
     name,

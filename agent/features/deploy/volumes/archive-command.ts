@@ -1,6 +1,7 @@
 /** `robonet volume import` and `export`. */
 import { createReadStream, existsSync, statSync } from 'node:fs';
 import { access, constants, rename, rm, writeFile } from 'node:fs/promises';
+import { basename } from 'node:path/posix';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
@@ -13,6 +14,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { archiveOf, withProgress } from './public/archive.ts';
 import { refused } from './public/errors.ts';
+import { FILE_VOLUME_PREFIX } from './public/support.ts';
 
 export async function importVolume(invocation: Invocation, context: VerbContext): Promise<number> {
   const { signal } = context;
@@ -29,6 +31,12 @@ export async function importVolume(invocation: Invocation, context: VerbContext)
   return runLocalChange({ plan: { steps }, run }, invocation, context);
 }
 
+/** A file is a tar archive already, unless it is the one file of its volume. */
+function archiveFor(volume: string, source: string): AsyncIterable<Uint8Array> {
+  const isMountedFile = basename(volume).startsWith(FILE_VOLUME_PREFIX) && !source.endsWith('.tar');
+  return isMountedFile || statSync(source).isDirectory() ? archiveOf(source) : createReadStream(source);
+}
+
 async function upload(
   client: AgentClient,
   input: { readonly volume: string; readonly on: string | undefined },
@@ -36,8 +44,7 @@ async function upload(
   context: VerbContext,
 ): Promise<undefined> {
   const { output, signal } = context;
-  const archive =
-    source === '-' ? process.stdin : statSync(source).isDirectory() ? archiveOf(source) : createReadStream(source);
+  const archive = source === '-' ? process.stdin : archiveFor(input.volume, source);
   const result = await client.call('volumes.import', input, {
     signal,
     body: withProgress(archive, context, { bytes: 0 }),

@@ -1,8 +1,7 @@
 import type { StateKind } from '#agent/platform/feature.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { describeRetention } from './model/describe.ts';
-import { folderNameOf } from './sets/local-set.ts';
-import { KEYS, retention, sizeLimit, volumeSet } from './public/records.ts';
+import { folderNameOf, KEYS, retention, sizeLimit, volumeSet } from './public/records.ts';
 import type { Retention } from './model/snapshots.ts';
 
 /**
@@ -16,13 +15,13 @@ const rules: StateKind<Retention> = {
     store
       .at(KEYS.sets, volumeSet)
       .local.list('')
-      .entries.flatMap(({ key: name, value: { id } }) => {
-        const value = store.at(KEYS.retention, retention).local.get(folderNameOf(name, id))?.value;
+      .entries.flatMap(({ key: name, value: record }) => {
+        const value = store.at(KEYS.retention, retention).local.get(folderNameOf(name, record))?.value;
         return value === undefined ? [] : [{ name, label: `of ${name}`, value }];
       }),
   plan: ({ name: volume, value }, { api, approve }) => ({
     grants: [`the deletion of all but ${describeRetention(value)}`],
-    writes: [{ key: `volumes/${KEYS.retention}${folderNameOf(volume, '*')}`, value }],
+    writes: [{ key: `volumes/${KEYS.retention}${folderNameOf(volume, { id: '*' })}`, value }],
     apply: () => api.call('volumes.set-retention', { volume, ...value }).then(approve),
   }),
 };
@@ -35,10 +34,10 @@ const limits: StateKind<number> = {
     store
       .at(KEYS.sets, volumeSet)
       .local.list('')
-      .entries.flatMap(({ key: service, value: { id, volumes } }) =>
-        Object.keys(volumes).flatMap((volume) => {
+      .entries.flatMap(({ key: service, value: record }) =>
+        Object.keys(record.volumes).flatMap((volume) => {
           const value =
-            store.at(KEYS.limits, sizeLimit).local.get(`${folderNameOf(service, id)}/${volume}`)?.value ?? 0;
+            store.at(KEYS.limits, sizeLimit).local.get(`${folderNameOf(service, record)}/${volume}`)?.value ?? 0;
           return value === 0 ? [] : [{ name: `${service}/${volume}`, value }];
         }),
       ),

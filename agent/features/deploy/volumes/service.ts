@@ -22,6 +22,7 @@ import { Nesting, nestingProblems } from './replication/nesting.ts';
 import { NodeLeases, renewAll } from './lease/node-leases.ts';
 import { Pool } from './storage/pool.ts';
 import { Problems } from './status/problems.ts';
+import { checkRenaming, renamingOf } from './sets/renaming.ts';
 import { swapFor } from './sets/record-writes.ts';
 import { isEmpty, KEYS, volumeSet, volumesOfKind } from './public/records.ts';
 import { relocationOf } from './node/relocation.ts';
@@ -199,7 +200,7 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       'volumes.set-retention': (input) => removals.setRetention(input),
       'volumes.retention': ({ volume }) => {
         const { service, record } = find(parts, volume);
-        return { service, retention: retentionOf(parts, service, record.id) };
+        return { service, retention: retentionOf(parts, service, record) };
       },
       'volumes.usage': ({ volume, timeoutMs }) => measureSnapshots(parts, find(parts, volume), timeoutMs),
       'volumes.dismiss': async ({ more = [], ...input }, context) => {
@@ -332,6 +333,8 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       windowOn: (service, nodes) => windowOn(parts, service, nodes),
       keepUndoPoint: (service, by) => keepUndoPoint(parts, service, by, 'data'),
       planUndo: (span, caller) => planUndo(parts, span, caller),
+      checkRenaming: (from, to) => checkRenaming(parts, from, to),
+      renamingOf: (from, to, signal) => renamingOf(parts, from, to, signal),
       ownSetOf: (service) => ownSetOf(parts, service),
       states: () => local.states(),
       follow: (plans) => {

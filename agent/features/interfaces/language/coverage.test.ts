@@ -12,7 +12,7 @@ const EXEMPT = {
   'it is an interface itself':
     'do, verbs, ui *, voice listen, voice ask, voice switch, voice setup, voice settings, voice phrase *',
   'it works on a file that the caller writes or builds': `apply, alerts apply, workflow check, workflow apply, workflow schema, plugin new, plugin dev, plugin sign, plugin upgrade,
-    plugin script, seed *, forge batch, forge fetch-model, app config, app export, app cp, image push, volume import, volume get, volume files`,
+    plugin script, seed *, forge batch, forge fetch-model, app rename, app config, app export, app cp, image push, volume import, volume get, volume files`,
   'it takes a command line or a definition':
     'service run, app exec, app run, map, worker *, semaphore run, barrier wait, task grant, task revoke, task grants, forge add, forge serve, name add',
   'it decides where apps come from': 'app catalog remove',

@@ -28,6 +28,8 @@ has_other_settings() {
   [ -s "$NAME.settings" ] && read -r last_label <"$NAME.settings" && [ "$last_label" != "$LABEL" ]
 }
 
+has_same_label() { [ "$(inspect '{{index .Config.Labels "robonet.settings"}}')" = "$LABEL" ]; }
+
 remove() { podman rm --force --ignore --depend --time=0 "$container"; }
 
 store_secrets() {

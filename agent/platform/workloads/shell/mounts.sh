@@ -108,6 +108,16 @@ release_folder() {
   rmdir "$1" 2>/dev/null || true
 }
 
+# enter_folder NAME: changes to a folder of the working directory, and creates it if it is missing. It follows no link.
+enter_folder() {
+  expected=$PWD/$1
+  if [ ! -e "./$1" ] && [ ! -L "./$1" ]; then
+    mkdir -m 755 "./$1"
+    chown -h --reference=. "./$1"
+  fi
+  if ! cd -P "./$1" || [ "$PWD" != "$expected" ]; then refuse "$1 in its volume is not a plain folder"; fi
+}
+
 # hold_folder MOUNTPOINT VOLUME NAME...: binds a folder of a volume. Another container could replace it with a link
 # before Podman resolves its path, so this binds the working directory after checking where that is.
 hold_folder() (
@@ -116,15 +126,35 @@ hold_folder() (
   install -d -m 700 "${point%/*}" "$point"
   cd -P "$2" || exit
   shift 2
-  for part; do
-    expected=$PWD/$part
-    if [ ! -e "./$part" ] && [ ! -L "./$part" ]; then
-      mkdir -m 755 "./$part"
-      chown -h --reference=. "./$part"
-    fi
-    if ! cd -P "./$part" || [ "$PWD" != "$expected" ]; then refuse "$part in its volume is not a plain folder"; fi
-  done
+  for part; do enter_folder "$part"; done
   mount --no-canonicalize --bind /proc/self/cwd "$point"
+)
+
+release_file() {
+  umount -l "$1" 2>/dev/null || true
+  rm -f "$1" 2>/dev/null || true
+}
+
+# hold_file MOUNTPOINT VOLUME NAME...: binds a file of a volume, through a descriptor whose path it has checked.
+hold_file() (
+  point=$1
+  release_file "$point"
+  install -d -m 700 "${point%/*}"
+  : >"$point"
+  cd -P "$2" || exit
+  shift 2
+  while [ $# -gt 1 ]; do
+    enter_folder "$1"
+    shift
+  done
+  if [ ! -e "./$1" ] && [ ! -L "./$1" ]; then
+    dd if=/dev/null of="./$1" conv=excl status=none
+    chown -h --reference=. "./$1"
+  fi
+  [ -f "./$1" ] || refuse "$1 in its volume is not a plain file"
+  exec 3<"./$1"
+  [ "$(readlink /proc/self/fd/3)" = "$PWD/$1" ] || refuse "$1 in its volume is not a plain file"
+  mount --no-canonicalize --bind /proc/self/fd/3 "$point"
 )
 
 # hold_tmpfs MOUNTPOINT OPTIONS
@@ -193,9 +223,17 @@ seed_if_empty() {
   if is_empty "$2"; then copy_whole "$PWD/$1" "$2"; fi
 }
 
-# copy_bundle BUNDLE COPY
+# copy_bundle BUNDLE COPY: the file COPY.bundle names the bundle from which the copy was made.
 copy_bundle() {
   mkdir -p "${2%/*}"
-  rm -rf "$2"
+  rm -rf "$2" "$2.bundle"
   cp -a "$1" "$2"
+  echo "$1" >"$2.bundle"
+}
+
+# Like copy_bundle, but keeps the container's changes until the bundle changes. Release 0.6 did not name the bundle, so
+# its copy stays if the container's settings are the same.
+keep_copy() {
+  if [ -e "$2" ] && [ ! -e "$2.bundle" ] && has_same_label; then echo "$1" >"$2.bundle"; fi
+  if [ ! -e "$2" ] || ! grep -qsxF "$1" "$2.bundle"; then copy_bundle "$@"; fi
 }

@@ -67,5 +67,11 @@ export function fakeVolumeEditor(host: FakeHost): VolumeEditor {
     delete: async (volume, paths) => {
       for (const path of paths) await call('delete', volume, (files) => files.remove(path));
     },
+    // The simulated containers keep nothing on their node.
+    takeFolder: (volume) => call('takeFolder', volume, () => undefined),
+    returnFolder: (volume) => call('returnFolder', volume, () => undefined),
+    hasCopy: () => Promise.resolve(false),
+    takeCopy: (volume) => call('takeCopy', volume, () => undefined),
+    returnCopy: (volume) => call('returnCopy', volume, () => undefined),
   };
 }

@@ -92,9 +92,17 @@ export class Nodes {
       holder?.canMove === false && holder.node !== node.aid
         ? [`a local volume pins the service to ${this.nameOf(holder.node)}`]
         : [];
+    const keeper = holder === undefined && spec.containers !== undefined ? this.#keeperOf(name, spec) : undefined;
+    if (keeper !== undefined && keeper.aid !== node.aid) pinned.push(`its data is in a folder of ${keeper.name}`);
     // A hot or nearly full node is better than an empty folder on another.
     const runsWithData = this.#isPlaced(node.aid, name) && this.#records.hasFolder(node.aid, name);
     return [...this.misses(runsWithData ? { ...node, conditions: [] } : node, name, spec), ...pinned];
+  }
+
+  /** Returns the node for which an app waits, because it would start without its data on any other. */
+  #keeperOf(name: string, spec: ServiceSpec): NodeView | undefined {
+    const keeper = this.find(this.#records.nodeWithImageFolders(name, spec) ?? '');
+    return keeper !== undefined && isSelected(keeper, spec) && spec.failover !== 'always' ? keeper : undefined;
   }
 
   /** Returns the reasons why a node could not run the service even if it had the service's data. */

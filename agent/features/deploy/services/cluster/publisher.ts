@@ -12,6 +12,7 @@ import {
   isWebPort,
   linksOf,
   type Publication,
+  publicationOf,
 } from '#agent/features/deploy/ingress/public/publication.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import { ControlLoop } from '#agent/platform/control/control-loop.ts';
@@ -125,6 +126,12 @@ export class Publisher {
     const ports = wanted.ports.filter((each) => !ofDocker.some((held) => isSamePort(held, each)));
     const hasHttp = wanted.hasHttp && !ofDocker.some(({ port }) => port === HTTP_PORT);
     await (await this.#load()).check({ ...wanted, ports, hasHttp });
+  }
+
+  /** Throws if the name that a service would get from its own name is taken. */
+  async checkDefaultName(name: string, { publish }: ServiceSpec): Promise<void> {
+    if (publish !== undefined && publish.name === undefined)
+      await (await this.#load()).check(publicationOf(name, {}, true));
   }
 
   /**

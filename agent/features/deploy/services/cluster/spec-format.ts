@@ -13,11 +13,16 @@ function newOptionOf(spec: ServiceSpec): string | undefined {
   const all = Object.values(spec.containers ?? {});
   if (all.some((each) => each.internalNetworks !== undefined)) return 'an internal network';
   if (all.some((each) => each.aliasNetworks !== undefined)) return 'an alias on only some of its networks';
-  return undefined;
+  const mounts = all.flatMap((container) => container.mounts ?? []);
+  return mounts.some((mount) => mount.type === 'volume' && mount.isFile === true) ? 'a writable file' : undefined;
 }
 
-export async function requireReadable({ platform, nodes }: Parts, name: string, spec: ServiceSpec): Promise<void> {
-  const option = newOptionOf(spec);
+export async function requireReadable(
+  { platform, nodes }: Parts,
+  name: string,
+  spec: ServiceSpec,
+  option = newOptionOf(spec),
+): Promise<void> {
   if (option === undefined) return;
   // A voter can become the scheduler.
   const readers = platform.members.online().filter((node) => !node.self && (node.voter || isSelected(node, spec)));

@@ -1,9 +1,10 @@
-/** The node's side of edits in writable folders: comparing them for a plan, and merging them before a start. */
+/** The node's side of edits in writable folders and files: comparing them for a plan, and merging them before a start. */
 import { SourceTree } from '../public/compose/source-tree.ts';
 import { ownerFilesOf } from '../public/containers.ts';
+import { fileMountsOf } from '../public/implied-volumes.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FileComparison, FolderListing } from '../public/schemas.ts';
-import { adoptFiles, compareFiles, mergeFiles, readManifest, recordSettled } from './owner-files.ts';
+import { adoptFiles, compareFiles, folderWith, mergeFiles, readManifest, recordSettled } from './owner-files.ts';
 import type { Assignment, Records } from '../records/records.ts';
 import { loadSource, privatePart, publicSource, unsealHere } from '../records/stored-source.ts';
 import { VOLUME_EDITOR } from './volume-editor.ts';
@@ -31,6 +32,19 @@ export async function deliverFiles(
   paths: Readonly<Record<string, string>>,
 ): Promise<void> {
   const editor = platform.machine.use(VOLUME_EDITOR);
+  const warn = (place: string, why: string): void =>
+    platform.node.record({
+      code: 'SERVICE_FILES_KEPT',
+      severity: 'warning',
+      text: `${name} starts without edits in ${place}: ${why}`,
+    });
+  for (const [volume, { files: digest = '', subpath = '' }] of fileMountsOf(spec)) {
+    const path = paths[volume];
+    if (path === undefined || (await readManifest(editor, path))?.digest === digest) continue;
+    const bundle = await (await platform.use('images')).files(digest);
+    const kept = await mergeFiles(editor, path, digest, folderWith(subpath, bundle), '.');
+    if (kept.length > 0) warn(subpath, 'the app has also changed that file');
+  }
   for (const [volume, digest] of ownerFilesOf(spec)) {
     const path = paths[volume];
     const reference = records.sourceOf(name, version);
@@ -39,15 +53,9 @@ export async function deliverFiles(
     const stored = await loadSource(platform, reference.digest);
     const folder = stored.folders[volume];
     if (folder === undefined) continue;
-    const warn = (why: string): void =>
-      platform.node.record({
-        code: 'SERVICE_FILES_KEPT',
-        severity: 'warning',
-        text: `${name} starts without edits in ${folder}: ${why}`,
-      });
     const text = await unsealHere(platform, name, stored);
     if (text === undefined) {
-      warn('this node cannot decrypt them; run `robonet app up` again');
+      warn(folder, 'this node cannot decrypt them; run `robonet app up` again');
       continue;
     }
     const { source } = await publicSource(platform, stored);
@@ -56,6 +64,6 @@ export async function deliverFiles(
       files: { ...source.files, ...privatePart.parse(JSON.parse(text)).files },
     });
     const kept = await mergeFiles(editor, path, digest, tree, folder);
-    if (kept.length > 0) warn(`the app has also changed ${kept.slice(0, 5).join(', ')}`);
+    if (kept.length > 0) warn(folder, `the app has also changed ${kept.slice(0, 5).join(', ')}`);
   }
 }

@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto';
 import { basename, extname } from 'node:path';
 import * as z from 'zod';
-import type { SourceTree } from '../public/compose/source-tree.ts';
+import { SourceTree } from '../public/compose/source-tree.ts';
 import type { BundledFile } from '#agent/platform/workloads/containers.ts';
 import { batchesOf } from '#agent/platform/control/concurrency.ts';
 import type { FileComparison, FolderListing } from '../public/schemas.ts';
@@ -53,6 +53,14 @@ export function listingOf(tree: SourceTree, folder: string): FolderListing {
     unread: tree.unreadIn(folder),
   };
 }
+
+/** Returns a folder that has only the one file of a bundle, under this name. */
+export function folderWith(name: string, [file]: readonly BundledFile[]): SourceTree {
+  return new SourceTree({ files: { [name]: { content: file?.content ?? '', mode: file?.mode } } });
+}
+
+export const listingOfFile = (name: string, bundle: readonly BundledFile[]): FolderListing =>
+  listingOf(folderWith(name, bundle), '.');
 
 const isUnread = ({ unread }: FolderListing, path: string): boolean =>
   unread.some((each) => each === '' || `${path}/`.startsWith(`${each}/`));

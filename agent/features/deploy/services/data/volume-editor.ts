@@ -5,10 +5,19 @@
 import { Readable } from 'node:stream';
 import type { Port } from '#agent/platform/machine/machine.ts';
 import { type RootScript, runAsRoot } from '#agent/platform/workloads/root-script.ts';
-import { MINUTE } from '#core/time/time.ts';
+import { DAY, MINUTE } from '#core/time/time.ts';
 import { OWNER_FILES_SCRIPT } from '../shell/scripts.ts';
 
 const DEADLINE_MS = 10 * MINUTE;
+/** The deadline of a call that copies an app's data, which may be a large database on a slow card. */
+const COPY_MS = DAY;
+
+/** A node's writable copy of a mounted file. */
+interface FileCopy {
+  readonly path: string;
+  /** The bundle from which the copy was made, as shell/mounts.sh names it. */
+  readonly origin: string;
+}
 
 interface EditedFile {
   readonly path: string;
@@ -31,6 +40,15 @@ export interface VolumeEditor {
   preview(volume: string, path: string): Promise<string>;
   write(volume: string, files: readonly EditedFile[]): Promise<void>;
   delete(volume: string, paths: readonly string[]): Promise<void>;
+  /** Moves a folder's contents into the volume, if it has any. The volume must be empty, unless `mayReplace` is true. */
+  takeFolder(volume: string, folder: string, mayReplace: boolean): Promise<void>;
+  /** Copies the volume to a folder, unless that folder has contents. */
+  returnFolder(volume: string, folder: string): Promise<void>;
+  hasCopy(copy: FileCopy): Promise<boolean>;
+  /** Writes a copy to `path` in the volume. If the copy's SHA-256 is `unchanged`, an existing file stays. */
+  takeCopy(volume: string, path: string, copy: FileCopy, unchanged: string | undefined): Promise<void>;
+  /** Makes a copy from `path` in the volume, unless that copy exists. */
+  returnCopy(volume: string, path: string, copy: FileCopy): Promise<void>;
 }
 
 const run = (words: readonly string[], options?: Partial<RootScript>): Promise<string> =>
@@ -46,6 +64,11 @@ export const VOLUME_EDITOR: Port<VolumeEditor> = {
     preview: DEADLINE_MS,
     write: DEADLINE_MS,
     delete: DEADLINE_MS,
+    takeFolder: COPY_MS,
+    returnFolder: COPY_MS,
+    hasCopy: DEADLINE_MS,
+    takeCopy: COPY_MS,
+    returnCopy: COPY_MS,
   },
   linux: () => ({
     readManifest: (volume) => run(['read_manifest', volume]),
@@ -63,6 +86,19 @@ export const VOLUME_EDITOR: Port<VolumeEditor> = {
     },
     delete: async (volume, paths) => {
       await run(['delete_files', volume, ...paths], { confinedTo: volume });
+    },
+    takeFolder: async (volume, folder, mayReplace) => {
+      await run(['take_folder', volume, folder, String(mayReplace)]);
+    },
+    returnFolder: async (volume, folder) => {
+      await run(['return_folder', volume, folder]);
+    },
+    hasCopy: async ({ path, origin }) => (await run(['find_copy', '/', path, origin])) !== '',
+    takeCopy: async (volume, path, copy, unchanged = '') => {
+      await run(['take_copy', volume, path, copy.path, unchanged], { confinedTo: volume });
+    },
+    returnCopy: async (volume, path, copy) => {
+      await run(['return_copy', volume, path, copy.path, copy.origin]);
     },
   }),
 };

@@ -7,6 +7,7 @@ import type { Span } from '#agent/platform/definitions/undo-points.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import type { ServiceSpec } from '../public/spec.ts';
+import { copyFromVolumes, moveIntoVolumes } from './conversions.ts';
 import { deliverFiles } from './deliver-files.ts';
 import { FormerVolumes } from './former-volumes.ts';
 import type { Assignment, Records } from '../records/records.ts';
@@ -105,13 +106,31 @@ export class VolumeLink {
   async attach(assignment: Assignment): Promise<AttachedVolumes | Wait | undefined> {
     const { name, spec } = assignment;
     const current = this.#withCurrentVolumes(name, spec);
-    if (!hasVolumes(current)) return undefined;
+    if (!hasVolumes(current)) {
+      await this.#copyFromVolumes(assignment);
+      return undefined;
+    }
     const volumes = await this.#use();
     const wait = isGlobal(spec) ? await this.#former.waitOf(name, volumes.states()) : undefined;
     if (wait !== undefined) return wait;
     const attached = await volumes.attach(this.setOf(name, spec), current.volumes ?? {});
-    if (!(attached instanceof Wait)) await deliverFiles(this.#platform, this.#records, assignment, attached.paths);
+    if (attached instanceof Wait) return attached;
+    await this.moveIntoVolumes(assignment, attached);
+    await this.#copyFromVolumes(assignment);
+    await deliverFiles(this.#platform, this.#records, assignment, attached.paths);
     return attached;
+  }
+
+  /** See `moveIntoVolumes`. Call this before the snapshot to which a failed update returns. */
+  moveIntoVolumes(assignment: Assignment, { paths }: AttachedVolumes): Promise<void> {
+    return moveIntoVolumes(this.#platform, this.#records, assignment, paths);
+  }
+
+  async #copyFromVolumes(assignment: Assignment): Promise<void> {
+    await this.connect();
+    const set = this.setOf(assignment.name, assignment.spec);
+    if (this.#volumes !== undefined)
+      await copyFromVolumes(this.#platform, this.#records, this.#volumes, assignment, set);
   }
 
   /** Creates the record of a service's first volumes, which needs a quorum, while its earlier version still runs. */

@@ -25,7 +25,10 @@ import { isConfirmedByOwner } from '../preparation/confirmations.ts';
 import { withAvailableName, withLoopbackPort, withoutBoundPage } from './published-name.ts';
 import { withDockerVolumes } from './docker.ts';
 import type { Draft } from './draft.ts';
+import { requireExternalVolumes } from './external-volumes.ts';
+import { planFiles, subpathOf } from './files.ts';
 import { type ExistingVolumes, planFolders, planReplacedFolders } from './folders.ts';
+import { withImageVolumes } from './image-volumes.ts';
 import { planImages } from './images.ts';
 import { type FileFacts, predecessorOf, withChosenNodes, withKeptSettings } from './kept-settings.ts';
 import { hostsFor, nodesFor, readersAmong } from './placement.ts';
@@ -114,12 +117,36 @@ async function planAppImages(draft: Draft, app: Translation['app'], pull: boolea
   return planImages(draft, containers, pull ? Object.keys(containers).filter(isPulled) : app.alwaysPulled);
 }
 
-/** Stores a source with a definition that was made from it earlier. */
-export async function attachSource(draft: Draft, source: AppSource, spec: ServiceSpec): Promise<void> {
+/** Stores a source with a definition that was made from it earlier, for the app `name`. */
+export async function attachSource(
+  draft: Draft,
+  source: AppSource,
+  spec: ServiceSpec,
+  name = draft.name,
+): Promise<Translation['app']> {
   const hosts = readersAmong(draft, hostsFor(draft, spec.on, spec.mode === 'global'), spec);
-  const { tree, project, app, findings } = readStoredSource(draft.name, source, (await volumesOf(draft)).names);
+  const { tree, project, app, findings } = readStoredSource(name, source, (await volumesOf({ ...draft, name })).names);
   if (project === undefined || app === undefined) throw refusal(findings.errors, tree.directory);
   await planSource(draft, { source, tree, project, app }, hosts);
+  return app;
+}
+
+/**
+ * Stores the source of the app `from` for its new name, and returns the secret that holds its private values there.
+ * Undefined if it has none.
+ */
+export async function carrySource(
+  draft: Draft,
+  from: string,
+  source: AppSource,
+  spec: ServiceSpec,
+): Promise<string | undefined> {
+  const app = await attachSource(draft, source, spec, from);
+  const secret = spec.secrets[PRIVATE_VALUES];
+  if (secret === undefined || app.privateValues.size === 0) return undefined;
+  const readers = (await draft.acting.use('secrets')).readers(secret);
+  const keepers = draft.acting.members.list().filter(({ aid }) => readers.includes(aid));
+  return planPrivateValues(draft, privateText(app), keepers);
 }
 
 export async function composeSpec(draft: Draft, source: AppSource, pull: boolean): Promise<ServiceSpec> {
@@ -166,20 +193,22 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const digests = new Map(bundles.map((digest, index) => [pendingDigest(index), digest]));
   const complete = (mount: ContainerMount): ContainerMount => {
     if (mount.type === 'files') return { ...mount, source: digests.get(mount.source) ?? mount.source };
-    // An app that moves in is approved while Docker still writes to its folders, whose files then arrive by import.
-    if (mount.type !== 'volume' || draft.moveIn !== undefined) return mount;
-    return { ...mount, ownerFiles: ownerFiles.get(mount.source) };
+    if (mount.type !== 'volume') return mount;
+    // An app that moves in is approved while Docker still writes to its files, which then arrive by import.
+    if (draft.moveIn !== undefined) return { ...mount, files: undefined };
+    const files = mount.files && digests.get(mount.files);
+    return { ...mount, subpath: subpathOf(current, mount), files, ownerFiles: ownerFiles.get(mount.source) };
   };
   const containers = Object.entries(pinned).map(
     ([key, each]) => [key, { ...each, mounts: each.mounts?.map(complete) }] as const,
   );
-  const spec = {
-    ...app.spec,
-    on,
-    secrets,
-    containers: Object.fromEntries(containers),
-    generation: current?.generation,
-  };
+  const spec = withImageVolumes(
+    draft,
+    { ...app.spec, on, secrets, containers: Object.fromEntries(containers), generation: current?.generation },
+    app.volumeSettingsOf,
+  );
+  await requireExternalVolumes(draft, translation);
+  await planFiles(draft, translation, spec, volumes);
   return withAvailableName(draft, app.naming, spec, fromFile.publish);
 }
 

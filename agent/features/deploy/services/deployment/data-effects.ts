@@ -2,6 +2,8 @@
 import { listOf } from '#agent/platform/contract/answers.ts';
 import { effectiveContainers } from '../public/containers.ts';
 import type { Effect } from '../public/deployment.ts';
+import { refused } from '../public/errors.ts';
+import { conversionsOf, IMAGE_VOLUME_PREFIX } from '../public/implied-volumes.ts';
 import type { AppSource } from '../public/source.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { versionOf, isGlobal } from '../public/versions.ts';
@@ -34,6 +36,7 @@ export async function dataEffects(draft: Draft, change: PlannedChange): Promise<
   const existing = await existingVolumes(acting, name, [current, spec]);
   return [
     ...otherOrigin(name, change),
+    ...convertedData(draft, spec),
     ...changedVolumes(draft, change, existing),
     ...(current === undefined ? afterRemoval(draft, spec, existing) : withoutSnapshots(spec, existing)),
   ];
@@ -95,13 +98,42 @@ function mountedBy({ containers = {} }: ServiceSpec): ReadonlyMap<string, string
   return new Map(mounts.flatMap((mount) => (mount.type === 'volume' ? [[mount.source, mount.target] as const] : [])));
 }
 
+/**
+ * Returns a notice for the data that moves from the app's node into a volume. Throws if the app would leave that node
+ * in the same change, and so start without the data.
+ */
+function convertedData(draft: Draft, spec: ServiceSpec): readonly Effect[] {
+  const { name, current, parts } = draft;
+  const possible = conversionsOf(current, spec);
+  if (possible.length === 0) return [];
+  const { records, nodes } = parts;
+  const { replicas, lastNodes = [] } = records.placementOf(name);
+  const [id = ''] = [...replicas.map(({ node }) => node), ...lastNodes];
+  const conversions = possible.filter(({ kind }) => kind === 'file' || records.hasFolder(id, name));
+  const node = nodes.isOnline(id) ? nodes.find(id) : undefined;
+  if (conversions.length > 0 && node !== undefined && !isGlobal(spec) && !isSelected(node, spec))
+    throw refused(
+      `${name} has data on ${node.name} that is in no volume yet, so it cannot leave that node in this change`,
+      `Deploy it once with \`--on ${node.name}\`, and move it afterwards.`,
+    );
+  return conversions.map(({ container, mount: { source, target } }) => ({
+    kind: 'volume-filled',
+    level: 'notice',
+    subject: source,
+    text: `What ${container} has in ${target} moves into the volume ${source}.`,
+  }));
+}
+
 function changedVolumes(draft: Draft, { spec, source }: PlannedChange, existing: Existing): readonly Effect[] {
   const { name, current, imports } = draft;
   const earlier = current ?? lastSpecOf(draft);
   if (earlier === undefined) return [];
   const before = mountedBy(earlier);
   const after = mountedBy(spec);
-  const added = [...after.keys()].filter((volume) => !existing.has(volume) && !before.has(volume));
+  const converted = conversionsOf(earlier, spec).map(({ mount }) => mount.source);
+  const added = [...after.keys()].filter(
+    (volume) => !existing.has(volume) && !before.has(volume) && !converted.includes(volume),
+  );
   const unused = [...before.keys()].filter((volume) => existing.has(volume) && !after.has(volume));
   const ofAdded = added
     .filter((volume) => !imports.some((each) => each.volume === volume))
@@ -114,13 +146,14 @@ function changedVolumes(draft: Draft, { spec, source }: PlannedChange, existing:
   const ofUnused = unused.map((subject): Effect => {
     const onlyOther = added.length === 1 && unused.length === 1 ? added[0] : undefined;
     const successor = added.find((volume) => after.get(volume) === before.get(subject)) ?? onlyOther;
-    const isRenamed = successor !== undefined && source !== undefined;
+    const isRenamed = successor?.startsWith(IMAGE_VOLUME_PREFIX) === false && source !== undefined;
+    const losesImageVolume = subject.startsWith(IMAGE_VOLUME_PREFIX) && spec.replicas > 1;
     const advice = isRenamed
       ? renameAdvice(draft, successor, subject)
       : `Its data stays until \`robonet volume remove ${name}/${subject}\`.`;
     return {
       kind: 'volume-unused',
-      level: isRenamed ? 'confirm' : 'notice',
+      level: isRenamed || losesImageVolume ? 'confirm' : 'notice',
       subject,
       text: `The ${volumeTitle(subject)} is no longer used. ${advice}`,
     };

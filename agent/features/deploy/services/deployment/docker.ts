@@ -3,13 +3,7 @@ import type { ContainerMount } from '#agent/platform/workloads/container-spec.ts
 import { lastSpecOf } from './data-effects.ts';
 import type { Draft } from './draft.ts';
 import type { App } from '../public/compose/translation/app.ts';
-import { volumeNameOf } from '../public/volume-names.ts';
-
-/**
- * Returns the name for a volume that only the image declares. No container's name starts with an underscore, so no
- * Compose file produces the same name.
- */
-const imageVolumeOf = (container: string, target: string): string => volumeNameOf(container + target, 'anon._');
+import { imageVolumeOf } from './image-volumes.ts';
 
 /**
  * Adds the volumes that only an image declares to the definition, and plans the imports from Docker. The Compose file

@@ -7,6 +7,8 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Parts } from '../cluster/parts.ts';
 import type { Overrides } from '../records/overrides.ts';
+import type { Transaction } from '#mesh/store/types.ts';
+import type { Change } from '../records/history.ts';
 import type { SourceReference } from '../records/records.ts';
 
 export interface StepContext {
@@ -16,6 +18,17 @@ export interface StepContext {
 
 /** Work that runs before a deployment's commit. A step can be repeated, and changes nothing that is running. */
 export type Step = (context: StepContext) => Promise<void>;
+
+/** What a new definition takes over from the app that it replaces under another name. */
+export interface Succession {
+  readonly from: string;
+  readonly history: readonly Change[];
+  readonly previous: ServiceSpec | null;
+  /** The checks and writes that end the earlier app. */
+  readonly own: Transaction<unknown>;
+  /** Those of other features, with full keys. */
+  readonly others: Transaction;
+}
 
 export interface Draft {
   readonly parts: Parts;
@@ -33,6 +46,8 @@ export interface Draft {
   /** The settings from commands that the new definition has. Set only if it is made from a file. */
   overrides?: Overrides;
   moveIn?: MoveIn | undefined;
+  /** The folders that each resolved image declares as volumes, by digest. An image that cannot be read now is absent. */
+  readonly imageVolumes: Map<string, readonly string[]>;
   /** Set if the source has stored private files that `by` may not read. */
   restrictedEdit?: RestrictedEdit;
   /** The app's existing Docker volumes. Set only if the app is moving in from Docker. */
@@ -49,6 +64,8 @@ export interface Draft {
   unbuilt?: readonly string[] | undefined;
   /** The images that replace those of the source, by container. */
   images?: Readonly<Record<string, string>> | undefined;
+  /** Set if the app is being renamed. The step that stops it sets this anew. */
+  succession?: Succession;
   /** The snapshot on which the new version starts. */
   restore?: string | undefined;
   /**

@@ -30,7 +30,9 @@ export async function effectsOf(draft: Draft, change: PlannedChange): Promise<re
     ...(await restarts(draft, change)),
     ...(await lackOfNodes(draft, change)),
     ...singleNodes(draft, change),
-    ...(change.isUnchanged ? [] : [...addressEffects(draft, change.spec), ...replacedEdits(draft)]),
+    ...(change.isUnchanged || draft.succession !== undefined
+      ? []
+      : [...addressEffects(draft, change.spec), ...replacedEdits(draft)]),
     ...networks(draft, change),
     ...floatingAddress(draft, change),
     ...fallback(draft, change),

@@ -24,9 +24,11 @@ interface Folder {
   /** The folder's path relative to the project, such as ./config. */
   readonly path: string;
   readonly listing: FolderListing;
+  /** How to settle a conflict, if not with `app cp`. */
+  readonly next?: string;
 }
 
-const asTyped = ({ tree }: Translation, path: string): string =>
+export const asTyped = ({ tree }: Translation, path: string): string =>
   tree.relative(path).replace(/^(?!\.\.?(?:\/|$))/, './');
 
 /**
@@ -117,7 +119,7 @@ async function compare(
  * Adds a notice for each earlier edit that never reached the volume. An app may change a file between the plan and the
  * merge, as when it saves its settings on exit.
  */
-async function reportUndelivered(draft: Draft, folder: Folder, holder: string): Promise<void> {
+export async function reportUndelivered(draft: Draft, folder: Folder, holder: string): Promise<void> {
   const { name, effects, signal } = draft;
   const result = await compare(draft, folder, holder, { signal }).catch((error: unknown) => {
     // A deployment without edits does not depend on the holder.
@@ -128,7 +130,8 @@ async function reportUndelivered(draft: Draft, folder: Folder, holder: string): 
   });
   if (result?.hasManifest !== true) return;
   for (const subject of result.conflicts.map(({ path }) => `${folder.path}/${path}`)) {
-    const text = `Your edit of ${subject} has not arrived, because ${name} changed the file too. Fetch its version, or send yours, with \`robonet app cp\`.`;
+    const { next = 'Fetch its version, or send yours, with `robonet app cp`.' } = folder;
+    const text = `Your edit of ${subject} has not arrived, because ${name} changed the file too. ${next}`;
     effects.push({ kind: 'file-conflict', level: 'notice', subject, text });
   }
 }
@@ -137,7 +140,12 @@ async function reportUndelivered(draft: Draft, folder: Folder, holder: string): 
  * Plans the owner's edits of one folder, and returns whether the owner has changed a file. Throws if the app has
  * changed the same file.
  */
-async function planEdits(draft: Draft, translation: Translation, folder: Folder, holder: string): Promise<boolean> {
+export async function planEdits(
+  draft: Draft,
+  translation: Translation,
+  folder: Folder,
+  holder: string,
+): Promise<boolean> {
   const { name, effects, parts } = draft;
   const { path, listing } = folder;
   const notice = (files: readonly string[], why: string): void => {
@@ -191,7 +199,9 @@ function conflictFault(
     return [`both you and ${name} have changed ${folder.path}/${path}`, ...both];
   });
   return new Fault(errors.invalidComposeFile, lines.join('\n'), {
-    next: `Make both the same with \`robonet app cp ${name} CONTAINER:PATH FILE\`, or the reverse. Then run \`robonet app up\`.`,
+    next:
+      folder.next ??
+      `Make both the same with \`robonet app cp ${name} CONTAINER:PATH FILE\`, or the reverse. Then run \`robonet app up\`.`,
   });
 }
 

@@ -29,7 +29,8 @@ export async function planImages(
       draft.steps.push(() => Promise.reject(new Fault(errors.serviceDefinitionRefused, `${image} has not been built`)));
     } else if (!pins.has(image)) {
       const query = { image, refresh: refreshed.some((other) => containers[other]?.image === image) };
-      const pin = await acting.api.call('images.resolve', query, { signal });
+      const { volumes, ...pin } = await acting.api.call('images.resolve', { ...query, withVolumes: true }, { signal });
+      if (volumes !== undefined) draft.imageVolumes.set(pin.digest, volumes);
       pins.set(image, pin);
       draft.steps.push(pull(draft, query, pin));
     }

@@ -86,6 +86,7 @@ async function planRequest(
     kind: target.kind === 'place' ? ('spec' as const) : target.kind,
     isUnattended: target.kind === 'update' && target.pins !== undefined,
     restore: draft.restore,
+    succession: draft.succession,
     ...(undo && { action: 'undone' as const }),
     ifRevision: options.ifRevision ?? revision,
     moveIn: draft.moveIn,
@@ -130,7 +131,7 @@ async function planRequest(
   };
   const commit: Planned['commit'] = async (id, awaitApproval) => {
     const overrides = undo === undefined ? overridesAfter(draft, target, targeted, spec) : undefined;
-    const final = { ...request, spec, id, source: draft.source, overrides };
+    const final = { ...request, spec, id, source: draft.source, overrides, succession: draft.succession };
     const store = async (wantedChange: Parameters<Registry['change']>[0]): Promise<Applied> => {
       const { platform } = parts;
       return (await despiteRestarts(platform, platform.signal, () => registry.change(wantedChange, by))).applied;
@@ -178,6 +179,7 @@ function emptyDraft(parts: Parts, name: string, { principal: by, signal }: Conte
     effects: [],
     imports: [],
     steps: [],
+    imageVolumes: new Map(),
   };
 }
 

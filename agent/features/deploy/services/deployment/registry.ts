@@ -36,6 +36,7 @@ import {
 } from '../records/records.ts';
 import { isUnversioned, type Overrides, withSettingsOf } from '../records/overrides.ts';
 import { isPrivileged, rolledBack, versionOf } from '../public/versions.ts';
+import type { Succession } from './draft.ts';
 import { confirmUpdate } from './delegate-updates.ts';
 import { endingOf, putFallback, removedVersion } from './removed-version.ts';
 import { replacedSources } from './replaced-sources.ts';
@@ -54,6 +55,7 @@ interface Request extends Omit<DeployRequest, 'target'> {
   readonly isUnattended?: boolean;
   /** The source to store. Undefined keeps the present source, and null means no source. */
   readonly source?: SourceReference | null | undefined;
+  readonly succession?: Succession | undefined;
   /** The name of a secret that is not stored yet, but will be by the time of the commit. */
   readonly pendingSecret?: string | undefined;
   /** The writes that store `pendingSecret` in the same approved transaction. */
@@ -88,7 +90,7 @@ export class Registry {
   /** Validates a new definition, and then commits it or requests its approval. Only the planner calls this method. */
   async change(request: Request, by: Principal): Promise<Changed> {
     const { name, spec: given, ifRevision, reason, dryRun = false, skipPlacement, adopt, action } = request;
-    const { restore, pendingSecret } = request;
+    const { restore, pendingSecret, succession } = request;
     const { platform, records, nodes, permissions } = this.#parts;
     const existing = await records.definitions.get(name);
     const before = existing?.value.spec;
@@ -145,6 +147,7 @@ export class Registry {
     const takesWebPort = isPreparation && usesWebPort(name, spec) && !platform.authority.actsAsAdmin(by);
     const needsApproval =
       request.secretWrites !== undefined ||
+      succession !== undefined ||
       needsGrant ||
       exceedsManager ||
       takesWebPort ||
@@ -161,37 +164,36 @@ export class Registry {
       );
     if (isNewVersion) this.#check(name, spec);
     platform.policy.check(by, this.#parts.publisher.touchesOf(name, spec, isMovingIn));
-    await this.#parts.publisher.check(name, spec, isMovingIn);
-    await requireReadable(this.#parts, name, spec);
+    // A renamed app keeps ports and a node that the checks would find taken by itself.
+    if (succession === undefined) await this.#parts.publisher.check(name, spec, isMovingIn);
+    await requireReadable(this.#parts, name, spec, succession && 'a new name');
     // Reverting an unprotected service must not make it protected, as an admin's giving it volumes would.
     const staysPlain = action === 'undone' && !permissions.isProtected(name) && !isPrivileged(spec);
-    const hasUntrustedImage = !staysPlain && (await checkPushers(this.#parts, name, spec, by));
+    const hasUntrustedImage = !staysPlain && (await checkPushers(this.#parts, succession?.from ?? name, spec, by));
     if (delegated !== undefined && hasUntrustedImage)
       throw refused(`an image of ${name} was pushed without an admin's key`, 'Push it again as an admin.');
-    if (isNewVersion && skipPlacement !== true) await this.#checkPlacement(name, withoutSecret(spec, pendingSecret));
+    if (isNewVersion && skipPlacement !== true && succession === undefined)
+      await this.#checkPlacement(name, withoutSecret(spec, pendingSecret));
     if (delegated !== undefined && !dryRun) await confirmUpdate(this.#parts, name, spec);
 
     const author = platform.authority.sign(by, subjectOf(name, spec));
-    const removed = removedVersion(this.#parts, name, spec);
+    const removed = succession === undefined ? removedVersion(this.#parts, name, spec) : undefined;
     const fallbacks =
       removed === undefined ? [] : [{ spec: removed, author: platform.authority.sign(by, subjectOf(name, removed)) }];
     const stored = isPreparation ? { ...spec, replicas: 0 } : spec;
     const definition: Definition = {
       spec: stored,
       ...(isPreparation && { movingIn: { by: by.name, node: by.node, replicas: spec.replicas } }),
-      previous: (isNewVersion ? before : existing?.value.previous) ?? null,
+      previous: (isNewVersion ? (before ?? succession?.previous) : existing?.value.previous) ?? null,
       author: isNewVersion || isAdoption || needsGrant ? author : existing?.value.author,
       attempt: isNewVersion || isRetry || restore !== undefined ? revision : existing?.value.attempt,
       restore,
     };
-    const { checks, writes } = this.#record(
-      name,
-      existing,
-      action ?? this.#actionOf(name, before, spec),
-      stored,
-      author,
-    );
+    const recorded = action ?? (succession === undefined ? this.#actionOf(name, before, spec) : 'updated');
+    const { checks, writes } = this.#record(name, existing, recorded, stored, author, succession?.history);
+    checks.push(...(succession?.own.checks ?? []));
     writes.push(
+      ...(succession?.own.writes ?? []),
       ...(delegated ?? []),
       ...fallbacks.map((fallback) => putFallback(name, fallback)),
       ...(staysPlain ? [] : permissions.protect(name, spec, by)),
@@ -210,7 +212,11 @@ export class Registry {
           ...(needsGrant ? permissions.approve(name, [{ spec, author }, ...fallbacks]) : []),
         ],
       };
-      const pending = await platform.store.as(by).requestApproval(transaction, reason ?? summary, request.secretWrites);
+      const others = {
+        checks: succession?.others.checks ?? [],
+        writes: [...(request.secretWrites ?? []), ...(succession?.others.writes ?? [])],
+      };
+      const pending = await platform.store.as(by).requestApproval(transaction, reason ?? summary, others);
       return { applied: { ...applied, request: pending.request }, spec, effects };
     }
     const isSameProgram = before !== undefined && versionOf({ ...before, generation: spec.generation }) === version;
@@ -413,10 +419,11 @@ export class Registry {
     action: ChangeAction,
     spec: ServiceSpec | null,
     author: Author,
+    inherited?: readonly Change[],
   ): { checks: Check[]; writes: Write<unknown>[] } {
     const { records, permissions } = this.#parts;
     const stored = records.histories.local.get(name);
-    const history = stored?.value ?? [];
+    const history = inherited ?? stored?.value ?? [];
     // Older agents change the definition without the history.
     const isRecorded = existing === undefined || existing.revision === stored?.revision;
     const earlier: readonly Change[] = isRecorded

@@ -24,6 +24,7 @@ import {
 } from '../records/stored-source.ts';
 import type { Draft } from './draft.ts';
 import { lastAppliedOf, withKeptSettings } from './kept-settings.ts';
+import { withConversions, withImageVolumes } from './image-volumes.ts';
 import { movedTag, planImages } from './images.ts';
 import { planKeptData, planRestoredData, planStartAfterFailure, versionWithoutItsData } from './rollback-data.ts';
 
@@ -68,6 +69,8 @@ export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceS
       return rollback(draft, present(), target);
     case 'place':
       return { ...present(), on: [target.node] };
+    case 'rename':
+      return (await import('./rename.ts')).renamedSpec(draft, target.from);
     case 'restart':
       // A stopped app stays stopped, so that a scheduled restart does not undo its owner's stop.
       if (present().replicas === 0)
@@ -180,8 +183,10 @@ async function updated(
       `${name} is not updated while its container ${present.stopped.join(', ')} is stopped`,
       `Run \`robonet app start ${name}\`.`,
     );
-  const isChanged = versionOf({ ...spec, containers }) !== versionOf(present);
-  const wanted = { ...spec, containers, stopped: isChanged ? undefined : present.stopped };
+  // A standing approval covers only images.
+  const next = pins === undefined ? withImageVolumes(draft, { ...spec, containers }) : { ...spec, containers };
+  const isChanged = versionOf(next) !== versionOf(present);
+  const wanted = { ...next, stopped: isChanged ? undefined : present.stopped };
   const { failed } = parts.records.placementOf(name);
   const wasInterrupted = parts.records.wasInterrupted(name, versionOf(wanted));
   // A retry would stop the healthy version at every scheduled update.
@@ -210,7 +215,8 @@ async function rollback(
   const version = target.version ?? (withData ? await versionWithoutItsData(draft) : undefined);
   const earlier = await earlierSpec(draft, version);
   const namesFormerNode = earlier.on.some((node) => draft.parts.nodes.find(node) === undefined);
-  const wanted = { ...rolledBack(present, earlier), ...(namesFormerNode && { on: present.on }) };
+  const converted = await withConversions(draft, earlier, present);
+  const wanted = { ...rolledBack(present, converted), ...(namesFormerNode && { on: present.on }) };
   const isUndoneAlready = version === undefined && versionOf(earlier) === versionOf(present);
   if (isUndoneAlready) {
     const next = `To go further back, name a version from \`robonet app history ${name}\`.`;

@@ -62,6 +62,9 @@ export const deployTarget = z.discriminatedUnion('kind', [
     withData: z.boolean().optional().describe('the volumes return to the snapshot from when that version last ran'),
   }),
   z.strictObject({ kind: z.literal('place'), node: text.min(1) }).describe('run only on this node'),
+  z
+    .strictObject({ kind: z.literal('rename'), from: serviceName })
+    .describe('the app `from` gets this name, with its data, history and settings'),
   z.strictObject({ kind: z.literal('restart') }),
   z.strictObject({ kind: z.enum(['stop', 'start']), containers: someContainers }),
 ]);

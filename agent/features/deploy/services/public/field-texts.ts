@@ -145,7 +145,10 @@ export function mountText(mount: ContainerMount, partly: PartlyPrivate): string 
   if (mount.type === 'files') source = `copied files (${shortDigest(mount.source)})`;
   if (mount.type === 'volume') source = volumeTitle(mount.source);
   const details = [
-    mount.type === 'volume' && mount.subpath !== undefined && `folder ${mount.subpath}`,
+    mount.type === 'volume' &&
+      mount.subpath !== undefined &&
+      `${mount.isFile === true ? 'file' : 'folder'} ${mount.subpath}`,
+    mount.type === 'volume' && mount.files !== undefined && `your file (${shortDigest(mount.files)})`,
     mount.type === 'volume' && mount.ownerFiles !== undefined && `your files (${mount.ownerFiles})`,
     mount.type === 'host' && mount.propagation,
     mount.readOnly === true && 'read-only',

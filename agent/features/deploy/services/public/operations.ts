@@ -73,6 +73,7 @@ const ACTIVITIES: Readonly<Record<string, string>> = {
   update: 'updating',
   rollback: 'rolling back',
   place: 'moving',
+  rename: 'renaming an app to',
   restart: 'restarting',
   stop: 'stopping',
   start: 'starting',

@@ -80,6 +80,8 @@ function stepOf({ name, target, adopt }: DeployRequest): string {
       return `return ${name} to an earlier version${target.withData === true ? ', with its data' : ''}`;
     case 'place':
       return `run ${name} only on ${target.node}`;
+    case 'rename':
+      return `rename ${target.from} to ${name}`;
     case 'edit':
       return `change ${name}${Object.keys(target.variables ?? {})
         .map((each) => `, and set ${each}`)

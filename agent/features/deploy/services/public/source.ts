@@ -11,7 +11,7 @@ export const sourceFile = z.union([
   z.strictObject({
     content: z.base64().nullable().describe('null for a folder'),
     mode: z.int().min(0).max(0o777).optional(),
-    isPartial: z.boolean().optional().describe('the folder holds more than the source lists'),
+    isPartial: z.boolean().optional().describe('the folder or file holds more than the source has'),
     unread: z
       .array(text)
       .readonly()

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 
 /** Matches a generated name. Its groups are the prefix, the path with dots for slashes, and the digest. */
-const GENERATED = /^(dir\.|anon\._?)(.+?)(-[\da-f]{8})?$/;
+const GENERATED = /^(dir\.|file\.|anon\._?)(.+?)(-[\da-f]{8})?$/;
 /** The most dots in a name for which the path is searched. Each one doubles the work. */
 const DOTS_MAX = 8;
 
@@ -24,7 +24,7 @@ export function volumeNameOf(origin: string, prefix: string): string {
  */
 export function volumePathOf(name: string): string | undefined {
   const [, prefix, dotted = '', digest] = GENERATED.exec(name) ?? [];
-  if (prefix === undefined || (prefix === 'dir.' && digest === undefined)) return undefined;
+  if (prefix === undefined || (!prefix.startsWith('anon.') && digest === undefined)) return undefined;
   const [first = '', ...parts] = dotted.split('.');
   if (parts.length > DOTS_MAX) return undefined;
   const candidates = parts.reduce(
@@ -33,7 +33,7 @@ export function volumePathOf(name: string): string | undefined {
   );
   const origin = candidates.find((each) => volumeNameOf(each, prefix) === name);
   if (origin === undefined) return undefined;
-  if (prefix !== 'dir.') return origin.replace(/^([^/]+)(.*)$/, '$2 in $1');
+  if (prefix.startsWith('anon.')) return origin.replace(/^([^/]+)(.*)$/, '$2 in $1');
   return /^\.\.?(?:\/|$)/.test(origin) ? origin : `./${origin}`;
 }
 

@@ -11,6 +11,7 @@ import type { Entry, Write } from '#mesh/store/types.ts';
 import { changeAction, dataFolder, type DataFolder } from '../public/schemas.ts';
 import { serviceName, type ServiceSpec } from '../public/spec.ts';
 import { errors } from '../public/errors.ts';
+import { hasImageVolume } from '../public/implied-volumes.ts';
 import { type Change, rollbackVersion } from './history.ts';
 import { versionOf, isGlobal, onlyAddsOnDemand } from '../public/versions.ts';
 import { overrides } from './overrides.ts';
@@ -311,6 +312,17 @@ export class Records {
 
   hasFolder(node: string, name: string): boolean {
     return this.foldersOn(node).some((folder) => folder.name === name);
+  }
+
+  /**
+   * Returns the node on which an app keeps what its images declare as volumes, if those folders hold data and are not
+   * volumes of the mesh yet. Release 0.6 deployed every app that way.
+   */
+  nodeWithImageFolders(name: string, spec: ServiceSpec): string | undefined {
+    const { replicas, lastNodes = [] } = this.placementOf(name);
+    const [node] = [...replicas.map((replica) => replica.node), ...lastNodes];
+    if (node === undefined || isGlobal(spec) || spec.replicas > 1 || hasImageVolume(spec)) return undefined;
+    return this.hasFolder(node, name) && this.deploymentsOf(name).sources.length > 0 ? node : undefined;
   }
 
   /** Returns the definition that a rollback would restore, or null if there is none. */

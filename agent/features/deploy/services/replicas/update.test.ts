@@ -68,7 +68,13 @@ function update(given) {
     unwatch: async () => Object.assign(node, { isPaused: false }),
   };
   const parts = {
-    volumes: { setOf: String, featureFor: () => volumes },
+    volumes: {
+      setOf: String,
+      featureFor: () => volumes,
+      moveIntoVolumes: async () => {
+        node.movedAfter = [...steps];
+      },
+    },
     records: {
       isGlobal: () => false,
       placementOf: () => ({ proven: ['old'], versions: { old: OLD.spec }, authors: {} }),
@@ -130,6 +136,12 @@ test.each(['failed', 'unhealthy', 'completed'])('a new container that is %s is u
   expect(replica.status.isRejected).toBe(true);
   replica.assign(OLD);
   expect(await settle()).toEqual([...STARTED, 'undo', 'start old', 'release']);
+});
+
+test('the snapshot of an update has the data that moves from the node into its volumes', async () => {
+  const { node, settle } = update({});
+  await settle();
+  expect(node.movedAfter).toEqual(STARTED.slice(0, STARTED.indexOf('mark')));
 });
 
 test('data that clients could reach is not restored', async () => {

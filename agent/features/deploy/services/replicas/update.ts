@@ -175,6 +175,7 @@ export class Update {
     // The snapshot must contain the volumes that this version adds.
     const attached = await volumes.attach(set, spec.volumes ?? {});
     if (attached instanceof Wait) return attached;
+    await this.#parts.volumes.moveIntoVolumes(assignment, attached);
     // Attaching reads the record with a quorum, so only now is it certainly current.
     const { id, onTrial, kept } = this.#versions();
     if (onTrial !== undefined) return RETURNING;

@@ -33,7 +33,7 @@ import { Postponements, type Verdicts, withoutPostponedUpdate } from './postpone
 import { mayBeAway } from '#agent/platform/peers/absence.ts';
 import { containerChanges } from '../replicas/container-changes.ts';
 import type { ServiceSpec } from '../public/spec.ts';
-import { nextLastNodes } from '../placement/last-nodes.ts';
+import { nextLastNodes } from './last-nodes.ts';
 import { nextArrival } from '../placement/arrival.ts';
 
 const REASON_CHARACTERS_MAX = 500;

@@ -102,6 +102,62 @@ delete_files() {
   done
 }
 
+has_entries() { [ -d "$1" ] && [ -n "$(find "$1" -mindepth 1 -print -quit)" ]; }
+
+# take_folder FOLDER MAY_REPLACE: the folder stays whole until its copy is on the disk. While the file `taking` exists,
+# the volume holds only a part of it.
+take_folder() {
+  taking=${volume%/*}/.${volume##*/}.taking
+  taken=${1%/*}/.${1##*/}.taken
+  if has_entries "$1" && { [ "$2" = true ] || [ -e "$taking" ] || ! has_entries "$root"; }; then
+    : >"$taking"
+    sync -f "$taking"
+    find "$root" -mindepth 1 -delete
+    cp -a --reflink=auto "$1/." "$root"
+    sync -f "$root"
+    rm -rf "$taken"
+    mv -T "$1" "$taken"
+    sync -f "$taken"
+  fi
+  rm -rf "$taking" "$taken"
+}
+
+return_folder() {
+  if has_entries "$1" || ! has_entries "$root"; then return 0; fi
+  partial=${1%/*}/.${1##*/}.partial
+  mkdir -p "${1%/*}"
+  rm -rf "$partial"
+  cp -a --reflink=auto "$root" "$partial"
+  sync -f "$partial"
+  mv -T "$partial" "$1"
+}
+
+# find_copy COPY ORIGIN: prints the copy's path if it is from that bundle. Release 0.6 did not name the bundle.
+find_copy() {
+  if [ -f "$1" ] && { [ ! -e "$1.bundle" ] || grep -qxF "$2" "$1.bundle"; }; then echo "$1"; fi
+}
+
+# take_copy PATH COPY UNCHANGED
+take_copy() {
+  if [ -e "$root/$1" ] && [ "$(sha256sum <"$2" | cut -c1-64)" = "$3" ]; then return 0; fi
+  # shellcheck disable=SC2094
+  write_files "$1" "$(stat -c %a "$2")" "$(stat -c %s "$2")" <"$2"
+  chown -h --reference="$2" "$name"
+}
+
+# return_copy PATH COPY ORIGIN
+return_copy() {
+  [ -z "$(find_copy "$2" "$3")" ] || return 0
+  if ! enter "$1" || [ ! -f "$name" ] || [ -L "$name" ]; then return 0; fi
+  mkdir -p "${2%/*}"
+  rm -rf "$2" "$2.partial"
+  dd if="$name" of="$2.partial" iflag=nofollow,nonblock bs=64K conv=fsync status=none
+  chown "$(stat -c %u:%g "$name")" "$2.partial"
+  chmod "$(stat -c %a "$name")" "$2.partial"
+  echo "$3" >"$2.bundle"
+  mv -T "$2.partial" "$2"
+}
+
 case $action in
   *_manifest) ;;
   *) root=$(realpath -e "$volume") ;;

@@ -9,6 +9,7 @@ import type { Obligations } from '../replicas/obligations.ts';
 import { unapprovedUlimits } from '#agent/platform/workloads/container-spec.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { NodeReport } from '../public/schemas.ts';
+import { localData } from './local-data.ts';
 import { leftBehind, nextStepFor } from '../replicas/left-data.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import type { Parts } from '../cluster/parts.ts';
@@ -108,6 +109,7 @@ export class Problems {
               ...this.#ofDefinition(entry),
               ...this.#ofRevokedDevice(entry),
               ...this.#leftData(entry),
+              ...localData(this.#parts, entry.key, entry.value.spec),
               ...ulimits(entry),
               ...leftDockerAddress(this.#parts, entry.key, entry.value.spec),
               ...passwordsOf(entry.key, entry.value.spec),

@@ -26,7 +26,7 @@ export async function mendFiles(
   const { disk } = parts.pool;
   const isLocal = kind === 'local';
   if (isLocal && canMove(set.record)) return false;
-  const folder = isLocal ? localFolderOf(parts, service, set.id) : copy.livePath(holder.epoch);
+  const folder = isLocal ? localFolderOf(parts, service, set) : copy.livePath(holder.epoch);
   const found = await (isLocal ? disk.unreadableIn(folder) : set.findDamage([]));
   if (found.length === 0) return false;
   await holder.whileStopped('saving damaged files', async () => {

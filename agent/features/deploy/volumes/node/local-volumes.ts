@@ -12,10 +12,10 @@ import { describeDamage } from '../model/describe.ts';
 import { notFound, refused } from '../public/errors.ts';
 import { canMove, Holder } from '../holder/holder.ts';
 import type { Versioned } from '../lease/lease.ts';
-import { folderNameOf, localFolderOf, LocalSet } from '../sets/local-set.ts';
+import { localFolderOf, LocalSet } from '../sets/local-set.ts';
 import { isDiskHung, nameOf, type Parts } from '../sets/parts.ts';
 import { emptySet, swapRecord } from '../sets/record-writes.ts';
-import { isEmpty, KEYS, removal, type VolumeSet } from '../public/records.ts';
+import { folderNameOf, isEmpty, KEYS, removal, type VolumeSet } from '../public/records.ts';
 import { Standby } from '../takeover/standby.ts';
 import { isRecent } from '../lease/choices.ts';
 import { requireOnlySet } from '../sets/node-set-holders.ts';
@@ -51,7 +51,7 @@ export class LocalVolumes {
     }
     if (record === undefined) return undefined;
     if (sides === undefined) {
-      const set = new LocalSet(this.#parts, service, record.id);
+      const set = new LocalSet(this.#parts, service, record.id, record.formerNames);
       sides = { set, standby: new Standby(set) };
       this.#sides.set(service, sides);
     }
@@ -177,9 +177,9 @@ export class LocalVolumes {
     const { platform, pool, sets } = this.#parts;
     for (const { key: id, value } of platform.store.at(KEYS.removed, removal).local.list('').entries) {
       if (this.#deleted.has(id) || !/^[0-9a-f]+$/.test(id) || !pool.isUsed) continue;
-      const { service, holder, volumes } = value;
-      if (pool.exists) await new Copy(pool, folderNameOf(service, id)).remove();
-      const folder = localFolderOf(this.#parts, service, id);
+      const { service, holder, volumes, formerNames } = value;
+      if (pool.exists) await new Copy(pool, folderNameOf(service, { id, formerNames })).remove();
+      const folder = localFolderOf(this.#parts, service, { id, formerNames });
       // A home has no ID in its path, and may belong to a later service of the same name.
       const done = platform.state.file({ name: `removed-${id}.json`, isCache: true });
       if (platform.workloads.services.hasSystemd()) await pool.disk.deleteFolder(folder);
@@ -192,10 +192,13 @@ export class LocalVolumes {
   }
 
   async #foldersOf(service: string): Promise<readonly string[]> {
-    const { pool } = this.#parts;
+    const { pool, sets } = this.#parts;
     const folder = pool.folder();
     if (pool.exists) await pool.open();
-    return pool.disk.findData(folder, service);
+    const known = sets.local.list('').entries.filter(({ value }) => value.formerNames?.[0] === service);
+    const isOfRenamedSet = (path: string): boolean =>
+      known.some(({ key, value }) => path.includes(`/${folderNameOf(key, value)}/`));
+    return (await pool.disk.findData(folder, service)).filter((path) => !isOfRenamedSet(path));
   }
 
   #start(set: LocalSet, activity: string, step: () => Promise<unknown>): void {

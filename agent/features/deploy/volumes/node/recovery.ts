@@ -12,10 +12,9 @@ import { importVolumes } from './imports.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 import { describeOldFolder, findOldFolders } from '../storage/old-folders.ts';
 import { isOnline, memberOf, nameOf, type Parts } from '../sets/parts.ts';
-import { isEmpty, KEYS, serviceName, volumeName } from '../public/records.ts';
+import { folderNameOf, isEmpty, KEYS, serviceName, volumeName } from '../public/records.ts';
 import { EARLIER_POOL } from '../disk/calls.ts';
 import { Copy } from '../storage/copy.ts';
-import { folderNameOf } from '../sets/local-set.ts';
 
 const VOLUME_PATH = /\/([^/]+)\.([0-9a-f]{12})\/(?:live-\d+\/|snapshots\/[^/]+\/)?([^/]+)$/;
 
@@ -118,7 +117,7 @@ export class Recovery {
   async #withLoggedChanges(folder: string, volumes: readonly OldVolume[]): Promise<readonly OldVolume[]> {
     const { disk } = this.#parts.pool;
     const pool = { disk, mounts: 0, folder: () => folder, open: () => Promise.resolve() };
-    const copies = volumes.filter(({ isLocal }) => !isLocal).map(({ service, id }) => folderNameOf(service, id));
+    const copies = volumes.filter(({ isLocal }) => !isLocal).map(({ service, id }) => folderNameOf(service, { id }));
     for (const name of new Set(copies)) await new Copy(pool, name, undefined, EARLIER_POOL).replayLog();
     return parseVolumes(await disk.listEarlier(folder)).filter(({ id }) => volumes.some((each) => each.id === id));
   }

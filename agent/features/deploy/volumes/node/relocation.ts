@@ -4,12 +4,12 @@ import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { VolumeRelocation } from '../public/interfaces.ts';
 import { POOL_COPY, type PoolDamage } from '../disk/pool-copy.ts';
-import { folderNameOf, type LocalSet } from '../sets/local-set.ts';
+import { type LocalSet } from '../sets/local-set.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 import { mendFiles, type Mending } from '../holder/mending.ts';
 import { nameOf, type Parts, reportOf } from '../sets/parts.ts';
 import type { VolumeLoss, BackedUpFiles } from '../public/relocation.ts';
-import { isEmpty } from '../public/records.ts';
+import { folderNameOf, isEmpty } from '../public/records.ts';
 import { newestOf } from '../model/snapshots.ts';
 
 const LOCK_WAIT_MS = 60 * SECOND;
@@ -81,7 +81,7 @@ export function relocationOf(
   };
 }
 
-const copyNameOf = ({ service, id }: LocalSet): string => folderNameOf(service, id);
+const copyNameOf = (set: LocalSet): string => folderNameOf(set.service, set);
 const isSoleCopy = ({ record, self }: LocalSet): boolean => record.holder === self && record.standbys.length === 0;
 
 /**

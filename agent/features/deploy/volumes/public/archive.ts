@@ -1,7 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync, statSync } from 'node:fs';
 import { mkdir, realpath } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -14,28 +15,31 @@ import { refused } from './errors.ts';
 const PROGRESS_MS = 5_000;
 
 /**
- * Streams a local folder as a tar archive. Throws if something could not be read, or a file changed meanwhile, so that
+ * Streams a local folder, or a single file under its own name, as a tar archive. Throws if something could not be read, or a file changed meanwhile, so that
  * the import is cancelled.
  */
-export function archiveOf(folder: string): AsyncGenerator<Uint8Array> {
-  return process.platform === 'linux' ? archiveWithOwners(folder) : archiveWithoutOwners(folder);
+export function archiveOf(path: string): AsyncGenerator<Uint8Array> {
+  const file = existsSync(path) && statSync(path).isFile() ? basename(path) : undefined;
+  return process.platform === 'linux' ? archiveWithOwners(path, file) : archiveWithoutOwners(path, file);
 }
 
 /**
  * Archives a folder on macOS or Windows. Their users do not exist in a container, so each file that everybody may read
  * is also made writable for everybody.
  */
-async function* archiveWithoutOwners(folder: string): AsyncGenerator<Uint8Array> {
+async function* archiveWithoutOwners(folder: string, name = '.'): AsyncGenerator<Uint8Array> {
   const { packPath } = await import('#core/node/local-archive.ts');
   try {
-    yield* packPath(folder, '.', { mapMode: (mode) => ((mode & 0o004) === 0 ? mode : mode | 0o022) });
+    yield* packPath(folder, name, { mapMode: (mode) => ((mode & 0o004) === 0 ? mode : mode | 0o022) });
   } catch (error) {
     throw refused(printable(`cannot read all of ${folder}: ${messageOf(error)}`), 'Stop the program that uses it.');
   }
 }
 
-async function* archiveWithOwners(folder: string): AsyncGenerator<Uint8Array> {
-  const tar = spawn('tar', [...TAR_OPTIONS, '-c', '-f', '-', '-C', folder, '.'], {
+async function* archiveWithOwners(folder: string, file: string | undefined): AsyncGenerator<Uint8Array> {
+  const members =
+    file === undefined ? ['-C', folder, '.'] : ['--dereference', '--no-unquote', '-C', dirname(folder), `./${file}`];
+  const tar = spawn('tar', [...TAR_OPTIONS, '-c', '-f', '-', ...members], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   const closed = once(tar, 'close').then(([code]: unknown[]) => code, messageOf);

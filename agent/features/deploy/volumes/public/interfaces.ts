@@ -4,6 +4,7 @@ import type { Span } from '#agent/platform/definitions/undo-points.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Advice } from '#agent/platform/health/remedy.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
+import type { Transaction } from '#mesh/store/types.ts';
 import type { VolumeSet, KeptUpdate, Mark } from './records.ts';
 import type { Rescue, VolumeLoss, BackedUpFiles } from './relocation.ts';
 import type { Wait } from './wait.ts';
@@ -186,6 +187,10 @@ export interface Volumes {
   keepUpdate(service: string, deployment: string, isCommitted?: boolean): Promise<void>;
   /** Stops the service, and records that the version of its kept update has failed. */
   failUpdate(service: string): Promise<void>;
+  /** Throws unless the volumes of the service `from` can get the name `to` now. */
+  checkRenaming(from: string, to: string): Promise<void>;
+  /** Returns the transaction, with full keys, that renames the volumes of a stopped service. */
+  renamingOf(from: string, to: string, signal: AbortSignal): Promise<Transaction>;
   /** The name of this node's volumes of a global service, which need not exist yet. */
   ownSetOf(service: string): string;
   /** Returns the state of all existing volumes, by service. */

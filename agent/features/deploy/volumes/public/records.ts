@@ -116,6 +116,8 @@ export type PendingImport = z.infer<typeof pendingImport>;
 
 export const volumeSet = z.object({
   id: z.string().regex(/^[0-9a-f]{12}$/),
+  /** The names that the set had before its service was renamed, oldest first. Its folders and keys keep the first. */
+  formerNames: z.array(serviceName).readonly().optional(),
   /** A counter that rises with each new holder, restore and import. */
   epoch: z.int().min(1),
   holder: z.string(),
@@ -202,7 +204,19 @@ export const volumeSet = z.object({
 });
 export type VolumeSet = Readonly<z.infer<typeof volumeSet>>;
 
-export const removal = z.object({ service: serviceName, holder: z.string(), volumes: z.array(volumeName) });
+export const removal = z.object({
+  service: serviceName,
+  formerNames: volumeSet.shape.formerNames,
+  holder: z.string(),
+  volumes: z.array(volumeName),
+});
+
+/** What identifies a set's data besides its name. */
+export type SetIdentity = Pick<VolumeSet, 'id' | 'formerNames'>;
+
+/** Returns `SERVICE.ID`, the name of a set's folders and of its approved keys. */
+export const folderNameOf = (service: string, { id, formerNames = [] }: SetIdentity): string =>
+  `${formerNames[0] ?? service}.${id}`;
 
 /**
  * Whether the record lists no volume. The first start or import has then not succeeded yet, so another node may replace

@@ -201,6 +201,7 @@ export const inventory = z.object({
       kind: volumeKind,
       isInUse: z.boolean(),
       lastImport: z.int().optional().describe('changes with each import'),
+      formerNames: z.array(z.string()).readonly().optional().describe('of its service, before renamings'),
       holder: z.string().optional().describe('the identity of the node that holds it'),
       isOffline: z.boolean().optional().describe('its holder is not online'),
       mayBeAway: z

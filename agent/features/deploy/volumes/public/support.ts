@@ -24,3 +24,6 @@ export function missingSupport(): string | null {
     ? null
     : 'the package btrfs-progs is not installed';
 }
+
+/** Begins the name of a volume that holds one writable file of a Compose project. */
+export const FILE_VOLUME_PREFIX = 'file.';

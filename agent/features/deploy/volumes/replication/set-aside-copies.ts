@@ -10,9 +10,9 @@ import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { branchPointOf, isSetAside } from '../model/set-aside.ts';
 import { refused } from '../public/errors.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
-import { KEYS, type SetAside, volumesOfKind } from '../public/records.ts';
+import { folderNameOf, KEYS, type SetAside, volumesOfKind } from '../public/records.ts';
 import { parseSnapshot } from '../public/snapshot-id.ts';
-import { folderNameOf, type LocalSet } from '../sets/local-set.ts';
+import { type LocalSet } from '../sets/local-set.ts';
 import { isOnline, nameOf, snapshotsByNode } from '../sets/parts.ts';
 import { fetchSnapshot } from './fetch.ts';
 
@@ -133,7 +133,7 @@ async function measure({ parts, copy, record }: LocalSet, snapshot: string): Pro
   return { snapshot, volumes, bytes };
 }
 
-function isRemoved({ parts, service, id }: LocalSet, snapshot: string): boolean {
-  const removed = parts.platform.store.at(KEYS.removedSnapshots, z.boolean());
-  return removed.local.get(`${folderNameOf(service, id)}/${snapshot}`) !== undefined;
+function isRemoved(set: LocalSet, snapshot: string): boolean {
+  const removed = set.parts.platform.store.at(KEYS.removedSnapshots, z.boolean());
+  return removed.local.get(`${folderNameOf(set.service, set)}/${snapshot}`) !== undefined;
 }

@@ -5,9 +5,9 @@ import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { pathOf } from '../sets/contents.ts';
 import { describeRetention } from '../model/describe.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
-import { folderNameOf, type LocalSet, retentionOf } from '../sets/local-set.ts';
+import { type LocalSet, retentionOf } from '../sets/local-set.ts';
 import { isOnline, nameOf, type Parts } from '../sets/parts.ts';
-import { KEYS, removedRange, volumeName } from '../public/records.ts';
+import { folderNameOf, KEYS, removedRange, volumeName } from '../public/records.ts';
 import type { Input, Output } from './requests.ts';
 import { newestOf, snapshotsIn } from '../model/snapshots.ts';
 import { find, type Found, listSnapshots, findAll } from '../sets/views.ts';
@@ -62,7 +62,7 @@ export class Removals {
     const version = snapshot.updates?.at(-1)?.from?.slice(0, 7);
     const use = version === undefined ? '' : `, which has the data for a rollback to version ${version}`;
     const description = `the snapshot ${snapshot.id} of ${service}, from ${formatTimestamp(snapshot.at)}${use}`;
-    const key = `${KEYS.removedSnapshots}${folderNameOf(service, record.id)}/${snapshot.id}`;
+    const key = `${KEYS.removedSnapshots}${folderNameOf(service, record)}/${snapshot.id}`;
     const request = await this.#request(
       { writes: [{ kind: 'put', key, value: true }] },
       `delete ${description}`,
@@ -73,7 +73,7 @@ export class Removals {
 
   async setRetention(input: Input<'volumes.set-retention'>): Output<'volumes.set-retention'> {
     const { service, record } = await this.#current(input.volume);
-    const before = retentionOf(this.#parts, service, record.id);
+    const before = retentionOf(this.#parts, service, record);
     const {
       tenMinutely = before.tenMinutely,
       hourly = before.hourly,
@@ -86,7 +86,7 @@ export class Removals {
         'Use --weekly or backups for a longer history.',
       );
     const retention = { tenMinutely, hourly, daily, weekly };
-    const writes = [{ kind: 'put', key: KEYS.retention + folderNameOf(service, record.id), value: retention }] as const;
+    const writes = [{ kind: 'put', key: KEYS.retention + folderNameOf(service, record), value: retention }] as const;
     const request = await this.#request({ writes }, `keep ${describeRetention(retention)} of ${service}`, input);
     return { service, retention, request };
   }
@@ -102,7 +102,7 @@ export class Removals {
   ): Promise<void> {
     const { store } = this.#parts.platform;
     const { copy, disk } = set;
-    const prefix = `${folderNameOf(set.service, set.id)}/`;
+    const prefix = `${folderNameOf(set.service, set)}/`;
     const { entries } = store.at(KEYS.removedSnapshots + prefix, removedSnapshot).local.list('');
     const ranges = store.at(KEYS.removedRanges + prefix, removedRange).local.list('').entries;
     const inRanges = (): readonly string[] =>
@@ -146,8 +146,13 @@ export class Removals {
   #removalOfAll({ service, record, names }: Found): Transaction['writes'] {
     if (this.#usedBy(service).length > 0)
       throw refused(`service ${service} uses them`, `Run \`robonet service stop ${serviceOfSet(service)}\` first.`);
+    const { holder, formerNames } = record;
     return [
-      { kind: 'put', key: KEYS.removed + record.id, value: { service, holder: record.holder, volumes: names } },
+      {
+        kind: 'put',
+        key: KEYS.removed + record.id,
+        value: { service, holder, volumes: names, ...(formerNames && { formerNames }) },
+      },
       { kind: 'delete', key: KEYS.sets + service },
     ];
   }
@@ -163,7 +168,7 @@ export class Removals {
     if (!isOnline(parts, record.holder)) throw refused(`${nameOf(parts, record.holder)} holds it, and is offline`);
     const { [name]: _, ...volumes } = record.volumes;
     return [
-      { kind: 'put', key: `${KEYS.removedVolumes}${folderNameOf(service, record.id)}/${name}`, value: record.epoch },
+      { kind: 'put', key: `${KEYS.removedVolumes}${folderNameOf(service, record)}/${name}`, value: record.epoch },
       { kind: 'put', key: KEYS.sets + service, value: { ...record, volumes } },
     ];
   }

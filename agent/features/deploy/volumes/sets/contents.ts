@@ -8,7 +8,7 @@ import { type VolumeKind, volumesOfKind } from '../public/records.ts';
 
 export function pathOf(set: LocalSet, name: string, kind: VolumeKind): string {
   return join(
-    kind === 'local' ? localFolderOf(set.parts, set.service, set.id) : set.copy.livePath(set.record.epoch),
+    kind === 'local' ? localFolderOf(set.parts, set.service, set) : set.copy.livePath(set.record.epoch),
     name,
   );
 }

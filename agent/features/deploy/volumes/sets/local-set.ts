@@ -17,7 +17,16 @@ import { Lease, termsOf, type Versioned } from '../lease/lease.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import { memberOf, nameOf, type Parts } from './parts.ts';
 import { swapRecord } from './record-writes.ts';
-import { keptSnapshots, KEYS, retention, sizeLimit, type VolumeSet, isEmpty } from '../public/records.ts';
+import {
+  folderNameOf,
+  keptSnapshots,
+  KEYS,
+  retention,
+  type SetIdentity,
+  sizeLimit,
+  type VolumeSet,
+  isEmpty,
+} from '../public/records.ts';
 import type { Label } from '../public/snapshot-id.ts';
 import { DEFAULT_RETENTION, newestOf, type Retention } from '../model/snapshots.ts';
 import { type Ticket, tokensOf } from '../lease/promise-server.ts';
@@ -35,25 +44,23 @@ import { isNodeSet, serviceOfSet } from '../public/node-sets.ts';
 import { LocalEdits } from './local-edits.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 
-export const folderNameOf = (service: string, id: string): string => `${service}.${id}`;
-
 /**
  * Returns the folder of a service's local volumes. Without systemd nothing is mounted into a service's home, so they
  * are in that home.
  */
-export function localFolderOf({ platform, pool }: Parts, service: string, id: string): string {
+export function localFolderOf({ platform, pool }: Parts, service: string, set: SetIdentity): string {
   return platform.workloads.services.hasSystemd()
-    ? join(pool.folder(), 'local', folderNameOf(service, id))
+    ? join(pool.folder(), 'local', folderNameOf(service, set))
     : platform.workloads.services.homeOf(serviceOfSet(service));
 }
 
-export function retentionOf({ platform }: Parts, service: string, id: string): Retention {
-  return platform.store.at(KEYS.retention, retention).local.get(folderNameOf(service, id))?.value ?? DEFAULT_RETENTION;
+export function retentionOf({ platform }: Parts, service: string, set: SetIdentity): Retention {
+  return platform.store.at(KEYS.retention, retention).local.get(folderNameOf(service, set))?.value ?? DEFAULT_RETENTION;
 }
 
-export function limitOf({ parts, service, id }: LocalSet, volume: string): number | null {
-  const key = `${folderNameOf(service, id)}/${volume}`;
-  const bytes = parts.platform.store.at(KEYS.limits, sizeLimit).local.get(key)?.value ?? 0;
+export function limitOf(set: LocalSet, volume: string): number | null {
+  const key = `${folderNameOf(set.service, set)}/${volume}`;
+  const bytes = set.parts.platform.store.at(KEYS.limits, sizeLimit).local.get(key)?.value ?? 0;
   return bytes === 0 ? null : bytes;
 }
 
@@ -61,6 +68,7 @@ export class LocalSet {
   readonly parts: Parts;
   readonly service: string;
   readonly id: string;
+  readonly formerNames: SetIdentity['formerNames'];
   readonly self: string;
   readonly lease: Lease;
   readonly copy: Copy;
@@ -97,11 +105,12 @@ export class LocalSet {
   /** The standbys' tickets that the fence was last given, as JSON. */
   #delegated: string | undefined;
 
-  constructor(parts: Parts, service: string, id: string) {
+  constructor(parts: Parts, service: string, id: string, formerNames?: SetIdentity['formerNames']) {
     const { platform, pool } = parts;
     this.parts = parts;
     this.service = service;
     this.id = id;
+    this.formerNames = formerNames;
     this.self = platform.members.self().aid;
     this.#pin = platform.state.file({ name: `pinned-${id}.json`, isCache: true });
     this.#isPinSaved = this.#pin.isInUse && this.#pin.readJson((json) => z.string().parse(json)).value === this.self;
@@ -109,8 +118,8 @@ export class LocalSet {
     this.lease = new Lease(this.self, this.#isPinSaved, this.#devices.saved);
     this.#edits = new LocalEdits(parts, id);
     this.guard = new TakeoverGuard(parts, id);
-    this.copy = new Copy(pool, folderNameOf(service, id), () => ({
-      retention: retentionOf(parts, service, id),
+    this.copy = new Copy(pool, folderNameOf(service, this), () => ({
+      retention: retentionOf(parts, service, this),
       marked: keptSnapshots(this.record, platform.state.retention.cutoff(UNDO_KEPT_MS)),
     }));
   }

@@ -108,6 +108,8 @@ export function changeBy(
   before: VolumeSet | undefined,
   after: VolumeSet,
 ): 'creation' | 'loss' | 'takeover' | 'update' | undefined {
+  // The first of these names selects the set's folder.
+  if (!isDeepStrictEqual(after.formerNames, before?.formerNames)) return undefined;
   if (before?.holder === node) {
     const keepsVolumes =
       after.id === before.id && Object.keys(before.volumes).every((name) => Object.hasOwn(after.volumes, name));

@@ -189,6 +189,8 @@ export async function inventoryOf(parts: Parts): Promise<Inventory> {
     .catch((error: unknown) => (isFault(error) ? undefined : Promise.reject(error)));
   const { entries } = parts.platform.store.at(KEYS.removed, removal).local.list('');
   const removedSnapshots = parts.platform.store.at(KEYS.removedSnapshots, z.boolean()).local.list('');
+  const named = (services: readonly string[], volumes: readonly string[]): Inventory['removed'] =>
+    services.flatMap((service) => volumes.map((name) => ({ service, name })));
   return {
     volumes: allOf(parts).flatMap(({ service, record }) =>
       Object.entries(record.volumes).map(([name, kind]) => ({
@@ -197,6 +199,7 @@ export async function inventoryOf(parts: Parts): Promise<Inventory> {
         kind,
         isInUse: parts.plans.get(service)?.use === 'running',
         lastImport: record.lastImport,
+        formerNames: record.formerNames,
         holder: record.holder,
         isOffline: !isOnline(parts, record.holder),
         mayBeAway: mayBeAway(parts.platform, record.holder) || isRemote(memberOf(parts, record.holder)),
@@ -210,7 +213,10 @@ export async function inventoryOf(parts: Parts): Promise<Inventory> {
       service: key.slice(0, key.indexOf('.')),
       snapshot: key.slice(key.indexOf('/') + 1),
     })),
-    removed: entries.flatMap(({ value: { service, volumes } }) => volumes.map((name) => ({ service, name }))),
+    removed: [
+      ...entries.flatMap(({ value }) => named([value.service, ...(value.formerNames ?? [])], value.volumes)),
+      ...allOf(parts).flatMap(({ record }) => named(record.formerNames ?? [], Object.keys(record.volumes))),
+    ],
   };
 }
 

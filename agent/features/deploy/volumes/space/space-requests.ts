@@ -4,11 +4,10 @@ import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { describeLimit, describeRange } from '../model/describe.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
-import { folderNameOf } from '../sets/local-set.ts';
 import type { LocalVolumes } from '../node/local-volumes.ts';
 import { isOnline, type Parts } from '../sets/parts.ts';
 import { notFound, refused } from '../public/errors.ts';
-import { KEYS, volumesOfKind } from '../public/records.ts';
+import { folderNameOf, KEYS, volumesOfKind } from '../public/records.ts';
 import { find, findAll } from '../sets/views.ts';
 
 type Method = 'space' | 'set-limit' | 'delete-file' | 'prune';
@@ -31,7 +30,7 @@ export function spaceMethods(parts: Parts): Pick<ApiHandlers, `volumes.${Method}
     },
     'volumes.set-limit': async ({ volume, bytes, reason, dryRun }) => {
       const { service, record, names } = find(parts, volume);
-      const prefix = `${KEYS.limits}${folderNameOf(service, record.id)}/`;
+      const prefix = `${KEYS.limits}${folderNameOf(service, record)}/`;
       const writes = names.map((name) => ({ kind: 'put', key: prefix + name, value: bytes ?? 0 }) as const);
       const description = describeLimit(service, names, bytes ?? 0);
       const request = dryRun ? null : (await store.requestApproval({ writes }, reason ?? description)).request;
@@ -70,7 +69,7 @@ export function spaceMethods(parts: Parts): Pick<ApiHandlers, `volumes.${Method}
       if (range === undefined || (before === undefined && range.bytes < LIMITS.prunedBytesMin))
         return { service, bytes: 0, description: null, request: null };
       const description = describeRange(service, range);
-      const key = `${KEYS.removedRanges}${folderNameOf(service, record.id)}/${range.before}`;
+      const key = `${KEYS.removedRanges}${folderNameOf(service, record)}/${range.before}`;
       const writes = [{ kind: 'put', key, value: { after: range.after } }] as const;
       const request = dryRun
         ? null

@@ -1,4 +1,7 @@
-/** Finds the single mounted files that an app has changed. They are copies outside its volumes, so no backup has them. */
+/**
+ * Finds the changed copies of mounted files, which no backup has. Only an app with several replicas has such copies, and
+ * one that has not been deployed since release 0.6.
+ */
 import { hash } from 'node:crypto';
 import { effectiveContainers } from '#agent/features/deploy/services/public/containers.ts';
 import type { ServiceSpec } from '#agent/features/deploy/services/public/spec.ts';

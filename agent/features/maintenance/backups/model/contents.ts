@@ -125,7 +125,7 @@ export function omissionOf(view: HostPathView): string | undefined {
     unmeasured: `${subject}, whose size is unknown: ${error ?? ''}`,
     spread: `${subject}, which is not on exactly one node`,
     system: `${subject}, which is a folder of the system (mount only the folder with the app's data)`,
-    changed: `${subject}, a mounted file that ${change} and that a restart resets (mount its folder instead)`,
+    changed: `${subject}, a mounted file that ${change} and that is in no volume (deploy the app again, with one replica)`,
   }[state];
 }
 

@@ -2,6 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import type { Feature } from '#agent/platform/feature.ts';
+import { presentNamesOf } from './former-names.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
@@ -82,14 +83,18 @@ const isWhole = ({ request, files }: Setup): boolean => (request.app ?? request.
 
 /**
  * Whether only the app's volumes are restored. Settings and volumes expire separately, and an app that exists needs
- * only its volumes.
+ * only its volumes. So does an app that had another name at the time.
  */
-async function hasOnlyVolumes({ client, backup, request, attempt }: Setup): Promise<boolean> {
+async function hasOnlyVolumes({ client, backup, request, attempt, context }: Setup): Promise<boolean> {
   const { app, as, replace, asOf } = request;
   if (app !== undefined && isNodeSet(app)) return replace && as === undefined;
-  if (app === undefined || as !== undefined || !replace || asOf === undefined) return false;
+  if (app === undefined || as !== undefined || !replace) return false;
   if (attempt !== undefined) return attempt.stateTime === undefined;
-  if ((await chooseState(backup.folder, undefined, asOf, [])) !== undefined) return false;
+  const isRenamed = (await presentNamesOf(client, context, app)).size > 0;
+  if (asOf === undefined && !isRenamed) return false;
+  const saved = await chooseState(backup.folder, isRenamed ? app : undefined, asOf, []);
+  const isApp = ({ kind, name }: { kind: string; name: string }): boolean => kind === SERVICE && name === app;
+  if (saved !== undefined && (!isRenamed || saved.manifest.items.some(isApp))) return false;
   return (await client.call('services.definitions', {})).some(({ name }) => name === app);
 }
 
@@ -105,8 +110,9 @@ export async function prepare(setup: Setup): Promise<Restoration> {
   const base = { ...setup, volumes, failed, saved: undefined, recoveryKey: null, plan: emptyPlan() };
   collectBuffersEarly();
   if (request.volume !== undefined) {
-    const chosen = await chooseVolumes(folder, request.volume, number, request.asOf);
-    await volumes.select(chosen, request.volume);
+    const presentNames = await presentNamesOf(client, context, request.volume);
+    const chosen = await chooseVolumes(folder, request.volume, number, request.asOf, [...presentNames.keys()]);
+    await volumes.select(chosen, request.volume, presentNames);
     return { ...base, chosen };
   }
 

@@ -69,8 +69,11 @@ export async function chooseVolumes(
   wanted: string,
   number: number | undefined,
   asOf: number | undefined,
+  formerNames: readonly string[] = [],
 ): Promise<Chosen> {
   const folder = backup.volumes();
+  const isWanted = (name: string): boolean =>
+    name === wanted || namesSet(wanted, name.split('/')[0] ?? '') || formerNames.includes(name);
   if ((await folder.numbers()).length === 0)
     throw new Fault(errors.storedFileNotFound, `${backup.path} holds no volumes`, {
       next: `See \`robonet backup list ${backup.path}\`.`,
@@ -80,8 +83,7 @@ export async function chooseVolumes(
   for (let chosen = number === undefined ? newest : undefined; chosen !== undefined;) {
     const { generation } = chosen;
     skipped.push(...chosen.skipped);
-    if (generation.entries.some(({ name }) => name === wanted || namesSet(wanted, name.split('/')[0] ?? '')))
-      return { generation, skipped };
+    if (generation.entries.some(({ name }) => isWanted(name))) return { generation, skipped };
     chosen = await chooseGeneration(folder, undefined, (generation.time ?? 0) - 1).catch(unlessDamaged);
   }
   return newest;

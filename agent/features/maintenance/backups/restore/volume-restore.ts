@@ -252,8 +252,11 @@ export class VolumeRestore {
   }
 
   /** Selects the generation that `replace` restores from. Throws if it lacks the `wanted` volume or service. */
-  async select(chosen: Chosen, wanted: string): Promise<void> {
+  async select(chosen: Chosen, wanted: string, presentNames: ReadonlyMap<string, string> = new Map()): Promise<void> {
     await this.#load(chosen);
+    const isBeforeRenaming = !this.#archives.has(wanted) && this.#archivesOf(wanted).length === 0;
+    if (isBeforeRenaming)
+      this.#archives = new Map([...this.#archives].map(([name, entries]) => [presentNames.get(name) ?? name, entries]));
     if (this.#archives.has(wanted) || this.#archivesOf(wanted).length > 0) return;
     const text = `that generation has no volume "${wanted}"; it has ${[...this.#archives.keys()].join(', ') || 'none'}`;
     throw new Fault(errors.storedFileNotFound, printable(text), {

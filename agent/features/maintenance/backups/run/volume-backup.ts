@@ -70,11 +70,21 @@ function isGivenUp(name: string, inventory: MeshVolumes, allowsShrink: boolean):
   return allowsShrink || removedSnapshots.some(isEntryOf) || removed.some((volume) => volume.service === service);
 }
 
+/** Adds to each exclusion in the volumes of a renamed app the same exclusion under its present name. */
+function withPresentNames(excludes: readonly string[], volumes: MeshVolumes['volumes']): readonly string[] {
+  const renamed = volumes.flatMap(({ service, formerNames = [] }) =>
+    formerNames.flatMap((former) =>
+      excludes.flatMap((path) => (path.startsWith(`${former}/`) ? service + path.slice(former.length) : [])),
+    ),
+  );
+  return [...new Set([...excludes, ...renamed])];
+}
+
 export class VolumeBackup {
   readonly #client: AgentClient;
   readonly #context: WorkContext;
   readonly #folder: BackupFolder;
-  readonly #excludes: readonly string[];
+  #excludes: readonly string[];
   #series: ChunkSeries | undefined;
 
   constructor(client: AgentClient, context: WorkContext, backup: BackupFolder, excludes: readonly string[] = []) {
@@ -90,6 +100,7 @@ export class VolumeBackup {
     const inventory = await volumesOfMesh(this.#client, this.#context);
     const { volumes, removed } = inventory;
     if (volumes.length === 0 && (await folder.numbers()).length === 0) return undefined;
+    this.#excludes = withPresentNames(this.#excludes, volumes);
     const series = await ChunkSeries.open(this.#client, this.#context, folder, options);
     this.#series = series;
     // Verify first, because that may take longer than a holder keeps a snapshot.

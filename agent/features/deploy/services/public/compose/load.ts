@@ -18,6 +18,7 @@ import { SINGLE_CONTAINER, TEMPLATE_NAME } from '#agent/lib/compose/balena-proje
 import { FILE_NAMES, loadProject, type ProjectOptions } from '#agent/lib/compose/project.ts';
 import { isRepeated } from '#agent/lib/compose/warnings.ts';
 import { locate, type Reading, refusal, sizeProblems } from './read-source.ts';
+import { refuseStaleData } from './renamed-project.ts';
 import { syncBuildsOf, type WatchSession } from './synced-files.ts';
 import { appOf } from './translation/app.ts';
 import type { Build } from './translation/build.ts';
@@ -160,8 +161,10 @@ export async function composeRequest(
   const reading = await readWithDeployed(client, options, context);
   const { project, local, findings } = reading;
   let { app } = reading;
-  if (project !== undefined && app?.spec.volumes !== undefined) {
-    const { volumes } = await client.call('volumes.inventory', {}, { signal: context.signal });
+  const { signal } = context;
+  const { volumes = [] } =
+    app?.spec.volumes === undefined ? {} : await client.call('volumes.inventory', {}, { signal });
+  if (project !== undefined && volumes.length > 0) {
     const own = volumes.filter(({ service }) => service === reading.app?.name).map(({ name }) => name);
     app = appOf(project, local, findings, own);
   }
@@ -169,6 +172,8 @@ export async function composeRequest(
   const deployed = hasHarmless ? await client.call('services.list', {}, { signal: context.signal }) : [];
   const isDeployed = deployed.some((each) => each.name === reading.app?.name);
   const { name, source } = collectSource({ ...reading, app }, context, isDeployed);
+  if (app !== undefined)
+    await refuseStaleData(client, { app, source, isNamed: options.name !== undefined }, volumes, context);
   const isWanted = ({ service }: Build): boolean => build !== false && !built?.includes(service);
   const builds = app?.builds.filter((each) => isWanted(each) && hasSource(each, context)) ?? [];
   const nodes = { on: on?.length ? on : (app?.spec.on ?? []), needs: app?.spec.needs ?? '' };

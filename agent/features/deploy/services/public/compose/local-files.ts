@@ -2,7 +2,17 @@
  * Gives the Compose parser access to this computer's files. Records the files that are read, which become the app's
  * source.
  */
-import { existsSync, lstatSync, opendirSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import {
+  accessSync,
+  constants,
+  existsSync,
+  lstatSync,
+  opendirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  statSync,
+} from 'node:fs';
 import { join, relative } from 'node:path/posix';
 import { IMAGE_LIMITS } from '#agent/features/deploy/images/public/limits.ts';
 import type { SourceFile } from '#agent/features/deploy/services/public/source.ts';
@@ -17,6 +27,8 @@ import type { LocalPath } from './translation/mounts.ts';
 
 /** The bytes of JSON that surround each file's path and content in a source. */
 const ENTRY_BYTES = 48;
+/** The largest file that fits into a bundle as base64. */
+const COPIED_FILE_BYTES_MAX = (IMAGE_LIMITS.bundleBytesMax - 2 * ENTRY_BYTES) * 0.75;
 /**
  * The most entries of an ordinary subfolder. A larger subfolder is likely a cache or a database, and is read last, so
  * that it does not crowd out configuration files.
@@ -36,6 +48,15 @@ interface Listing {
 function isEmptyFile(path: string): boolean {
   const status = existsSync(nativePath(path)) ? statSync(nativePath(path)) : undefined;
   return status?.isFile() === true && status.size === 0;
+}
+
+function isReadable(path: string): boolean {
+  try {
+    accessSync(nativePath(path), constants.R_OK);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 const base64Of = (path: string): string => (isEmptyFile(path) ? '' : readFileSync(nativePath(path), 'base64'));
@@ -72,6 +93,14 @@ export class LocalFiles implements Host {
       // A folder that this user may not read, such as a database's, must not pass for an empty one.
       return (error as NodeJS.ErrnoException).code === 'EACCES' ? 'folder' : 'missing';
     }
+  }
+
+  /** The source then lists the file without its content. */
+  isPartial(path: string): boolean {
+    if (this.implied.has(path)) return false;
+    const isWhole = isReadable(path) && statSync(nativePath(path)).size <= COPIED_FILE_BYTES_MAX;
+    if (!isWhole) this.files.set(path, { content: '', isPartial: true });
+    return !isWhole;
   }
 
   /** Adds all files of a read-only mount. Follows symbolic links, whose targets would be missing on the node. */

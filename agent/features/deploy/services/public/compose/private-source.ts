@@ -56,7 +56,9 @@ export function filesWithPasswords(
   const writable = app.uploads
     .filter((_, index) =>
       mounts.some(
-        (mount) => mount.type === 'files' && mount.source === pendingDigest(index) && mount.readOnly !== true,
+        (mount) =>
+          (mount.type === 'files' && mount.source === pendingDigest(index) && mount.readOnly !== true) ||
+          (mount.type === 'volume' && mount.files === pendingDigest(index)),
       ),
     )
     .map(({ path }) => path);

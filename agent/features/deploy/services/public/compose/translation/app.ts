@@ -1,5 +1,6 @@
 /** Translates a Compose project to a service definition. Pure, apart from what it reads through `Host`. */
 import { appName } from './app-name.ts';
+import { IMAGE_VOLUME_PREFIX } from '#agent/features/deploy/services/public/implied-volumes.ts';
 import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/deploy/services/public/spec.ts';
 import { containerName, type Containers, type ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
 import { child, entriesOf, type Field, Findings, textOf, toJson } from '#agent/lib/compose/field.ts';
@@ -29,6 +30,12 @@ export interface App {
   readonly seeds: ReadonlyMap<string, LocalPath>;
   /** The project folder that each volume replaces, by volume name. The folder may be empty or missing. */
   readonly folders: ReadonlyMap<string, string>;
+  /** The writable file that fills each volume, by volume name. */
+  readonly files: ReadonlyMap<string, string>;
+  /** The name in Docker of each volume that must exist already, by volume name. */
+  readonly externalVolumes: ReadonlyMap<string, string>;
+  /** Returns what `x-robonet` says of a volume, which may be one that only an image declares. */
+  readonly volumeSettingsOf: (volume: string) => NonNullable<ServiceSpec['volumes']>[string];
   /** The name in the mesh of each renamed volume, keyed by its name in the Compose file. */
   readonly renamed: ReadonlyMap<string, string>;
   readonly privateValues: ReadonlyMap<string, string>;
@@ -96,7 +103,7 @@ export function appOf(
     reportUnused(draft, resource);
   }
   for (const [volume, { field }] of settings.volumes)
-    if (!mounts.volumes.has(volume))
+    if (!mounts.volumes.has(volume) && !volume.startsWith(IMAGE_VOLUME_PREFIX))
       findings.error(field.at, `the app has no volume ${volume}; choose from: ${[...mounts.volumes].join(', ')}`);
   // Only a warning, because the volume may belong to a profile that is off.
   for (const [volume, { at }] of settings.renamed)
@@ -117,10 +124,11 @@ export function appOf(
   const name = appName(textOf(child(model, 'name')));
   if (!serviceName.safeParse(name).success)
     findings.error(model.at, `the name ${name} is longer than 40 characters; choose another with --name`);
-  const volumes = [...mounts.volumes].map((volume) => {
+  const volumeSettingsOf: App['volumeSettingsOf'] = (volume) => {
     const { copies = settings.copies, windowMs = settings.windowMs } = settings.volumes.get(volume) ?? {};
-    return [volume, { copies, ...(windowMs !== undefined && { windowMs }) }] as const;
-  });
+    return { copies, ...(windowMs !== undefined && { windowMs }) };
+  };
+  const volumes = [...mounts.volumes].map((volume) => [volume, volumeSettingsOf(volume)] as const);
   const { on, needs, fields } = settings;
   const publish = child(settings.field, 'publish');
   const published = publishApp(name, publish && toJson(publish), containers, ports);
@@ -145,6 +153,9 @@ export function appOf(
       uploads: mounts.uploads,
       seeds: mounts.seeds,
       folders: mounts.folders,
+      files: mounts.files,
+      externalVolumes: mounts.externalVolumes,
+      volumeSettingsOf,
       renamed: mounts.renamed,
       privateValues: draft.privateValues,
       partlyPrivate: draft.partlyPrivate,

@@ -2,6 +2,7 @@
 import { basename, dirname, join, relative } from 'node:path/posix';
 import { volumeNameOf } from '../../volume-names.ts';
 import type { ContainerMount, ContainerValue } from '#agent/platform/workloads/container-spec.ts';
+import { FILE_VOLUME_PREFIX } from '#agent/features/deploy/volumes/public/support.ts';
 import type { Position } from '#core/node/user-files/problem.ts';
 import { child, entriesOf, type Field, FieldError, itemsOf, textOf } from '#agent/lib/compose/field.ts';
 import { bytesOf, cleanPath } from '#agent/lib/compose/short-forms.ts';
@@ -40,7 +41,11 @@ export class Mounts {
   readonly seeds = new Map<string, LocalPath>();
   /** The project folder that each volume replaces, by volume name. The folder may be empty or missing. */
   readonly folders = new Map<string, string>();
+  /** The writable file that fills each volume, by volume name. */
+  readonly files = new Map<string, string>();
   readonly volumes = new Set<string>();
+  /** The name in Docker of each volume that must exist already, by volume name. */
+  readonly externalVolumes = new Map<string, string>();
   /** The entries of `renamed` that apply. */
   readonly renamed = new Map<string, string>();
   readonly #draft: Draft;
@@ -188,12 +193,7 @@ export class Mounts {
         foreign.at,
         'a volume can be a folder, a tmpfs, or an NFS or CIFS share; mount other storage on a node, and use its path',
       );
-    if (external !== undefined)
-      draft.findings.warn(
-        'externalVolumeEmpty',
-        external.at,
-        `Docker's volume is not used, and the app's own ${key} starts empty; bring the data with \`--from-docker\` or \`robonet volume import\``,
-      );
+    if (external !== undefined) this.externalVolumes.set(this.#volumeName(key), textOf(child(volume, 'name')) || key);
     return { type, source: this.#volumeName(key), subpath, ...access, noCopy };
   }
 
@@ -221,24 +221,13 @@ export class Mounts {
     const shown = relative(project.directory, path) || '.';
     if (draft.take(item, 'bind', 'create_host_path') !== undefined && kind === 'missing')
       throw new FieldError(item.at, `${shown} does not exist; create it`);
-    if (kind === 'file') {
-      if (access.readOnly !== true)
-        findings.warn(
-          'writableFileCopied',
-          item.at,
-          `${shown} is copied, and changes by the container are not kept; add :ro, or mount its folder to keep them`,
-        );
-      const isPrivate = project.environmentFiles.has(path);
-      return isPrivate
-        ? { type: 'text', target: access.target, content: draft.conceal(readText(host, path, item.at), shown) }
-        : this.#copy(path, item, access);
-    }
+    // A new clone of the project may lack a file that holds the app's data.
+    const isKeptFile = kind === 'missing' && this.#existing.includes(this.#fileVolume(path));
+    if (kind === 'file' || isKeptFile) return this.#file(path, item, access);
     const root = this.#rootOf(path);
     if (kind === 'folder' && !this.#isWritten(root))
       return { type: 'files', source: this.#upload(path, item), ...access };
-    const volume = this.#folderVolume(root);
-    this.volumes.add(volume);
-    this.folders.set(volume, root);
+    const volume = this.#useFolder(root, item);
     if (EXCHANGE_FOLDER.test(basename(path)) && !this.#settings.volumes.has(volume))
       findings.warn(
         'exchangeFolder',
@@ -254,10 +243,50 @@ export class Mounts {
         item.at,
         `${shown} does not exist, so the container gets an empty folder, as in Docker; create it first`,
       );
-    if (host.kindOf(root) === 'folder' && this.#settings.volumes.get(volume)?.isEmpty !== true)
-      this.seeds.set(volume, this.#seed(root, item));
     // An empty volume gets the image's files and their owner, so that the image's user can write to it.
     return { type: 'volume', source: volume, subpath: relative(root, path) || undefined, ...access };
+  }
+
+  /** Returns the name of the volume that replaces a writable folder. */
+  #useFolder(root: string, item: Field): string {
+    const volume = this.#folderVolume(root);
+    this.volumes.add(volume);
+    this.folders.set(volume, root);
+    if (this.#draft.host.kindOf(root) === 'folder' && this.#settings.volumes.get(volume)?.isEmpty !== true)
+      this.seeds.set(volume, this.#seed(root, item));
+    return volume;
+  }
+
+  /** Returns the mount of a single file: a copy, or the file in a volume if some container may write it. */
+  #file(
+    path: string,
+    item: Field,
+    access: { readonly target: string; readonly readOnly: boolean | undefined },
+  ): ContainerMount {
+    const draft = this.#draft;
+    const { host, findings, project } = draft;
+    const shown = relative(project.directory, path);
+    if (project.environmentFiles.has(path)) {
+      if (access.readOnly !== true)
+        findings.warn('privateFile', item.at, `${shown} holds private values, so it is mounted read-only; add :ro`);
+      return { type: 'text', target: access.target, content: draft.conceal(readText(host, path, item.at), shown) };
+    }
+    if (!this.#written.has(path)) return this.#copy(path, item, access);
+    if ((this.#settings.fields.replicas ?? 1) > 1) {
+      const text = `each replica changes its own copy of ${shown}, which stays on its node; add :ro if the app only reads it`;
+      findings.warn('fileOnEachNode', item.at, text);
+      return this.#copy(path, item, access);
+    }
+    const volume = this.#fileVolume(path);
+    const root = this.#rootOf(path);
+    const mount = { type: 'volume', isFile: true, ...access } as const;
+    if (!this.#existing.includes(volume) && this.#isWritten(root))
+      return { ...mount, source: this.#useFolder(root, item), subpath: relative(root, path) };
+    this.volumes.add(volume);
+    const hasContent = host.kindOf(path) === 'file' && this.#settings.volumes.get(volume)?.isEmpty !== true;
+    if (hasContent) this.files.set(volume, path);
+    const files = hasContent && host.isPartial?.(path) !== true ? this.#upload(path, item) : undefined;
+    return { ...mount, source: volume, subpath: basename(path), files };
   }
 
   /**
@@ -283,6 +312,10 @@ export class Mounts {
 
   #folderVolume(path: string): string {
     return this.#nameInMesh(volumeNameOf(relative(this.#draft.project.directory, path) || '.', 'dir.'));
+  }
+
+  #fileVolume(path: string): string {
+    return this.#nameInMesh(volumeNameOf(relative(this.#draft.project.directory, path), FILE_VOLUME_PREFIX));
   }
 
   #tmpfs(item: Field, target: string, flags: string): ContainerMount {
