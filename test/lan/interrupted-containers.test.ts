@@ -104,6 +104,7 @@ test.each([
   await eventually('rm /run/paused');
   await sh(kill);
   await expectToRecover();
+  expect(await sh('robonet events')).not.toContain('IPAM');
 });
 
 test('an app whose containers cannot resolve each other is not healthy, and is repaired', async () => {

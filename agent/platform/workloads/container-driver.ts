@@ -13,7 +13,13 @@ import { networkFiles, serviceFiles } from './container-files.ts';
 import { ServiceFolder } from './container-folder.ts';
 import { inspectJob, startJob } from './container-jobs.ts';
 import { ContainerMonitor } from './container-monitor.ts';
-import { isNetworkDamaged, networkScript, NETWORKS_FOLDER, serviceOfNetwork } from './container-network.ts';
+import {
+  isAddressLeaked,
+  isNetworkDamaged,
+  networkScript,
+  NETWORKS_FOLDER,
+  serviceOfNetwork,
+} from './container-network.ts';
 import {
   hasCompleted,
   hostPortsOf,
@@ -125,10 +131,15 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     const folder = this.#folderOf(service);
     const state = await this.#monitorOf(service).observe();
     const failure = folder.read('failure');
-    if (!failure) {
-      if (state === undefined) await this.stop(service);
-      return state;
+    const down = state?.containers?.filter((each) => each.state === 'restarting' || each.state === 'failed') ?? [];
+    const errors = [failure, ...down.map(({ name }) => folder.read(`${name}.error`))];
+    // The app is not at fault, so it starts again at once, on a new network.
+    const needsNewNetwork = errors.some((error) => isAddressLeaked(error ?? ''));
+    if (needsNewNetwork || (!failure && state === undefined)) {
+      await this.stop(service);
+      return undefined;
     }
+    if (!failure) return state;
     const plan = folder.readPlan();
     if (plan.version === undefined || isNetworkDamaged(failure)) await this.stop(service);
     else folder.writePlan({ ...plan, version: PARTLY_STOPPED });

@@ -26,6 +26,9 @@ export const serviceOfNetwork = (file: string): string | undefined =>
 /** Whether a container failed to start because an interrupted start or stop left its address or interface behind. */
 export const isNetworkDamaged = (failure: string): boolean => /IPAM error|netavark|network not found/i.test(failure);
 
+/** Whether a killed start has left the container's address reserved. A new network never has this fault. */
+export const isAddressLeaked = (failure: string): boolean => /IPAM error.*already allocated/i.test(failure);
+
 /** The functions of shell/network.sh for this service, followed by `rest`. */
 export function networkScript(service: string, rest: string): string {
   const variables = shellVariables({
