@@ -608,6 +608,7 @@ export const contract = {
     SERVICE_FILES_KEPT: "an app lacks some of the owner's files or edits in a writable folder",
     SERVICE_SOURCE_READ: 'the private files of an app were exported',
     SERVICE_ADDRESS_CHANGED: 'an app has left the node on which Docker ran it, and has no floating address',
+    SERVICE_MOVING_IN: 'an app waits for its data from Docker',
     SERVICES_UNEVEN: 'the apps use far more of the memory of one node than of another, as after a failover',
     SERVICE_DEVICE_AMBIGUOUS: 'a device name of a service fits several devices of its node',
     SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author, or its author is a revoked device',

@@ -148,6 +148,21 @@ export const scenarios: Record<string, Scenario> = {
     assert.deepEqual([containers.web.environment?.BEHAVIOUR, publish], [undefined, { name: 'cinema' }]);
   },
 
+  async 'an app from Docker stays on the edge node that ran it'(world) {
+    await Owner.setUp(world, 2, 0);
+    await world.must('config set class edge --node b --yes');
+    await sleep(5_000);
+    const { aid: node } = (await world.machines[1].api('status')).self;
+    for (const isPreparation of [true, false]) {
+      const source = { files: { 'compose.yaml': composeOf() } };
+      const target = { kind: 'compose', source, moveIn: { node, isPreparation } };
+      await world.terminal().api('services.deploy', { name: 'films', target });
+      await sleep(10_000);
+    }
+    assert.equal(await nodeOf(world), 'b');
+    assert.match(await up(world), /up to date/);
+  },
+
   async 'an app from Docker is approved while stopped, and only its mover may then fill and start it'(world) {
     await Owner.setUp(world, 3, 0);
     const [, other, docker] = world.machines;
@@ -170,6 +185,7 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(3_000);
     assert.deepEqual((await viewOf(world)).replicas, []);
     await assert.rejects(world.must('app start films --yes'), /has not finished moving in/);
+    assert.match((await world.robonet('status')).out, /films has not finished moving in/);
 
     const fill = { volume: 'films/data', dryRun: true };
     await docker.apiWithoutKey('volumes.import', fill);

@@ -49,6 +49,7 @@ export const APP_WORDINGS: Wordings = {
   SERVICE_PASSWORD_READABLE: ['{text}', 'Whoever steals such a machine can read that password.'],
   SERVICE_ULIMITS_UNAPPROVED: ['{apps} {runs|run} with lower system limits than {it asks|they ask} for', UNKNOWN],
   SERVICE_ADDRESS_CHANGED: ['{text}', UNAFFECTED],
+  SERVICE_MOVING_IN: ['{text}', 'Docker still has its data.'],
   SERVICES_UNEVEN: ['{text}', UNAFFECTED],
   OBLIGATION_PENDING: ['{text}', UNKNOWN, 'Wait a few minutes.'],
   OBLIGATION_OVERDUE: ['{text}', UNKNOWN, 'If this lasts, remove that cause.'],

@@ -94,10 +94,10 @@ function waysOf(name: string, spec: ServiceSpec): readonly string[] {
 /** Warns of each way to reach the service that the new definition lacks. */
 function closures({ name, current }: Draft, spec: ServiceSpec): readonly Effect[] {
   if (current === undefined) return [];
-  const remaining = waysOf(name, spec);
+  const remaining = new Set(waysOf(name, spec));
   // The definition does not list the ports in the host's network.
   const isClosed = (way: string): boolean =>
-    !remaining.includes(way) && !(usesHostNetwork(spec) && way.startsWith('port '));
+    !remaining.has(way) && !(usesHostNetwork(spec) && way.startsWith('port '));
   const closed = [...new Set(waysOf(name, current).filter(isClosed))];
   const texts = closed.length === 0 ? [] : [`Clients no longer reach ${name} at ${listOf(closed)}.`];
   const nowShared = ownWebPortsOf(name, current).filter((port) => sharedPortsOf(name, spec).includes(port));

@@ -31,6 +31,7 @@ import { type ExistingVolumes, planFolders, planReplacedFolders } from './folder
 import { withImageVolumes } from './image-volumes.ts';
 import { planImages } from './images.ts';
 import { type FileFacts, predecessorOf, withChosenNodes, withKeptSettings } from './kept-settings.ts';
+import { nodeToName } from './move-in.ts';
 import { hostsFor, nodesFor, readersAmong } from './placement.ts';
 import { planPrivateValues } from './private-values.ts';
 import { earlierSourceOf } from './earlier-source.ts';
@@ -169,7 +170,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   draft.renamed = app.renamed;
   draft.privateValues = app.privateValues;
   draft.partlyPrivate = app.partlyPrivate;
-  const named = withChosenNodes(draft, app.spec, source.on);
+  const named = withChosenNodes(draft, app.spec, source.on?.length ? source.on : nodeToName(draft, app.spec));
   const on = await nodesFor(draft, { ...app.spec, on: named }, volumes.holder);
   // Private values must survive the loss of one SD card. If the owner has named the nodes, only confirmed nodes get
   // further copies.

@@ -1,8 +1,10 @@
 /** The checks of an app that moves in from Docker (docs/internals/deployments.md#moving-in). */
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { Fault } from '#core/errors/fault.ts';
 import { usesWebPort } from '../cluster/endpoints.ts';
 import { isSelected } from '../cluster/nodes.ts';
 import { withoutSecret } from '../cluster/rank-nodes.ts';
+import { hasServer } from '../placement/edge-nodes.ts';
 import { usesNodeAddress } from '../public/addresses.ts';
 import { refused } from '../public/errors.ts';
 import type { ServiceSpec } from '../public/spec.ts';
@@ -15,6 +17,14 @@ export const unfinishedMove = (name: string): Fault =>
     `${name} has not finished moving in from Docker, so it may lack data`,
     `Run \`robonet app up --from-docker\` again, or remove it with \`robonet app down ${name}\`.`,
   );
+
+/** Returns Docker's node if an app runs there only when it is named, as on an edge node or a remote device. */
+export function nodeToName({ moveIn, parts }: Draft, { on }: ServiceSpec): readonly string[] {
+  const node = parts.nodes.find(moveIn?.node ?? '');
+  if (node === undefined || on.length > 0) return [];
+  const isSpared = node.capabilities?.class === 'edge' && hasServer(parts.platform.members.list());
+  return isSpared || isRemote(node) ? [node.aid] : [];
+}
 
 /** Throws if the app is in the mesh already, has changed since its preparation, or would lose its address unasked. */
 export function checkMoveIn(draft: Draft, spec: ServiceSpec, stored: Definition | undefined): void {

@@ -16,7 +16,7 @@ import type { Parts } from '../cluster/parts.ts';
 import type { Definition } from '../records/records.ts';
 import { isPrivileged, versionOf } from '../public/versions.ts';
 import { followedDevicesOf, lackedDevices } from '../placement/devices.ts';
-import { leftDockerAddress } from './docker-address.ts';
+import { leftDockerAddress, unfinishedMove } from './from-docker.ts';
 import { deviceProblems, missingDevice, outOfReach } from './device-problems.ts';
 import { diskStopProblem } from '../disk-guard/disk-problems.ts';
 import { describeFailures, isMissingOn, whyUpdateWaits, isExpectedlyAbsent } from '../cluster/global-services.ts';
@@ -111,6 +111,7 @@ export class Problems {
               ...this.#leftData(entry),
               ...localData(this.#parts, entry.key, entry.value.spec),
               ...ulimits(entry),
+              ...unfinishedMove(entry),
               ...leftDockerAddress(this.#parts, entry.key, entry.value.spec),
               ...passwordsOf(entry.key, entry.value.spec),
             ].map((problem) => ({ ...problem, service: entry.key })),

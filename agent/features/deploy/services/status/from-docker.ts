@@ -1,12 +1,23 @@
+/** The problems of apps that come from Docker. */
 import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import type { Entry } from '#mesh/store/types.ts';
 import { isSelected } from '../cluster/nodes.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { describeNodeAddress } from '../public/addresses.ts';
 import type { ServiceSpec } from '../public/spec.ts';
+import type { Definition } from '../records/records.ts';
 
 const CODE = 'SERVICE_ADDRESS_CHANGED';
+
+/** Warns while an app waits for its data from Docker, because it stays down if the command that moves it has ended. */
+export function unfinishedMove({ key: name, value }: Entry<Definition>): readonly Problem[] {
+  if (value.movingIn === undefined) return [];
+  const text = `${name} has not finished moving in from Docker, and does not run in the mesh yet`;
+  const next = 'If `robonet app up --from-docker` has ended, run it again on the same machine.';
+  return [{ code: 'SERVICE_MOVING_IN', severity: 'warning', subject: name, text, next }];
+}
 
 /**
  * Warns if an app that moved in from Docker has left that node, as by a failover, and the node is online. The app is
