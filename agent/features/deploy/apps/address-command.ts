@@ -11,6 +11,7 @@ import {
 } from '#agent/features/deploy/services/public/addresses.ts';
 import { moveApp } from '#agent/features/deploy/services/public/changes.ts';
 import { runDeployment } from '#agent/features/deploy/services/public/deploy.ts';
+import { awaitStart, memberOf } from '#agent/features/deploy/services/public/replica-changes.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { runMove } from '#agent/features/deploy/volumes/public/move-command.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -64,7 +65,11 @@ export async function move(invocation: Invocation, context: VerbContext): Promis
     throw new Fault(ERROR_CODE.invalidCommandLine, 'name one node: `robonet app move APP NODE`');
   const omitsApp = named === undefined && invocation.arguments.length === 1;
   const { name, spec } = await findApp(clientFor(invocation), omitsApp ? undefined : invocation.argument(0), context);
-  if (spec.volumes !== undefined && spec.mode !== 'global' && spec.on.length !== 1)
-    return runMove(name, to, invocation, context);
-  return runChange(moveApp, { name, to }, invocation, context, { document: 'app-spread' });
+  const movesVolumes = spec.volumes !== undefined && spec.mode !== 'global' && spec.on.length !== 1;
+  if (!movesVolumes) return runChange(moveApp, { name, to }, invocation, context, { document: 'app-spread' });
+  return runMove({ volume: name, to }, invocation, context, async (outcome, runner) => {
+    const runs = spec.replicas > 0 && (await awaitStart(name, await memberOf(runner.api, to), runner));
+    const skipped = runs || spec.replicas === 0 ? [] : [`${to} no longer responds.`];
+    return { ...outcome, hints: runs ? [`${name} runs on ${to}.`] : [], skipped };
+  });
 }

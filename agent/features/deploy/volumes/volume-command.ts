@@ -152,5 +152,5 @@ export function moveVolume(invocation: Invocation, context: VerbContext): Exit {
   const to = invocation.text('to') ?? invocation.argument(1);
   if (to === undefined)
     throw new Fault(ERROR_CODE.invalidCommandLine, 'name the new holder: `robonet volume move VOLUME --to NODE`');
-  return runMove(invocation.argument(0) ?? '', to, invocation, context);
+  return runMove({ volume: invocation.argument(0) ?? '', to }, invocation, context);
 }

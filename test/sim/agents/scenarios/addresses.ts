@@ -101,7 +101,7 @@ export const scenarios: Record<string, Scenario> = {
     await up(world, { volumes: ['data:/data'] });
     assert.match(await said(world, 'volume move films b --dry-run'), CLOSES);
     await world.must('app move films b');
-    assert(await world.until(async () => (await nodeOf(world)) === 'b'));
+    assert.deepEqual([await nodeOf(world), (await viewOf(world)).state], ['b', 'healthy']);
     await up(world, { volumes: ['data:/data'] }, {}, '--yes --on b');
     await assert.rejects(world.must('app move films a'), /films is tied to b/);
   },

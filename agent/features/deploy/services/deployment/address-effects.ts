@@ -96,8 +96,7 @@ function closures({ name, current }: Draft, spec: ServiceSpec): readonly Effect[
   if (current === undefined) return [];
   const remaining = new Set(waysOf(name, spec));
   // The definition does not list the ports in the host's network.
-  const isClosed = (way: string): boolean =>
-    !remaining.has(way) && !(usesHostNetwork(spec) && way.startsWith('port '));
+  const isClosed = (way: string): boolean => !remaining.has(way) && !(usesHostNetwork(spec) && way.startsWith('port '));
   const closed = [...new Set(waysOf(name, current).filter(isClosed))];
   const texts = closed.length === 0 ? [] : [`Clients no longer reach ${name} at ${listOf(closed)}.`];
   const nowShared = ownWebPortsOf(name, current).filter((port) => sharedPortsOf(name, spec).includes(port));

@@ -114,7 +114,7 @@ export async function awaitStoppedContainers(name: string, context: Runner): Pro
 const replicasToStop = ({ spec, replicas }: ServiceView): ServiceView['replicas'] =>
   replicas.filter(({ stopped = [] }) => spec.stopped?.some((container) => !stopped.includes(container)));
 
-async function memberOf(api: ApiCaller, reference: string): Promise<NodeView> {
+export async function memberOf(api: ApiCaller, reference: string): Promise<NodeView> {
   return findMember((await api.call('status', {})).nodes, reference);
 }
 
@@ -127,7 +127,7 @@ async function awaitStop(name: string, node: NodeView, { api }: Runner): Promise
  * Waits until the app's replica on `node` has started, or all replicas if no node is given. Returns false if that node
  * is unreachable. Throws if a replica fails or makes no progress.
  */
-async function awaitStart(name: string, node: NodeView | undefined, context: Runner): Promise<boolean> {
+export async function awaitStart(name: string, node: NodeView | undefined, context: Runner): Promise<boolean> {
   const { api, signal } = context;
   if (node !== undefined && node.liveness !== 'up') return false;
   const details = new Set<string | null>();

@@ -81,13 +81,14 @@ async function planChosenMove(
   const to = platform.members.find(reference);
   const [replica, second] = nodes.replicasOf(name);
   const choose = `Choose its nodes with \`robonet app up --on NODE\`.`;
-  if (isGlobal(spec) || second !== undefined) throw refused(`${name} runs on several nodes`, choose);
+  if (isGlobal(spec)) throw refused(`${name} is global: each of its nodes runs its own copy`, choose);
+  if (second !== undefined) throw refused(`${name} runs on several nodes`, choose);
   if (replica?.node === to.aid) return [];
   if (!isSelected(to, spec)) throw refused(`${name} is tied to ${nodes.withNames(spec).on.join(' or ')}`, choose);
   if (replica === undefined) throw refused(`${name} is not running`, `Run \`robonet app start ${name}\` first.`);
   if (!nodes.isOnline(replica.node))
     throw refused(`${nodes.nameOf(replica.node)} is offline`, `${name} moves by itself if that lasts.`);
-  if (records.hasFolder(replica.node, name))
+  if (!hasVolumes(spec) && records.hasFolder(replica.node, name))
     throw refused(`${name} keeps data outside a volume on ${nodes.nameOf(replica.node)}`, 'Mount a volume there.');
   const why = await nodes.whyNone([to], name, spec, nodes.reports());
   if (why !== null) throw refused(`${name} cannot run on ${why}`, 'Remove the cause, or choose another node.');
