@@ -15,11 +15,11 @@ const COMPOSE = `services:
   web:
     image: localhost/proxy:1
     restart: always
-    command: sh -c 'trap "date +%s%N >/config/state; exit" TERM; httpd -fv -p 8080 -h /www & wait'
+    command: sh -c 'trap "echo closed | busybox tee /routes.db >/config/state; exit" TERM; httpd -fv -p 8080 -h /www & wait'
     stop_signal: SIGTERM
     environment: {PASSWORD: $PASSWORD}
     ports: ['80:8080', '127.0.0.1:8081:8080']
-    volumes: [./config:/config]
+    volumes: [./config:/config, ./routes.db:/routes.db]
 x-robonet: {failover: always}
 `;
 
@@ -39,10 +39,14 @@ const lan = useLan(
   async () => {
     // Docker would otherwise forward unknown names to public servers.
     await on('c', `echo nameserver ${lan.host('c').address} >/etc/resolv.conf`);
-    await on('c', 'systemctl start docker; docker load', await tinyImage({ name: 'localhost/proxy:1', text: 'proxy' }));
     await on(
       'c',
-      'mkdir -p /root/proxy/config; cd /root/proxy; echo open >config/state; echo PASSWORD=k3Jd81xQp0 >.env; cat >compose.yaml; docker compose up -d',
+      'systemctl start docker; docker load',
+      await tinyImage({ name: 'localhost/proxy:1', text: 'proxy', config: { Volumes: { '/data': {} } } }),
+    );
+    await on(
+      'c',
+      'mkdir -p /root/proxy/config; cd /root/proxy; echo open | tee routes.db >config/state; echo PASSWORD=k3Jd81xQp0 >.env; cat >compose.yaml; docker compose up -d',
       COMPOSE,
     );
     await provision(
@@ -72,9 +76,9 @@ test('Docker serves until the approval, and the app then has the same address an
   expect(await on('laptop', get(address))).toContain('proxy');
   await eventually('laptop', `robonet app logs proxy | grep ${OUTSIDE}`);
   await on('laptop', `! curl -fsS -m 5 http://${address}:8081/`);
-  const state = await on('laptop', 'robonet app exec proxy -- cat /config/state </dev/null');
-  expect(state).toBe(await on('c', 'cat /root/proxy/config/state'));
-  expect(state).toMatch(/^\d+$/);
+  const state = await on('laptop', 'robonet app exec proxy -- cat /config/state /routes.db </dev/null');
+  expect(state).toBe('closed\nclosed');
+  await on('laptop', "robonet app exec proxy -- sh -c 'echo later >/config/state' </dev/null");
 });
 
 test('a floating address outlasts `app up`, and brings the clients to the next node', async () => {
@@ -86,7 +90,7 @@ test('a floating address outlasts `app up`, and brings the clients to the next n
   expect(printed).toContain(`address ${FLOATING}`);
   await eventually('laptop', get(FLOATING));
 
-  await eventually('laptop', `robonet volume list proxy --json | grep -E '"ageMs": ?[0-9]'`);
+  await eventually('laptop', `robonet volume show proxy --json | grep -E '"ageMs": ?[0-9]'`);
   await lan.host('c').powerCut();
   await eventually('laptop', get(FLOATING));
   await eventually('laptop', `{ robonet app logs proxy || true; } | grep ${OUTSIDE}`);
