@@ -8,9 +8,8 @@
  * - `mistake`: the file probably does not say what its author means. Every deployment says so.
  * - `harmless`: roboNet differs from Docker without harm. Only `app config` and an app's first deployment say so.
  * - `refused`: the difference would do harm, and roboNet cannot avoid it. The warning is an error.
- * - `harmful`: a fault of roboNet. Add no warning of this class.
  */
-export type WarningClass = 'mistake' | 'harmless' | 'refused' | 'harmful';
+export type WarningClass = 'mistake' | 'harmless' | 'refused';
 
 export const WARNINGS = {
   unsetVariable: 'mistake',
@@ -25,6 +24,7 @@ export const WARNINGS = {
   portsWithoutNetwork: 'mistake',
   missingPath: 'mistake',
   exchangeFolder: 'mistake',
+  privateFile: 'mistake',
 
   balenaRestart: 'harmless',
   balenaBus: 'harmless',
@@ -46,8 +46,6 @@ export const WARNINGS = {
   securityProfile: 'refused',
   logDriver: 'refused',
   tmpfsOption: 'refused',
-
-  privateFile: 'harmful',
 } as const satisfies Record<string, WarningClass>;
 
 export type WarningKind = keyof typeof WARNINGS;

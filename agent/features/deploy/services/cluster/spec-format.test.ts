@@ -12,3 +12,8 @@ test('`failover: always` is refused beside an agent that cannot read it', async 
   await expect(requireReadable(besideAgent(7), 'dns', spec)).resolves.toBeUndefined();
   await expect(requireReadable(besideAgent(6), 'dns', { on: [], failover: 'manual' })).resolves.toBeUndefined();
 });
+
+test('a network share is refused beside an agent that cannot read it', async () => {
+  const spec = { on: [], containers: { web: { mounts: [{ type: 'share' }] } } };
+  await expect(requireReadable(besideAgent(6), 'films', spec)).rejects.toThrow('films has a network share');
+});
