@@ -126,7 +126,7 @@ async function expectIsolation() {
   const others = ['shop.lan:8080', 'vault:8080', 'private:8080', 'wiki:9'];
   expect(await reached('proxy nginx', [...wiki, ...others])).toEqual([...wiki, 'shop.lan:8080']);
   expect(await reached('proxy helper', [...wiki, ...others, 'nginx/shop'])).toEqual(['nginx/shop']);
-  const outside = [`${address('a')}:8000/shop`, 'proxy.local/shop', 'shop.lan:8080'];
+  const outside = [`${address('a')}:8000/shop`, 'proxy.local/shop', 'shop-web-1:8080'];
   const all = ['web:8080', 'vault:8080', 'front:8080', ...outside];
   expect(await reached('wiki web', all)).toEqual(all);
   expect(await reached('wiki front', all)).toEqual(all.filter((each) => each !== 'vault:8080'));

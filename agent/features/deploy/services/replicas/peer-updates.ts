@@ -177,7 +177,6 @@ function directoryOf(parts: Parts): Directory {
         address,
         here,
         node: node?.self === false ? node.aid : undefined,
-        isProtected: rank(name) === 0,
       };
     });
   const published = hosts.map(({ host, service, address }) => ({

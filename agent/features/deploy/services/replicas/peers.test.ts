@@ -29,12 +29,11 @@ test('a container without published ports is reached at its own address on this 
   expect(peerAt({ node: 'b', here: 'placed' })[0].shared.isRelayed).toBeUndefined();
 });
 
-test('an app that joins a network cannot take a name that is in use, or a domain from a protected app', () => {
+test('an app that joins a network cannot take a name that is in use', () => {
   const first = app('first', { db: { networks: ['home'], ports } });
-  const late = app('late', { db: { networks: ['home'], ports, aliases: ['WEB', 'localhost', 'bank.example'] } });
-  const peers = peersOf(own, [], [{ ...own, isProtected: true }, first, late]);
-  expect(peers.flatMap(({ names }) => names)).toEqual(['db', 'first-db-1', 'late-db-1']);
-  expect(namesFrom(late)).toContain('bank.example');
+  const late = app('late', { db: { networks: ['home'], ports, aliases: ['WEB', 'localhost', 'db.lan', 'a.local'] } });
+  const peers = peersOf(own, [{ host: 'a.local' }], [own, first, late]);
+  expect(peers.map(({ names }) => names)).toEqual([['a.local'], ['db', 'first-db-1'], ['late-db-1', 'db.lan']]);
 });
 
 test('a container keeps its names and its virtual address while it moves in from Docker', () => {

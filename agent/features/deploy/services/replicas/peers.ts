@@ -21,7 +21,6 @@ export interface PlacedService {
   readonly node?: string | undefined;
   /** The addresses of its containers on this node, by name. */
   readonly addresses?: Readonly<Record<string, string | undefined>>;
-  readonly isProtected?: boolean;
 }
 
 type Location = Pick<NonNullable<Peer['shared']>, 'address' | 'isRelayed'> & {
@@ -78,7 +77,6 @@ export function peersOf(
   };
   const self = { name: service, spec: { containers } };
   const joined = joinedBy(self);
-  const isProtected = others.find(({ name }) => name === service)?.isProtected === true;
   const locate = (other: PlacedService, container: string): Location =>
     isOnThisNode(other) || other.node === undefined
       ? { address: other.addresses?.[container] }
@@ -87,9 +85,7 @@ export function peersOf(
     Object.entries(effectiveContainers(other.spec)).flatMap(([container, each]): RoutedPeer[] => {
       const clients = membersOf(self, networksOf(other.name, each));
       if (clients.length === 0) return [];
-      // Any member can deploy an unprotected service, which must not answer for a domain that a protected one calls.
-      const mayUseDomains = !isProtected || other.isProtected === true;
-      const names = namesOn(joined, other.name, container, each).filter((name) => mayUseDomains || !name.includes('.'));
+      const names = namesOn(joined, other.name, container, each);
       const ports = (each.ports ?? []).flatMap(
         ({ host, container: own, count = 1, protocol = 'tcp', address: bound }) =>
           host === undefined || isLoopback(bound) ? [] : { protocol, container: own, host, count },

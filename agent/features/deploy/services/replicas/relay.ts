@@ -161,7 +161,7 @@ export class Relay {
       severity: 'warning',
       subject: client,
       text: `${client} cannot connect to ${name} on ${nodes.nameOf(node)}: ${cause}`,
-      next: `Update both nodes if they run different releases. Otherwise run both apps on one node with \`robonet app move\`, or publish the port of ${name}.`,
+      next: `Update both nodes if they run different releases. Otherwise run both apps on one node with \`robonet app up --on NODE\`, or publish the port of ${name}.`,
     };
     this.#failures.set(keyOf(request), { at: platform.clock.mono(), problem });
   }
