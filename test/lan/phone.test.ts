@@ -388,7 +388,7 @@ describe.each([
   test('a question names what has no copy or no backup', async () => {
     await click('Ask');
     await page.keyboard.type('Is my data safe?\n');
-    await shows(isAlone ? /No copy on a second node.*of notes/ : /No data lacks a copy|All data is on/);
+    await shows(isAlone ? /No copy on a second node.*of notes/ : /No data lacks a copy/);
     await inspect('answer');
     await click('Close');
     await click('Ask');
@@ -398,6 +398,10 @@ describe.each([
     await visit('apps/notes?section=settings');
     await shows('Versions');
     await inspect('app-settings');
+    await click(/^Show changes/);
+    await dialog().locator('ins').first().waitFor();
+    await inspect('changes');
+    await click('Back');
     await click(/^Roll back with data/);
     await confirmPlan('Roll back with data');
     await reports('notes is running');

@@ -45,8 +45,6 @@ export type Cell =
       readonly code?: boolean;
       /** From 0 to 1, drawn as a bar under the text. */
       readonly progress?: number;
-      /** Changed files, shown in a collapsed section under the text. */
-      readonly differences?: readonly Difference[];
     }
   | { readonly value: number | null; readonly unit: Unit };
 
@@ -86,7 +84,9 @@ export interface Preview {
   /** Identifies the previewed plan. The confirmation sends it back. */
   readonly id?: string;
   readonly steps: readonly string[];
-  /** What is lost for good. These sentences are shown before everything else. */
+  /** True for a dialog that only informs, and has nothing to confirm. */
+  readonly isReport?: boolean;
+  /** The data that is lost or replaced. These sentences are shown before everything else. */
   readonly losses?: readonly string[];
   readonly warnings?: readonly string[];
   readonly differences?: readonly Difference[];

@@ -4,6 +4,8 @@ import type { Api, ApiCaller, ApiMethod, InputOf, OutputOf, StreamingMethod, Una
 export type Cell = string | number | null;
 
 export interface Answer {
+  /** The codes of the problems that the text reports in its own words, so that they are not added to it. */
+  readonly covers?: readonly string[];
   /** One plain sentence, which may be read aloud. */
   readonly text: string;
   /** Details, shown as a table with the keys as headings. */

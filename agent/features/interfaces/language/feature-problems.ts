@@ -40,7 +40,9 @@ export async function withProblems(
   );
   const untold = [...new Set([...ofNames, ...problems.filter(({ code }) => codes?.test(code) === true)])].filter(
     (problem) =>
-      (isWorthSaying(problem) || problem.code === 'BACKUP_UNFINISHED') && !answer.text.includes(problem.text),
+      (isWorthSaying(problem) || problem.code === 'BACKUP_UNFINISHED') &&
+      !answer.text.includes(problem.text) &&
+      answer.covers?.includes(problem.code) !== true,
   );
   return { ...answer, text: [answer.text, ...problemSentences(untold)].join(' ') };
 }

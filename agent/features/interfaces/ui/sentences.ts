@@ -13,6 +13,9 @@ import type { Session } from './session.ts';
 import type { Interpretation } from '#agent/features/interfaces/language/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
 
+/** Matches a summary that repeats a question, and ends it with a full stop. */
+const QUESTION = /^((?:Is|Are|Do|Does|Did|Has|Have|Was|Were|Can|What|Which|When|Where|Who|Why|How) [^.]*)\.$/;
+
 /** The last sentence of each session: `typed` as it was entered, and `meant` after a correction was applied. */
 const latest = new WeakMap<Session['client'], { readonly typed: string; readonly meant: string }>();
 
@@ -56,7 +59,7 @@ export async function planSentence({ client }: Session, sentence: string, featur
   return {
     kind: 'plan',
     id: plan.id,
-    summary: plan.summary,
+    summary: plan.needsConfirmation ? plan.summary : plan.summary.replace(QUESTION, '$1?'),
     changes: plan.needsConfirmation,
     // The step of a call would only repeat the summary, as a method and its input.
     ...(stepsOf(plan.steps, 'call').length === 0 && { graph: { kind: 'graph', title: 'Plan', steps } }),

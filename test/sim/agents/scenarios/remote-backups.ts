@@ -113,10 +113,10 @@ export const scenarios: Record<string, Scenario> = {
       fields[0].choices.map(({ label }) => label),
       ['a', 'b', 'All nodes'],
     );
-    assert.match(steps, /sensor@a's data to the backup of/);
+    assert.match(steps, /data of sensor@a to the backup of/);
     device.powerOn();
     await sleep(30_000);
-    assert.match((await restore('sensor@b')).steps, /sensor@b's data to a backup from before/);
+    assert.match((await restore('sensor@b')).steps, /data of sensor@b to a backup from before/);
   },
 
   async 'a restore brings back pins, stops and absences, and marks a remote device again'(world) {

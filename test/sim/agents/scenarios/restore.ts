@@ -124,6 +124,7 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(30_000);
     const ask = () => world.must('do is my data safe');
     assert.match(await ask(), /at risk\.\s+No copy[^:]*: the volume files of app1\.\s+No backup: app1/);
+    assert.doesNotMatch(await ask(), /data and no backup/);
     await world.must(`backup run ${BACKUP} --system-disk`);
     assert.doesNotMatch(await ask(), /No backup|No data lacks/);
   },

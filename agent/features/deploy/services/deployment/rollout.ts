@@ -72,7 +72,7 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
     return { ...failed(stoppedFault(deployment, view)), failedOn: stopped.node };
   if (undo !== undefined) {
     const cause = `the new version (${version.slice(0, 7)}) of ${name} failed: ${undo.reason}`;
-    const earlier = `Version ${undo.version.slice(0, 7)}`;
+    const earlier = `The earlier version (${undo.version.slice(0, 7)})`;
     const failedOn = (culprit ?? updated[0])?.node;
     if (isHealthy)
       return {

@@ -20,7 +20,8 @@ import { endUpdateAction, removeAction, restartAction, updateAction } from './ch
 import { reserveAction } from './reservation.ts';
 import { editActions } from './edits.ts';
 import { linkOf, readFacts, subjectOf, troubleOf } from './facts.ts';
-import { snapshotsTable, versionsTable, volumesTable } from './history.ts';
+import { snapshotsTable, volumesTable } from './history.ts';
+import { versionsTable } from './versions.ts';
 import { absentAppPage } from './removed.ts';
 import { nodesTable } from './nodes-table.ts';
 
@@ -35,12 +36,13 @@ const SECTIONS = [
 
 export async function appPage(request: Request, name: string): Promise<Blocks> {
   const { api, section } = request;
-  if (!(await api.call('services.definitions', {})).some((each) => each.name === name)) return absentAppPage(api, name);
-  const [[app], deployment] = await Promise.all([
-    api.call('services.list', { name }),
-    api.call('services.deployment', { name }),
-  ]);
-  if (app === undefined) return [];
+  const unlessAbsent = async (error: unknown): Promise<never[]> => {
+    if ((await api.call('services.definitions', {})).some((each) => each.name === name)) throw error;
+    return [];
+  };
+  const [app] = await api.call('services.list', { name }).catch(unlessAbsent);
+  if (app === undefined) return absentAppPage(api, name);
+  const deployment = await api.call('services.deployment', { name });
   const { load } = SECTIONS.find(({ id }) => id === section) ?? SECTIONS[0];
   return [
     { kind: 'sections', sections: SECTIONS.map(({ id, label }) => ({ id, label })) },

@@ -2,6 +2,7 @@
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { DeploymentView, DeployRequest } from '#agent/features/deploy/services/public/deployment.ts';
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import { stepSentences } from '#agent/features/cluster/changes/public/wording.ts';
 import { deployService } from '#agent/features/deploy/services/public/deploy-change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Field, Values } from '#agent/platform/contract/panel.ts';
@@ -9,6 +10,7 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { checkFiles } from './changes.ts';
 import { differencesOf, mountedDifferences } from './file-differences.ts';
+import { withoutLongValues } from './versions.ts';
 import { failoverField, setsFailover, withFailover } from './failover.ts';
 import { type InlineVariable, inlineVariables, withVariables } from './variables.ts';
 
@@ -75,12 +77,15 @@ export function editActions(
       ...shared,
       label: 'Compose file',
       form: () => read().then(fileFields),
-      async show(_plan, { target }) {
+      async show(plan, { target }) {
         const { files } = await read();
         const edited = Object.entries(target.kind === 'edit' ? (target.files ?? {}) : {}).map(
           ([path, text]) => [path, text ?? ''] as const,
         );
-        return { differences: differencesOf(new Map(files), new Map([...files, ...edited])) };
+        return {
+          steps: stepSentences(plan).map(withoutLongValues),
+          differences: differencesOf(new Map(files), new Map([...files, ...edited])),
+        };
       },
     }),
     ...(canFailOver ? [changeAction(api, deployService, ofFailover, failover)] : []),

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { fieldDiffs } from '#agent/features/deploy/services/public/difference.ts';
 import { fieldSentence } from '#agent/features/deploy/services/public/plan-texts.ts';
-import { differencesOf, mountedDifferences } from './file-differences.ts';
+import { differencesOf, mountedDifferences, sourceDifferences } from './file-differences.ts';
 
 const diff = (before, after) => differencesOf(new Map([['f', before]]), new Map([['f', after]]))[0]?.lines;
 const mounting = (content) => ({
@@ -41,4 +41,17 @@ test('a mounted file shows no password, and a private one is left out', () => {
 test("a plan's sentence names a changed file, and leaves its text to the difference", () => {
   const diffs = fieldDiffs(mounting('port: 1'), mounting('port: 2'));
   expect(diffs.map(fieldSentence)).toEqual(['Change the file /etc/app.conf of web.']);
+});
+
+test('a copied file is compared as text, and one that has become private is left out', () => {
+  const sourceOf = (text, withheld) => {
+    const files = {
+      conf: { content: null },
+      'conf/a.yml': { content: btoa(text) },
+      ...(withheld.length === 0 && { '.env': 'A=1' }),
+    };
+    return { source: { files }, withheld };
+  };
+  const files = sourceDifferences(sourceOf('port: 1', []), sourceOf('port: 2', ['.env']));
+  expect(files).toEqual([{ file: 'conf/a.yml', lines: ['-port: 1', '+port: 2'] }]);
 });

@@ -1,18 +1,47 @@
 /** The changed lines of an app's files. Pure. */
+import { isUtf8 } from 'node:buffer';
+import { crc32 } from 'node:zlib';
 import { withHiddenValues } from '#agent/features/deploy/services/public/hidden-values.ts';
 import type { ServiceSpec } from '#agent/features/deploy/services/public/spec.ts';
+import type { SourceView } from '#agent/features/deploy/services/public/source.ts';
 import type { Difference } from '#agent/platform/contract/panel.ts';
 
 const CONTEXT_LINES = 2;
 /** The most pairs of lines that are compared. Beyond that, the whole changed part is shown as replaced. */
 const PAIRS_MAX = 1_000_000;
 const GAP = '…';
+const FILES_MAX = 20;
+const LINES_MAX = 400;
 
 /** Compares files by name. A file that has the same lines on both sides is left out. */
 export function differencesOf(before: ReadonlyMap<string, string>, after: ReadonlyMap<string, string>): Difference[] {
   return [...new Set([...before.keys(), ...after.keys()])]
     .map((file) => ({ file, lines: nearChanges(markedLines(linesOf(before.get(file)), linesOf(after.get(file)))) }))
     .filter(({ lines }) => lines.length > 0);
+}
+
+/** Compares the files that two versions were deployed from. Files that are private in either are left out. */
+export function sourceDifferences(before: SourceView, after: SourceView): Difference[] {
+  const withheld = new Set([...before.withheld, ...after.withheld]);
+  const textsOf = ({ source }: SourceView): Map<string, string> => {
+    const files = new Map<string, string>();
+    for (const [path, file] of Object.entries(source.files)) {
+      const isFolder = typeof file !== 'string' && file.content === null;
+      if (isFolder || withheld.has(path)) continue;
+      const bytes = typeof file === 'string' ? Buffer.from(file) : Buffer.from(file.content ?? '', 'base64');
+      files.set(path, isUtf8(bytes) ? bytes.toString() : `(not text: ${bytes.length} bytes, checksum ${crc32(bytes)})`);
+    }
+    return files;
+  };
+  const all = differencesOf(textsOf(before), textsOf(after));
+  const shown = all.slice(0, FILES_MAX).map(({ file, lines }) => ({
+    file,
+    lines:
+      lines.length > LINES_MAX
+        ? [...lines.slice(0, LINES_MAX), `${GAP}and ${lines.length - LINES_MAX} more lines`]
+        : lines,
+  }));
+  return all.length > FILES_MAX ? [...shown, { file: `And ${all.length - FILES_MAX} more files`, lines: [] }] : shown;
 }
 
 /** Compares the single files that two definitions mount. Private files are left out, and passwords are hidden. */

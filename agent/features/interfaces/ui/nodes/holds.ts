@@ -71,7 +71,7 @@ export async function holdParts(api: ApiCaller, fleet: Fleet, node: NodeView): P
         const label = `Cancel ${change.what}`;
         return cancelActions(api, fleet, node, change).map((action) => ({ ...action, label, submit: label }));
       }),
-      ...(waiting.length > 0 || holds.some(({ state }) => state === 'active') ? [override] : []),
+      ...(waiting.length > 0 ? [override] : []),
     ],
   };
 }
@@ -80,8 +80,7 @@ export async function holdParts(api: ApiCaller, fleet: Fleet, node: NodeView): P
 function cancelActions(api: ApiCaller, fleet: Fleet, node: NodeView, { what, app }: Waiting): readonly Action[] {
   const { operations = [], releases } = fleet;
   const { aid, name, capabilities } = node;
-  if (app !== null && what === interruptionByNewVersion(app).what)
-    return [deployAction(api, app, { kind: 'rollback' }, { label: '' })];
+  if (app !== null && what === interruptionByNewVersion(app).what) return [cancelAppUpdateAction(api, app, name)];
   if (app !== null && what === interruptionByMove(app).what && capabilities?.drain !== undefined)
     return [changeAction(api, drainNode, { node: aid, isOver: true }, { label: '' })];
   if (what === NODE_INTERRUPTIONS.disk) return [controlMoveAction(api, name, 'cancel')];
@@ -92,6 +91,26 @@ function cancelActions(api: ApiCaller, fleet: Fleet, node: NodeView, { what, app
   if (what === describeUpdate(releases?.rollout?.version ?? '')) return [cancelUpdateAction(api)];
   const request = requestsAt(fleet, aid).find((each) => each.operation === REQUEST_OPERATIONS[what]);
   return request === undefined ? [] : [cancelRequestAction(request.id)];
+}
+
+function cancelAppUpdateAction(api: ApiCaller, app: string, node: string): Action {
+  return deployAction(
+    api,
+    app,
+    { kind: 'rollback' },
+    {
+      label: '',
+      show: ({ details = [] }) => ({
+        steps: [
+          `This will cancel the update of ${app}, so ${node} keeps its version.`,
+          'Any node that has the new version returns to the earlier one.',
+        ],
+        details,
+      }),
+      after: ({ hasFailed, skipped = [] }) =>
+        hasFailed === true || skipped.length > 0 ? {} : { message: `The update of ${app} is cancelled.` },
+    },
+  );
 }
 
 /** Whether the mesh's records show a change that may be waiting for this node. */

@@ -22,9 +22,9 @@ export class RequestError extends Error {
   /** The HTTP status, or 0 if the server did not respond. */
   readonly status: number;
 
-  constructor({ message, next }: Failure['error'], status: number) {
+  constructor({ message, next, effect = '', changedNothing }: Failure['error'], status: number) {
     super(message);
-    this.next = next;
+    this.next = changedNothing === true ? next : `${effect} ${next}`.trim();
     this.status = status;
   }
 }

@@ -1,6 +1,5 @@
 import type { JSX } from 'preact';
 import type { Cell } from '#agent/platform/contract/panel.ts';
-import { Differences } from './difference.tsx';
 import { isEmpty, textOf } from './format.ts';
 import { hrefOf } from './route.ts';
 
@@ -26,16 +25,6 @@ export function CellView({ cell }: { cell: Cell | undefined }): JSX.Element {
             <span style={{ width: `${100 * cell.progress}%` }} />
           </span>
         </span>
-      );
-    if (cell.differences?.[0] !== undefined)
-      return (
-        <>
-          {linked}
-          <details>
-            <summary>Show the difference</summary>
-            <Differences files={cell.differences} />
-          </details>
-        </>
       );
     return <span class={cell.tone && `status ${cell.tone}`}>{linked}</span>;
   }

@@ -47,6 +47,9 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, newPlan, onCo
   const isDangerous = (button.danger === true && !needsPlan) || preview?.losses?.[0] !== undefined;
   const changesNothing = preview?.steps.length === 0;
 
+  const isRefused = fields.length === 0 && errors.length > 0;
+  const canSubmit = !changesNothing && !isRefused && preview?.isReport !== true;
+
   const load = (text: string, work: () => Promise<void>): void => {
     setMessage({ tone: 'active', text, next: '' });
     work().then(
@@ -70,7 +73,10 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, newPlan, onCo
     if (button.hasForm || (needsPlan && fields.length === 0)) load('Loading…', fetchForm);
   }, []);
   useEffect(() => {
-    (planView.current ?? dialog.current?.querySelector<HTMLElement>('a, select, input, textarea'))?.focus();
+    if (planView.current === null) return dialog.current?.querySelector<HTMLElement>('a, select, input, textarea')?.focus();
+    // A long plan must be read from its beginning, where its losses are.
+    planView.current.focus({ preventScroll: true });
+    dialog.current?.scrollTo(0, 0);
   }, [preview, fields]);
   useLayoutEffect(() => {
     const ask = (event: Event): void => event.preventDefault();
@@ -167,7 +173,7 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, newPlan, onCo
             <button type="button" onClick={back}>
               Back
             </button>
-            {!changesNothing && (
+            {canSubmit && (
               <button class={isDangerous ? 'primary danger' : 'primary'} aria-disabled={isBusy}>
                 {needsPlan ? 'Show the plan' : (button.submit ?? label)}
               </button>

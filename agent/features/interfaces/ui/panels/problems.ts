@@ -54,11 +54,13 @@ export function problemNotices(
         actions: [notice, ...consequences].flatMap(({ actions = [] }) => actions),
       };
     });
-  const unknown = [uncheckedText(unchecked.filter(({ reason }) => reason !== 'offline')), unconfirmedText(obligations)];
+  // The cards of the apps show what is not confirmed yet.
+  const unconfirmed = unconfirmedText(obligations);
+  const unknown = [uncheckedText(unchecked.filter(({ reason }) => reason !== 'offline')), unconfirmed];
   return [
     ...notices,
     ...unknown.flatMap((text): Notice[] =>
-      text === null ? [] : [{ tone: 'active', text: `Health ${text}`, next: '' }],
+      text === null ? [] : [{ tone: 'active', text: `Health ${text}`, next: '', isMinor: text === unconfirmed }],
     ),
   ];
 }

@@ -121,5 +121,11 @@ export type Plan =
   | { readonly kind: 'unclear'; readonly message: string; readonly choices: readonly string[]; readonly link?: Link };
 
 export interface Failure {
-  readonly error: { readonly message: string; readonly next: string };
+  readonly error: {
+    readonly message: string;
+    readonly next: string;
+    /** What has happened despite the failure, such as that an update was undone. */
+    readonly effect?: string;
+    readonly changedNothing?: boolean;
+  };
 }

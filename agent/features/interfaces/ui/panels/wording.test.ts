@@ -72,3 +72,8 @@ test('no sentence of the features for apps, backups and disks reaches the page w
   expect(texts.length).toBeGreaterThan(50);
   expect(shown.filter((text) => /--[a-z]|ROBONET_|AWS_/.test(text))).toEqual([]);
 });
+
+test('a time of today needs no preposition', () => {
+  const response = { text: 'It failed at 2027-01-05 12:28:32Z.' };
+  expect(forPage(response, new Set(), () => 'today 12:28:32')).toEqual({ text: 'It failed today 12:28:32.' });
+});

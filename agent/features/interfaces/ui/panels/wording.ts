@@ -51,7 +51,8 @@ export function forPage(response: unknown, methods: ReadonlySet<string>, formatT
     text.replace(/['`]?(?<![\w./-]|the operation )([a-z]\w*\.[a-z-]+)\b['`]?/g, (all, name: string) =>
       methods.has(name) ? 'a request' : all,
     );
-  const local = (text: string): string => (formatTime === undefined ? text : withLocalTimes(text, formatTime));
+  const local = (text: string): string =>
+    formatTime === undefined ? text : withLocalTimes(text, formatTime).replace(/\b(?:at|on) (?=today \d)/g, '');
   const plain = (text: string): string => local(withoutIdentifiers(withoutMethods(text)));
   const reword = (value: unknown, key: string): unknown => {
     if (Array.isArray(value)) return value.map((item) => reword(item, key));
@@ -62,9 +63,8 @@ export function forPage(response: unknown, methods: ReadonlySet<string>, formatT
     }
     if (typeof value !== 'string') return value;
     if (/^(?:next|empty)$/.test(key)) return plain(adviceForPage(value));
-    const isStatement = /^(?:message|progress|note|text|summary|steps|details|losses|warnings|cells|entries)$/.test(
-      key,
-    );
+    const isStatement =
+      /^(?:message|effect|progress|note|text|summary|steps|details|losses|warnings|cells|entries)$/.test(key);
     return isStatement && value.includes(' ') ? plain(statementForPage(value)) : value;
   };
   return reword(response, '');

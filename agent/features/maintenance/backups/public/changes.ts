@@ -151,7 +151,7 @@ export const restoreApp = defineChange({
     const result = bound ?? (await api.call('backups.restore-app', chosen));
     const { at, older = [] } = result;
     const details = older.length === 0 ? [] : [`That of ${older.join(', ')} is from an earlier one.`];
-    return { message: `${name}'s data is back from the backup of ${formatTimestamp(at)}.`, details, result };
+    return { message: `The data of ${name} is back from the backup of ${formatTimestamp(at)}.`, details, result };
   },
 });
 

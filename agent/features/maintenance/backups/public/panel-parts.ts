@@ -41,10 +41,10 @@ export function restoreAppAction(request: PanelRequest, app: string, isGlobal: b
     warnings: async () =>
       (await api.call('services.list', { name: app })).flatMap(({ spec }) => hostPathWarnings(spec)),
     show: ({ details = [], resolved: { at, source } }, { name }) => ({
-      steps: [`Return ${name}'s data to ${source} ${formatDate(at)}.`, ...details],
+      steps: [`Return the data of ${name} to ${source} ${formatDate(at)}.`, ...details],
     }),
     after: ({ result, details = [] }, _values, { name }) => ({
-      message: [`${name}'s data is back from the backup of ${formatDate(result?.at ?? 0)}.`, ...details].join(' '),
+      message: [`The data of ${name} is back from the backup of ${formatDate(result?.at ?? 0)}.`, ...details].join(' '),
     }),
   });
 }

@@ -1,5 +1,6 @@
 /** Answers "is my data safe?" by naming the data that has no second copy, or no backup. */
 import { writtenPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
+import { volumeTitle } from '#agent/features/deploy/services/public/volume-names.ts';
 import type { VolumeView } from '#agent/features/deploy/volumes/public/schemas.ts';
 import { statusAnswer } from '#agent/features/storage/objects/public/status-answer.ts';
 import { listOf, momentWords } from '#agent/platform/contract/answers.ts';
@@ -9,6 +10,7 @@ import { isFault } from '#core/errors/fault.ts';
 import { dateOfRun } from '../model/newest-copy.ts';
 import type { AppBackup, Destination } from '../model/schemas.ts';
 import { appBackupOf, isCurrent } from './coverage.ts';
+import { BACKUP_MISSING } from './obligations.ts';
 import { isDisproven, isOverdue } from './report.ts';
 
 type Store = OutputOf<Api['objects.status']>;
@@ -24,7 +26,10 @@ export async function safetyAnswer(store: Store, { api, now }: AnswerContext): P
   const verdict =
     findings.length === 0 ? 'No data lacks a copy on a second node, or a recent backup.' : 'Some data is at risk.';
   const hasStore = store.objects > 0 || !store.complete || store.nodes.some(({ state }) => state !== 'ok');
-  return { text: [verdict, ...findings, ...(hasStore ? [statusAnswer(store).text] : [])].join(' ') };
+  return {
+    text: [verdict, ...findings, ...(hasStore ? [statusAnswer(store).text] : [])].join(' '),
+    covers: [BACKUP_MISSING],
+  };
 }
 
 /** A part that cannot be read must not pass for safe. */
@@ -44,7 +49,8 @@ const hasCopy = ({ copies }: VolumeView): boolean =>
 async function copyFindings(api: ApiCaller, store: Store): Promise<readonly string[]> {
   const [volumes, apps] = await Promise.all([api.call('volumes.list', {}), api.call('services.definitions', {})]);
   const isUnusable = ({ state }: VolumeView): boolean => state === 'damaged' || state === 'waiting';
-  const nameOf = ({ service, name }: VolumeView): string => `the volume ${name} of ${service}`;
+  const nameOf = ({ service, name }: VolumeView): string =>
+    `the ${volumeTitle(name)} of ${service.replace('@', ' on ')}`;
   const single = volumes.filter((volume) => !isUnusable(volume) && (volume.kind === 'local' || !hasCopy(volume)));
   const folders = apps.flatMap(({ name, spec }) => writtenPathsOf(spec).map((path) => `the folder ${path} of ${name}`));
   const hasFiles = store.objects > 0;
