@@ -151,7 +151,9 @@ test('the same holds once the backends have moved to other nodes, and no port is
   await expectIsolation();
   const sum = await a('robonet app exec shop web -- busybox md5sum /www/big </dev/null');
   expect(await on('c', `curl -fsS http://${address('a')}:8000/shop/big | md5sum`)).toContain(sum.slice(0, 32));
-  const relays = (await a("nft list ruleset | grep -o 'dnat ip to ip daddr.*' | sed 's/.*://' | sort -u")).split('\n');
+  const relays = (
+    await a("nft list ruleset 2>/dev/null | grep -o 'dnat ip to ip daddr.*' | sed 's/.*://' | sort -u")
+  ).split('\n');
   expect(relays[0]).toMatch(/^\d+$/);
   const closed = [...relays.map((port) => `${address('a')} ${port}`), `${address('b')} 8080`, `${address('b')} 5432`];
   for (const target of closed) await on('c', `! busybox nc -w 2 ${target} </dev/null`);
