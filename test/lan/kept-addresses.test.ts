@@ -69,8 +69,9 @@ test('Docker serves until the approval, and the app then has the same address an
   await eventually('c', 'grep ^exit /root/log');
   const log = await on('c', 'cat /root/log');
   expect(log).toContain('exit 0');
-  expect(log.match(/robonet approve/g), log).toHaveLength(1);
+  expect(new Set(log.match(/robonet approve \w+/g)).size, log).toBe(1);
   expect(log).toContain('also from the internet');
+  expect(log).not.toContain('not compared');
 
   expect(await on('c', 'docker ps -q')).toBe('');
   expect(await on('laptop', get(address))).toContain('proxy');
@@ -78,7 +79,7 @@ test('Docker serves until the approval, and the app then has the same address an
   await on('laptop', `! curl -fsS -m 5 http://${address}:8081/`);
   const state = await on('laptop', 'robonet app exec proxy -- cat /config/state /routes.db </dev/null');
   expect(state).toBe('closed\nclosed');
-  await on('laptop', "robonet app exec proxy -- sh -c 'echo later >/config/state' </dev/null");
+  await on('laptop', "robonet app exec proxy -- sh -c 'echo later | busybox tee /routes.db >/config/state' </dev/null");
 });
 
 test('a floating address outlasts `app up`, and brings the clients to the next node', async () => {

@@ -26,10 +26,11 @@ import { withAvailableName, withLoopbackPort, withoutBoundPage } from './publish
 import { withDockerVolumes } from './docker.ts';
 import type { Draft } from './draft.ts';
 import { requireExternalVolumes } from './external-volumes.ts';
-import { planFiles, subpathOf } from './files.ts';
+import { subpathOf } from './files.ts';
 import { type ExistingVolumes, planFolders, planReplacedFolders } from './folders.ts';
 import { withImageVolumes } from './image-volumes.ts';
 import { planImages } from './images.ts';
+import { withPlannedFiles } from './imported-files.ts';
 import { type FileFacts, predecessorOf, withChosenNodes, withKeptSettings } from './kept-settings.ts';
 import { nodeToName } from './move-in.ts';
 import { hostsFor, nodesFor, readersAmong } from './placement.ts';
@@ -209,8 +210,8 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
     app.volumeSettingsOf,
   );
   await requireExternalVolumes(draft, translation);
-  await planFiles(draft, translation, spec, volumes);
-  return withAvailableName(draft, app.naming, spec, fromFile.publish);
+  const withFiles = await withPlannedFiles(draft, translation, spec, volumes);
+  return withAvailableName(draft, app.naming, withFiles, fromFile.publish);
 }
 
 /**
