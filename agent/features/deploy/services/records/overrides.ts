@@ -21,7 +21,7 @@ export type Override = z.infer<typeof override>;
 
 export const overrides = z.object({
   settings: z.array(override).readonly(),
-  /** False if commands may have made further changes before this record began, as under release 0.6. */
+  /** False if commands may have made further changes before this record began, as after a restore. */
   isComplete: z.boolean(),
   /** True if the last file had `publish: false`. */
   isUnpublished: z.boolean().optional(),
