@@ -103,7 +103,7 @@ export function upkeepSteps({ lan, nodes, site, folder, phone }) {
   test('the node that serves the page has a plan for its removal, which another node makes', async () => {
     await open('nodes');
     const serving = (await page().locator('.brand small').innerText()).replace('via ', '');
-    await follow(serving);
+    await list().getByRole('link', { name: serving }).click();
     await click(`Remove ${serving}`);
     await shows('remove it from the mesh for good', dialog());
     await inspect('plan-remove');
