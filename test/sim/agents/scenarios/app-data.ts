@@ -31,7 +31,10 @@ const volumeAt = (world: World, app: string, target: string) =>
 
 async function pushWithVolumes(world: World, name: string, ...folders: string[]): Promise<void> {
   const config = { Volumes: Object.fromEntries(folders.map((folder) => [folder, {}])) };
-  writeFileSync(`${SHARED_FOLDER}/image.tar`, await imageWithoutPrograms({ name, text: name, config }));
+  writeFileSync(
+    `${SHARED_FOLDER}/image.tar`,
+    await imageWithoutPrograms({ name, text: name, config, architecture: 'arm64' }),
+  );
   await world.must(`image push ${SHARED_FOLDER}/image.tar`);
 }
 

@@ -9,6 +9,7 @@ import { PRIVATE_VALUES } from '../public/containers.ts';
 import { refused } from '../public/errors.ts';
 import { hasImageVolume, hasWritableCopy } from '../public/implied-volumes.ts';
 import type { ServiceSpec } from '../public/spec.ts';
+import { versionOf } from '../public/versions.ts';
 import { KEYS, putPlacement, UNPLACED } from '../records/records.ts';
 import { wholeSource } from '../records/stored-source.ts';
 import { carrySource } from './compose.ts';
@@ -112,18 +113,25 @@ function successionOf(
 ): Succession {
   const entry = records.definitions.local.get(from);
   const previous = entry?.value.previous ?? null;
-  const { lastNodes = [], stoppedOn } = records.placementOf(from);
+  const { lastNodes = [], stoppedOn, proven, failed } = records.placementOf(from);
+  const history = records.historyOf(from);
+  const specs = history.flatMap(({ spec }) => spec ?? []);
+  const versions = new Map(specs.map((spec) => [versionOf(spec), versionOf(rename(spec))]));
+  const carried = (outcomes: readonly string[]): string[] => outcomes.flatMap((each) => versions.get(each) ?? []);
+  // No earlier version is approved under the new name, so none can take the place of one that fails.
+  const isHealthy = entry !== undefined && proven[0] === versionOf(entry.value.spec);
+  const outcomes = isHealthy ? { proven: carried(proven), failed: carried(failed) } : {};
   const earlierKeys = [KEYS.definitions, KEYS.placements, KEYS.histories, KEYS.deployments];
   const writes: Write<unknown>[] = [
     ...earlierKeys.map((prefix): Write<unknown> => ({ kind: 'delete', key: prefix + from })),
     ...permissions.withdraw(from, null),
     // The app starts where it ran, so that it keeps its address.
-    putPlacement(name, { ...UNPLACED, lastNodes, ...(stoppedOn && { stoppedOn }) }),
+    putPlacement(name, { ...UNPLACED, ...outcomes, lastNodes, ...(stoppedOn && { stoppedOn }) }),
   ];
   if (permissions.isProtected(from)) writes.push({ kind: 'put', key: PROTECTED_KEYS + name, value: true });
   return {
     from,
-    history: records.historyOf(from).map((change) => ({ ...change, spec: change.spec && rename(change.spec) })),
+    history: history.map((change) => ({ ...change, spec: change.spec && rename(change.spec) })),
     previous: previous && rename(previous),
     own: { checks: [{ kind: 'revision', key: KEYS.definitions + from, equals: entry?.revision ?? 0 }], writes },
     others,
