@@ -23,24 +23,23 @@ services:
     volumes: [${PATHS.map((path) => `${path}:/host${path}`).join(', ')}, ./state.json:/state.json]`;
 const inApp = (script) => on('laptop', `robonet app exec paths -- sh -c '${script}' </dev/null`);
 
-test('a backup has the host paths, is not complete without a changed file, and restores the paths', async () => {
+test('a backup has the host paths and a changed file, and restores them', async () => {
   await on('laptop', 'robonet image push -', await tinyImage({ name: 'localhost/tiny:1', text: 'tiny' }));
   await on('a', `mkdir -p ${PATHS.join(' ')}; mount -t tmpfs usb ${PATHS[0]}`);
   await on('laptop', 'mkdir paths; echo old >paths/state.json; cat >paths/compose.yaml', COMPOSE);
   await on('laptop', 'robonet app up paths --yes');
   await inApp(PATHS.map((path) => `echo kept >/host${path}/file`).join('; '));
   await on('laptop', 'robonet backup run /var/backup --on a --every 1d --system-disk');
-  expect(await on('laptop', 'robonet backup run')).toContain('the backup is complete');
-
   await inApp('echo new >/state.json');
-  const report = await on('laptop', 'robonet backup run 2>&1 || echo "exit $?"');
-  expect(report).toMatch(/lacks \/state.json of paths, a mounted file that the app has changed[^]*exit 2$/);
+  expect(await on('laptop', 'robonet backup run')).toContain('the backup is complete');
+  await inApp('echo newer >/state.json');
 
   const files = PATHS.map((path) => `${path}/file`).join(' ');
   await on('laptop', 'robonet app down paths --yes');
   await on('a', `rm ${files}`);
   await on('laptop', 'robonet backup restore paths --yes');
   expect(await on('a', `cat ${files}`)).toBe('kept\nkept\nkept\nkept');
+  expect(await inApp('cat /state.json')).toBe('new');
 }, 120_000);
 
 test('a workflow step that calls `run` ends as its command does', async () => {

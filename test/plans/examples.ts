@@ -71,6 +71,7 @@ export const EXAMPLES: Examples = {
   'ingress.renew-certificate': example({}, { fails: /the mesh has no domain/ }),
   'services.restart-containers': { name: 'notes', containers: ['web'] },
   'services.move': example({ name: 'notes', to: 'nowhere' }, { fails: /nowhere/ }),
+  'apps.rename': example({ name: 'notes', to: 'notes' }, { fails: /exists already/ }),
   'services.prepare': { node: 'c' },
   'board.change': example({ node: 'a', change: { enable: ['i2c'], disable: [] } }, { fails: /no setting for I²C/ }),
   'backups.replace-node': example({ node: 'c' }, { fails: /\bc\b/ }),

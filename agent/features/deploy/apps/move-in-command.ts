@@ -72,6 +72,7 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
     `stop ${name} in Docker`,
     ...fromDocker.map(({ container, target }) => `copy the volume at ${target} of ${container}`),
     ...app.seeds.values().map(({ path }) => `copy ${path}`),
+    ...app.files.values().map((path) => `copy ${path}`),
     `deploy ${name}`,
   ];
   const run = async (): Promise<number> => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { contentsAction } from '#agent/features/maintenance/backups/page/contents-form.ts';
-import { App } from '../app.ts';
+import { App, IMAGE } from '../app.ts';
 import { archiveOf } from '../fakes/volume-archives.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
 import { sleep } from '../os/time.ts';
@@ -72,16 +72,20 @@ export const scenarios: Record<string, Scenario> = {
     assert.deepEqual([await holds(world, '/run/media/usb'), await holds(world, '/var/log/app')], [true, true]);
   },
 
-  async 'backup contents: a mounted file that the app has changed keeps the backup from being complete'(world) {
+  async 'backup contents: a mounted file that a replica has changed keeps the backup from being complete'(world) {
     mkdirSync(`${SHARED_FOLDER}/app1`, { recursive: true });
     writeFileSync(`${SHARED_FOLDER}/app1/state.json`, 'old');
-    const { liveFiles } = await withHostPaths(world, ', ./state.json:/state.json');
-    liveFiles.mountedFile = 'old';
+    const web = { image: IMAGE, restart: 'always', volumes: ['./state.json:/state.json'] };
+    const compose = { services: { web }, 'x-robonet': { replicas: 2 } };
+    writeFileSync(`${SHARED_FOLDER}/app1/compose.yaml`, JSON.stringify(compose));
+    await Owner.setUp(world, 2, 0);
+    await world.must(`app up ${SHARED_FOLDER}/app1 --yes`);
+    for (const machine of world.machines) machine.liveFiles.mountedFile = 'old';
     assert.match(await printed(world, SCHEDULE), /is complete/);
-    liveFiles.mountedFile = 'new';
+    world.machines[1].liveFiles.mountedFile = 'new';
     assert.match(await printed(world, 'backup run', 2), /lacks \/state.json of app1, a mounted file that the app has/);
     assert(await warns(world));
-    await choose(world, { contents2: 'exclude /state.json' });
+    await choose(world, { contents0: 'exclude /state.json' });
     assert.match(await printed(world, 'backup run'), /is complete[^]*\/state.json of app1 \(excluded\)/);
   },
 

@@ -8,7 +8,7 @@ import type { Volumes } from '#agent/features/deploy/volumes/public/interfaces.t
 import type { Platform } from '#agent/platform/feature.ts';
 import { bundlePath, copyPathOf } from '#agent/platform/workloads/container-mounts.ts';
 import { CONTAINER_DATA } from '#agent/platform/workloads/containers.ts';
-import { type Conversion, conversionsOf } from '../public/implied-volumes.ts';
+import { type Conversion, conversionsOf, hasOwnVolume } from '../public/implied-volumes.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import type { Assignment, Records } from '../records/records.ts';
 import { HOST_PATHS } from './host-paths.ts';
@@ -53,11 +53,11 @@ export async function moveIntoVolumes(
     const copy = { path: copyPathOf(name, container, conversion.index), origin: bundlePath(conversion.bundle) };
     if (!(await editor.hasCopy(copy))) continue;
     const listing = listingOfFile(path, await (await platform.use('images')).files(conversion.bundle));
-    const hasOwnVolume = mount.files !== undefined;
+    const isAlone = hasOwnVolume(mount);
     if (mayReplace || (await editor.isEmpty(volume))) {
-      if (hasOwnVolume) await adoptFiles(editor, volume, listing);
+      if (isAlone) await adoptFiles(editor, volume, listing);
       // In the volume of a folder, the app may have changed the file through that folder instead.
-      await editor.takeCopy(volume, path, copy, hasOwnVolume ? undefined : listing.hashes[0]?.[1]);
+      await editor.takeCopy(volume, path, copy, isAlone ? undefined : listing.hashes[0]?.[1]);
     }
     await platform.machine.use(HOST_PATHS).remove(copy.path);
   }

@@ -4,7 +4,15 @@ import { ownerFilesOf } from '../public/containers.ts';
 import { fileMountsOf } from '../public/implied-volumes.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FileComparison, FolderListing } from '../public/schemas.ts';
-import { adoptFiles, compareFiles, folderWith, mergeFiles, readManifest, recordSettled } from './owner-files.ts';
+import {
+  adoptFiles,
+  compareFiles,
+  folderWith,
+  
+  mergeFiles,
+  readManifest,
+  recordSettled,
+} from './owner-files.ts';
 import type { Assignment, Records } from '../records/records.ts';
 import { loadSource, privatePart, publicSource, unsealHere } from '../records/stored-source.ts';
 import { VOLUME_EDITOR } from './volume-editor.ts';
@@ -38,9 +46,10 @@ export async function deliverFiles(
       severity: 'warning',
       text: `${name} starts without edits in ${place}: ${why}`,
     });
-  for (const [volume, { files: digest = '', subpath = '' }] of fileMountsOf(spec)) {
+  const singleFiles = fileMountsOf(spec);
+  for (const [volume, { files: digest, subpath = '' }] of singleFiles) {
     const path = paths[volume];
-    if (path === undefined || (await readManifest(editor, path))?.digest === digest) continue;
+    if (digest === undefined || path === undefined || (await readManifest(editor, path))?.digest === digest) continue;
     const bundle = await (await platform.use('images')).files(digest);
     const kept = await mergeFiles(editor, path, digest, folderWith(subpath, bundle), '.');
     if (kept.length > 0) warn(subpath, 'the app has also changed that file');
@@ -63,7 +72,10 @@ export async function deliverFiles(
       ...source,
       files: { ...source.files, ...privatePart.parse(JSON.parse(text)).files },
     });
-    const kept = await mergeFiles(editor, path, digest, tree, folder);
+    const file = singleFiles.get(volume)?.subpath;
+    const kept = await (file === undefined
+      ? mergeFiles(editor, path, digest, tree, folder)
+      : mergeFiles(editor, path, digest, folderWith(file, tree.bundle(folder)), '.'));
     if (kept.length > 0) warn(folder, `the app has also changed ${kept.slice(0, 5).join(', ')}`);
   }
 }

@@ -187,3 +187,36 @@ test.each([
   for (const files of [first, { ...first, ...later }, first]) await merge(files);
   expect(read(...Object.keys(later))).toEqual(Object.values(later));
 });
+
+test("an image's folder moves into the volume, and replaces only data that is older", async () => {
+  const local = join(folder, 'node', '_db');
+  const keepOnNode = (text) => {
+    mkdirSync(local, { recursive: true });
+    writeFileSync(join(local, 'orders'), text);
+  };
+  keepOnNode('one');
+  await editor.takeFolder(volume, local, false);
+  expect([read('orders'), readdirSync(join(folder, 'node'))]).toEqual([['one'], []]);
+
+  await editor.returnFolder(volume, local);
+  expect(readFileSync(join(local, 'orders'), 'utf8')).toBe('one');
+  keepOnNode('two');
+  await editor.returnFolder(volume, local);
+  await editor.takeFolder(volume, local, false);
+  expect(read('orders')).toEqual(['one']);
+  await editor.takeFolder(volume, local, true);
+  expect(read('orders')).toEqual(['two']);
+});
+
+test("a node's copy of a file moves into the volume, and returns for an earlier version", async () => {
+  const copy = { path: join(folder, 'web.0'), origin: 'first' };
+  writeFileSync(copy.path, 'written under 0.6');
+  expect(await editor.hasCopy(copy)).toBe(true);
+  await editor.takeCopy(volume, 'state.json', copy, undefined);
+  expect(read('state.json')).toEqual(['written under 0.6']);
+
+  rmSync(copy.path);
+  await editor.returnCopy(volume, 'state.json', copy);
+  expect(readFileSync(copy.path, 'utf8')).toBe('written under 0.6');
+  expect(await editor.hasCopy({ ...copy, origin: 'second' })).toBe(false);
+});

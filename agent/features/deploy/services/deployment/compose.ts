@@ -26,7 +26,7 @@ import { withAvailableName, withLoopbackPort, withoutBoundPage } from './publish
 import { withDockerVolumes } from './docker.ts';
 import type { Draft } from './draft.ts';
 import { requireExternalVolumes } from './external-volumes.ts';
-import { subpathOf } from './files.ts';
+import { privateFileDigests, subpathOf } from './files.ts';
 import { type ExistingVolumes, planFolders, planReplacedFolders } from './folders.ts';
 import { withImageVolumes } from './image-volumes.ts';
 import { planImages } from './images.ts';
@@ -190,7 +190,10 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const secrets = { ...app.spec.secrets };
   if (app.privateValues.size > 0) secrets[PRIVATE_VALUES] = await planPrivateValues(draft, privateText(app), hosts);
   planReplacedFolders(draft, translation);
-  const ownerFiles = await planFolders(draft, translation, volumes, isSealed);
+  const ownerFiles = new Map([
+    ...(await planFolders(draft, translation, volumes, isSealed)),
+    ...(await privateFileDigests(draft, translation)),
+  ]);
 
   const digests = new Map(bundles.map((digest, index) => [pendingDigest(index), digest]));
   const complete = (mount: ContainerMount): ContainerMount => {

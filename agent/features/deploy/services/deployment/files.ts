@@ -6,12 +6,27 @@ import type { ServiceSpec } from '../public/spec.ts';
 import { isGlobal } from '../public/versions.ts';
 import type { Draft } from './draft.ts';
 import { asTyped, type ExistingVolumes, planEdits, reportUndelivered } from './folders.ts';
+import { slowHash } from './slow-hash.ts';
 import type { Translation } from './source.ts';
 
 /** Returns a mount's path in its volume. A file that the owner has renamed keeps its name in the volume. */
 export function subpathOf(current: ServiceSpec | undefined, mount: VolumeMount): string | undefined {
-  const earlier = mount.files === undefined ? undefined : current && fileMountsOf(current).get(mount.source);
+  const earlier = current && fileMountsOf(current).get(mount.source);
   return earlier?.subpath ?? mount.subpath;
+}
+
+/** Returns the `ownerFiles` digest of each private file, whose contents travel in the source's encrypted part. */
+export async function privateFileDigests(
+  { name }: Draft,
+  { app, tree, project }: Translation,
+): Promise<readonly (readonly [string, string])[]> {
+  const files = [...app.files].filter(([, path]) => project.environmentFiles.has(path));
+  return Promise.all(
+    files.map(
+      async ([volume, path]) =>
+        [volume, await slowHash(JSON.stringify(tree.bundle(path)), `${name}/${volume}`)] as const,
+    ),
+  );
 }
 
 /** Plans the first copy or the edit of each file. Throws if both the owner and the app have changed one. */
@@ -35,14 +50,15 @@ export async function planFiles(
       if (conversion.bundle !== mount?.files) send();
     } else if (holder === undefined || !names.includes(volume)) {
       if (!isGlobal(spec) || tree.isPartial(file)) await planImport(draft, volume, path, tree.isPartial(file));
-    } else if (mount?.subpath === undefined) {
+    } else if (mount?.subpath === undefined || tree.isPartial(file)) {
       const text = `${path} is too large or cannot be read, so it is not compared with the app's file. To replace that, run \`robonet volume import ${name}/${volume} ${path}\`.`;
       effects.push({ kind: 'file-kept', level: 'notice', subject: path, text });
     } else if (!parts.permissions.isClosedTo(name, by)) {
       const listing = listingOfFile(mount.subpath, tree.bundle(file));
       const next = `To keep the app's version, copy it over yours with \`robonet app cp ${name} CONTAINER:${mount.target} ${path}\`, or undo your edit. To replace it with yours, run \`robonet volume import ${name}/${volume} ${path}\`. Then run \`robonet app up\`.`;
       const folder = { volume, path: dirname(path), listing, next };
-      const isEdited = mount.files !== (current && fileMountsOf(current).get(volume)?.files);
+      const earlier = current && fileMountsOf(current).get(volume);
+      const isEdited = mount.files !== earlier?.files || mount.ownerFiles !== earlier?.ownerFiles;
       if (isEdited) await planEdits(draft, translation, folder, holder);
       else if (parts.nodes.isOnline(holder)) await reportUndelivered(draft, folder, holder);
     }

@@ -95,7 +95,7 @@ export async function planFolders(
     if (isEdited || current?.volumes?.[volume] === undefined) digests.set(volume, digest);
   }
   for (const volume of digests.keys()) {
-    if (app.seeds.has(volume) || app.spec.volumes?.[volume] === undefined) continue;
+    if (app.seeds.has(volume) || app.files.has(volume) || app.spec.volumes?.[volume] === undefined) continue;
     const text = `The ${volumeTitle(volume)} keeps its files: an empty or missing folder deletes nothing.`;
     effects.push({ kind: 'file-kept', level: 'notice', subject: volume, text });
   }

@@ -63,7 +63,10 @@ export async function planSource(
       .filter((each) => publicWords.has(each) && !/^(?:COMPOSE_|PWD$)/.test(each))
       .sort(),
     bundles: Object.fromEntries(bundles),
-    folders: Object.fromEntries([...app.seeds].map(([volume, { path }]) => [volume, tree.relative(path)])),
+    folders: Object.fromEntries([
+      ...[...app.seeds].map(([volume, { path }]) => [volume, tree.relative(path)] as const),
+      ...[...app.files].map(([volume, path]) => [volume, tree.relative(path)] as const),
+    ]),
   };
   const salt = hash('sha256', canonicalJson([plain, keys.map(({ key }) => key).sort()]));
   const fingerprint = hasPrivatePart ? await slowHash(privateText, salt) : salt.slice(0, 12);

@@ -1,4 +1,5 @@
 /** The volumes that a Compose file does not name: those of images, and those of writable single files. Pure. */
+import { FILE_VOLUME_PREFIX } from '#agent/features/deploy/volumes/public/support.ts';
 import { unmountedVolumeOf } from '#agent/platform/workloads/container-mounts.ts';
 import type { ContainerMount } from '#agent/platform/workloads/container-spec.ts';
 import type { ServiceSpec } from './spec.ts';
@@ -8,15 +9,18 @@ export type VolumeMount = Extract<ContainerMount, { type: 'volume' }>;
 /** Begins the name of an image's volume. No container's name starts with an underscore, so no Compose file produces it. */
 export const IMAGE_VOLUME_PREFIX = 'anon._';
 
+export const hasOwnVolume = ({ files, source }: VolumeMount): boolean =>
+  files !== undefined || source.startsWith(FILE_VOLUME_PREFIX);
+
 export const isImageVolume = (mount: ContainerMount): boolean =>
   mount.type === 'volume' && mount.source.startsWith(IMAGE_VOLUME_PREFIX);
 
-/** Returns the mounts of the single files that have an owner's version, by volume name. */
+/** Returns the mounts of the single files that have a volume of their own, by volume name. */
 export function fileMountsOf({ containers = {} }: ServiceSpec): ReadonlyMap<string, VolumeMount> {
   const mounts = Object.values(containers).flatMap((container) => container.mounts ?? []);
   return new Map(
     mounts.flatMap((mount) =>
-      mount.type === 'volume' && mount.isFile === true && mount.files !== undefined ? [[mount.source, mount]] : [],
+      mount.type === 'volume' && mount.isFile === true && hasOwnVolume(mount) ? [[mount.source, mount]] : [],
     ),
   );
 }

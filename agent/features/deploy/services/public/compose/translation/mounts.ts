@@ -266,13 +266,12 @@ export class Mounts {
     const draft = this.#draft;
     const { host, findings, project } = draft;
     const shown = relative(project.directory, path);
-    if (project.environmentFiles.has(path)) {
-      if (access.readOnly !== true)
-        findings.warn('privateFile', item.at, `${shown} holds private values, so it is mounted read-only; add :ro`);
-      return { type: 'text', target: access.target, content: draft.conceal(readText(host, path, item.at), shown) };
-    }
-    if (!this.#written.has(path)) return this.#copy(path, item, access);
+    // A private value protects the app, and with it the volume that gets a copy of this file.
+    const content = project.environmentFiles.has(path) && draft.conceal(readText(host, path, item.at), shown);
+    if (!this.#written.has(path))
+      return content === false ? this.#copy(path, item, access) : { type: 'text', target: access.target, content };
     if ((this.#settings.fields.replicas ?? 1) > 1) {
+      if (content !== false) throw new FieldError(item.at, `several replicas cannot write ${shown}; add :ro`);
       const text = `each replica changes its own copy of ${shown}, which stays on its node; add :ro if the app only reads it`;
       findings.warn('fileOnEachNode', item.at, text);
       return this.#copy(path, item, access);
@@ -285,7 +284,8 @@ export class Mounts {
     this.volumes.add(volume);
     const hasContent = host.kindOf(path) === 'file' && this.#settings.volumes.get(volume)?.isEmpty !== true;
     if (hasContent) this.files.set(volume, path);
-    const files = hasContent && host.isPartial?.(path) !== true ? this.#upload(path, item) : undefined;
+    const isPublic = hasContent && content === false && host.isPartial?.(path) !== true;
+    const files = isPublic ? this.#upload(path, item) : undefined;
     return { ...mount, source: volume, subpath: basename(path), files };
   }
 
