@@ -104,3 +104,13 @@ test('a renamed project starts from its newest data, and not from its stale file
   await sh('cd /root/store; robonet app rename shop store; robonet app up --yes');
   expect(await inApp('cat /app.db /db/orders', 'store')).toBe('theirs order');
 }, 200_000);
+
+test("a writable .env gets the owner's edits, and keeps the app's changes", async () => {
+  const compose = COMPOSE.replace(/volumes: .*/, 'volumes: [./.env:/.env]');
+  const up = (key) => `cd /root/site; echo KEY=${key} >.env; robonet app up --yes 2>&1`;
+  await sh(`mkdir ../site; cat >../site/compose.yaml; ${up('hunter2')}`, compose);
+  expect(await sh(up('hunter3'))).not.toContain('hunter');
+  expect(await inApp('cat /.env; echo KEY=generated >/.env', 'site')).toBe('KEY=hunter3');
+  expect(await sh(`${up('hunter4')} || true`)).toContain('both you and site have changed');
+  expect(await inApp('cat /.env', 'site')).toBe('KEY=generated');
+}, 200_000);

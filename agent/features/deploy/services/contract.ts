@@ -604,7 +604,7 @@ export const contract = {
     SCHEDULED_COMMAND_MISSED: "an app's scheduled command is due, and cannot start",
     SERVICE_DATA_LEFT: 'a service no longer runs on a node that has data in its folder',
     SERVICE_PEER_UNREACHABLE: 'an app cannot connect to an app on another node that shares a network with it',
-    SERVICE_DATA_LOCAL: "an app from release 0.6 keeps an image's volume or a writable file only on its node",
+    SERVICE_DATA_LOCAL: "an app keeps an image's volume or a writable file only on its node",
     SERVICE_FILES_KEPT: "an app lacks some of the owner's files or edits in a writable folder",
     SERVICE_SOURCE_READ: 'the private files of an app were exported',
     SERVICE_ADDRESS_CHANGED: 'an app has left the node on which Docker ran it, and has no floating address',

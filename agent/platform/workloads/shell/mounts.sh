@@ -231,7 +231,7 @@ copy_bundle() {
   echo "$1" >"$2.bundle"
 }
 
-# Like copy_bundle, but keeps the container's changes until the bundle changes. Release 0.6 did not name the bundle, so
+# Like copy_bundle, but keeps the container's changes until the bundle changes. An older copy names no bundle, so
 # its copy stays if the container's settings are the same.
 keep_copy() {
   if [ -e "$2" ] && [ ! -e "$2.bundle" ] && has_same_label; then echo "$1" >"$2.bundle"; fi

@@ -85,19 +85,6 @@ export const scenarios: Record<string, Scenario> = {
     assert.doesNotMatch(await world.must('volume list'), /cache/);
   },
 
-  async "a writable .env keeps the app's changes, and gets the owner's edits"(world) {
-    await Owner.setUp(world, 1, 0);
-    const withKey = (key) => project('shop', { volumes: ['./.env:/app/.env'] }, { '.env': `KEY=${key}\n` });
-    const volume = () => volumeAt(world, 'shop', '/app/.env');
-    await world.must(`app up ${withKey('hunter2')} --yes`);
-    assert.doesNotMatch(await world.must(`app up ${withKey('hunter3')} --yes`), /hunter/);
-    assert.equal(volume().read('.env'), 'KEY=hunter3\n');
-    volume().write('.env', 'KEY=generated\n');
-    await world.must(`app up ${withKey('hunter3')} --yes`);
-    assert.match(await refusalOf(world, `app up ${withKey('hunter4')} --yes`), /both you and shop have changed/);
-    assert.equal(volume().read('.env'), 'KEY=generated\n');
-  },
-
   async 'a missing external volume is refused'(world) {
     await Owner.setUp(world, 1, 0);
     const withVolume = (db) => project('shop', { volumes: ['db:/db'] }, {}, { volumes: { db } });

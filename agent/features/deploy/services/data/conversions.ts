@@ -1,7 +1,7 @@
 /**
  * Moves an app's data between its node and its volumes. A version may keep an image's volume or a writable file on its
- * node, as all versions from release 0.6 do, while the next version has it in a volume. The data follows whichever
- * version starts, so an update that is undone loses nothing either.
+ * node, while the next version has it in a volume. The data follows whichever version starts, so an update that is
+ * undone loses nothing either.
  */
 import { join } from 'node:path';
 import type { Volumes } from '#agent/features/deploy/volumes/public/interfaces.ts';

@@ -316,7 +316,7 @@ export class Records {
 
   /**
    * Returns the node on which an app keeps what its images declare as volumes, if those folders hold data and are not
-   * volumes of the mesh yet. Release 0.6 deployed every app that way.
+   * volumes of the mesh yet.
    */
   nodeWithImageFolders(name: string, spec: ServiceSpec): string | undefined {
     const { replicas, lastNodes = [] } = this.placementOf(name);

@@ -132,7 +132,7 @@ return_folder() {
   mv -T "$partial" "$1"
 }
 
-# find_copy COPY ORIGIN: prints the copy's path if it is from that bundle. Release 0.6 did not name the bundle.
+# find_copy COPY ORIGIN: prints the copy's path if it is from that bundle. An older copy names no bundle.
 find_copy() {
   if [ -f "$1" ] && { [ ! -e "$1.bundle" ] || grep -qxF "$2" "$1.bundle"; }; then echo "$1"; fi
 }

@@ -1,4 +1,4 @@
-/** Reports the data that an app from release 0.6 keeps on its node, until a deployment moves it into volumes. */
+/** Reports the data that an app keeps on its node, until a deployment moves it into volumes. */
 import type { Problem } from '#agent/platform/feature.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { hasWritableCopy } from '../public/implied-volumes.ts';

@@ -1,6 +1,6 @@
 /**
  * Finds the changed copies of mounted files, which no backup has. Only an app with several replicas has such copies, and
- * one that has not been deployed since release 0.6.
+ * one whose next deployment will move its files into volumes.
  */
 import { hash } from 'node:crypto';
 import { effectiveContainers } from '#agent/features/deploy/services/public/containers.ts';
