@@ -4,15 +4,7 @@ import { ownerFilesOf } from '../public/containers.ts';
 import { fileMountsOf } from '../public/implied-volumes.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FileComparison, FolderListing } from '../public/schemas.ts';
-import {
-  adoptFiles,
-  compareFiles,
-  folderWith,
-  
-  mergeFiles,
-  readManifest,
-  recordSettled,
-} from './owner-files.ts';
+import { adoptFiles, compareFiles, folderWith, mergeFiles, readManifest, recordSettled } from './owner-files.ts';
 import type { Assignment, Records } from '../records/records.ts';
 import { loadSource, privatePart, publicSource, unsealHere } from '../records/stored-source.ts';
 import { VOLUME_EDITOR } from './volume-editor.ts';

@@ -190,9 +190,9 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const secrets = { ...app.spec.secrets };
   if (app.privateValues.size > 0) secrets[PRIVATE_VALUES] = await planPrivateValues(draft, privateText(app), hosts);
   planReplacedFolders(draft, translation);
-  const ownerFiles = new Map([
+  const ownerFiles = new Map<string, string | undefined>([
     ...(await planFolders(draft, translation, volumes, isSealed)),
-    ...(await privateFileDigests(draft, translation)),
+    ...privateFileDigests(translation, secrets[PRIVATE_VALUES]),
   ]);
 
   const digests = new Map(bundles.map((digest, index) => [pendingDigest(index), digest]));

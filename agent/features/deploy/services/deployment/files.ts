@@ -6,7 +6,6 @@ import type { ServiceSpec } from '../public/spec.ts';
 import { isGlobal } from '../public/versions.ts';
 import type { Draft } from './draft.ts';
 import { asTyped, type ExistingVolumes, planEdits, reportUndelivered } from './folders.ts';
-import { slowHash } from './slow-hash.ts';
 import type { Translation } from './source.ts';
 
 /** Returns a mount's path in its volume. A file that the owner has renamed keeps its name in the volume. */
@@ -15,18 +14,16 @@ export function subpathOf(current: ServiceSpec | undefined, mount: VolumeMount):
   return earlier?.subpath ?? mount.subpath;
 }
 
-/** Returns the `ownerFiles` digest of each private file, whose contents travel in the source's encrypted part. */
-export async function privateFileDigests(
-  { name }: Draft,
-  { app, tree, project }: Translation,
-): Promise<readonly (readonly [string, string])[]> {
-  const files = [...app.files].filter(([, path]) => project.environmentFiles.has(path));
-  return Promise.all(
-    files.map(
-      async ([volume, path]) =>
-        [volume, await slowHash(JSON.stringify(tree.bundle(path)), `${name}/${volume}`)] as const,
-    ),
-  );
+/**
+ * Returns the `ownerFiles` digest of each file's volume. Only a private file has one, since it travels in the source's
+ * encrypted part. The digest is that in the secret's name, against which no viewer can test a guess.
+ */
+export function privateFileDigests(
+  { app, project }: Translation,
+  secret: string | undefined,
+): readonly (readonly [string, string | undefined])[] {
+  const digest = secret?.split('.').at(-1);
+  return [...app.files].map(([volume, path]) => [volume, project.environmentFiles.has(path) ? digest : undefined]);
 }
 
 /** Plans the first copy or the edit of each file. Throws if both the owner and the app have changed one. */
