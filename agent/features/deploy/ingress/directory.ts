@@ -164,9 +164,9 @@ export class Directory {
     // Two commands at the same moment can take one name. The same publication wins on every node, a protected service
     // first.
     const rank = ({ service }: Publication): number => Number(service !== null && isProtected(this.#platform, service));
-    const others = [...this.services.toSorted((a, b) => rank(b) - rank(a)), ...added].filter(
-      ({ name }, index, all) => name !== this.page?.name && all.findIndex((other) => other.name === name) === index,
-    );
+    const ranked = [...this.services.toSorted((a, b) => rank(b) - rank(a)), ...added];
+    const rivals = Map.groupBy(ranked, ({ name }) => name);
+    const others = ranked.filter((each) => each.name !== this.page?.name && rivals.get(each.name)?.[0] === each);
     const page = this.page?.handle === undefined ? [] : [pageNamed(this.page.name)];
     const all = [...page, ...others].map((each) => this.withMeshHost(each));
     // A further domain never wins over a host that follows from another's name.

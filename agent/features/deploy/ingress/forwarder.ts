@@ -36,7 +36,8 @@ export class Forwarder {
       return pool;
     });
     this.#web.set(this.#served, self);
-    for (const [name, pool] of this.pools) if (pool.isIdle && !this.#served.includes(pool)) this.pools.delete(name);
+    const served = new Set(this.#served);
+    for (const [name, pool] of this.pools) if (pool.isIdle && !served.has(pool)) this.pools.delete(name);
   }
 
   close(): void {

@@ -39,6 +39,8 @@ import { Reachability } from './reachability.ts';
 import { Tunnels } from './tunnels.ts';
 
 export const DNS_PORT = 53;
+/** The length of all reasons in this node's proxy record, which must fit one value of the store if no name can be served. */
+const OBSTACLE_CHARACTERS_MAX = 24_000;
 /** How long after the agent's start a backend may be in each state only because the agent has not heard from it. */
 const UNKNOWN_MS = { healthy: 0, failing: 0, offline: 15 * SECOND, pending: MINUTE };
 
@@ -59,6 +61,8 @@ export class Gateway {
   readonly #interim: InterimProxy;
   readonly #startedAt = systemClock.mono();
   #wanted: readonly Listener[] = [];
+  /** The directory's occupied ports by their number, as of the last `sync`. */
+  #occupants: ReadonlyMap<number, Directory['occupied']> = new Map();
   /** True while the interim proxy of the earlier agent still serves alone, and that agent's record stays valid. */
   #isDeferring = true;
   #isClosed = false;
@@ -107,6 +111,7 @@ export class Gateway {
     const { members, health } = this.#platform;
     const self = members.self().aid;
     this.networks.refresh();
+    this.#occupants = Map.groupBy(this.#directory.occupied, ({ port }) => port);
     const all = this.#directory.publications();
     const isProxy = this.isProxy(all);
     this.served = isProxy ? all.filter((each) => isServedBy(each, self)) : [];
@@ -273,7 +278,7 @@ export class Gateway {
   }
 
   #occupant(port: Port): string | undefined {
-    return this.#directory.occupied.find((each) => isSamePort(each, port))?.service;
+    return this.#occupants.get(port.port)?.find((each) => isSamePort(each, port))?.service;
   }
 
   #webListeners(): readonly Listener[] {
@@ -345,7 +350,9 @@ export class Gateway {
         ? [own]
         : [own, [address, this.addressObstacle(address) ?? this.addresses.get(address)?.failure]];
     });
-    return Object.fromEntries(found.flatMap(([key, why]) => (why === undefined ? [] : [[key, why.slice(0, 200)]])));
+    const obstacles = found.filter(([, why]) => why !== undefined);
+    const length = Math.min(200, Math.floor(OBSTACLE_CHARACTERS_MAX / obstacles.length));
+    return Object.fromEntries(obstacles.map(([key, why = '']) => [key, why.slice(0, length)]));
   }
 
   addressObstacle(address: string): string | undefined {

@@ -2,7 +2,7 @@ import { DAY, SECOND } from '#core/time/time.ts';
 
 export const INGRESS_LIMITS = {
   /** The most published names in a mesh. */
-  namesMax: 64,
+  namesMax: 500,
   /** The TTL of a name's record, in mDNS and DNS. */
   ttlSeconds: 5,
   /** The timeout for connecting to a backend. It allows for one lost SYN. */

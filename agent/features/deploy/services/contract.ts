@@ -472,7 +472,7 @@ export const contract = {
       summary: 'The replicas on this node, and whether it accepts more.',
       access: 'read',
       touches: 'unprotected',
-      input: nothing.loose(),
+      input: z.looseObject({ only: serviceName.optional().describe('a hint that the other replicas may be left out') }),
       output: nodeReport,
     },
     'services.progress': {

@@ -56,6 +56,7 @@ import { DiskStops } from './records/disk-stops.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { touchesOf } from './rights.ts';
 import { setOnNode } from './scheduling/node-overrides.ts';
+import { paced } from '#agent/platform/control/paced.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { reportsViaLeader } from './status/leader-reports.ts';
 import { serviceInventory } from './status/inventory.ts';
@@ -115,7 +116,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       if (await parts.appKeys.round()) follow();
     },
   );
-  const onChange = (): void => {
+  const followChange = (): void => {
     // A remote device leaves the remaining work to its periodic loops, because a mesh of many remote devices changes
     // often.
     if (isRemote(members.self())) return void health.loop('placing apps').run(() => local.sync());
@@ -124,6 +125,9 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     handover.observe(local.report());
     void health.loop('placing apps').run(follow);
   };
+  // Following a change takes a pass over all services, and one deployment makes many changes.
+  const pauseMs = (): number => LIMITS.pausePerServiceMs * (records.all().length - LIMITS.unpausedServicesMax);
+  const onChange = paced(followChange, pauseMs, platform.signal);
   volumes.onChange(() => {
     onChange();
     local.onVolumesChange();
@@ -307,14 +311,14 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         parts.progress.emit('change');
         return null;
       },
-      'services.report': async () => {
+      'services.report': async ({ only }) => {
         await local.refreshDiskStops();
-        const report = local.report();
+        const report = local.report(only);
         const replicas = report.replicas.map((replica) => {
           const own = schedules?.statusOf(replica.name) ?? [];
           return own.length === 0 ? replica : { ...replica, schedules: own };
         });
-        return { ...report, replicas, lacksImagesOf: preloader.lacking };
+        return { ...report, replicas, ...(only === undefined && { lacksImagesOf: preloader.lacking }) };
       },
       'services.folders': async () => [...(await folders.list())],
     },

@@ -21,7 +21,7 @@ import { viewOf } from '#agent/features/deploy/services/public/follow-deployment
 import { appChangeOf } from '#agent/features/deploy/services/public/operations.ts';
 import { remarksOf } from '#agent/features/deploy/services/public/plan-texts.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
-import { forEachLimited } from '#agent/platform/control/concurrency.ts';
+import { batchesOf, forEachLimited } from '#agent/platform/control/concurrency.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { digestOf, salted } from '#agent/platform/operations/signature.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -218,21 +218,26 @@ async function applyDifference(difference: Difference, invocation: Invocation, c
   tasks.push(...workflows.map(({ name, definition }): Task => ({ kind: 'workflow', name, definition })));
   tasks.push(...removals.filter((name) => !early.has(name)).map((name): Task => ({ kind: 'remove', name })));
   const plans = [...deployments.map(({ plan }) => plan), ...appPlans.values()].filter((plan) => plan !== undefined);
-  const signed = {
-    file: basename(invocation.argument(0) ?? ''),
-    settings: settings.digest ?? null,
-    machines: uploaded,
-    names: [...deployments.map(({ request }) => request.name), ...apps.map(({ name }) => name), ...removals],
-    changes: plans.map(appChangeOf),
-  };
   const onData = (lines: unknown): void => {
     changes.push(...(lines as string[]));
     output.line(...(lines as string[]));
   };
-  if (tasks.length > 0)
-    await operate(client, application, { ...signed, ...(await uploadTasks(client, tasks, context)) }, context, {
-      onData,
-    });
+  // The signed input names each service, and has a limited size.
+  const parts = [...batchesOf(tasks, LIMITS.operationTasksMax)];
+  if (parts.length > 1)
+    output.note(`This takes ${parts.length} operations. If this command ends early, run it again for the rest.`);
+  for (const part of parts) {
+    const names = part.flatMap(serviceOf);
+    const signed = {
+      file: basename(invocation.argument(0) ?? ''),
+      settings: settings.digest ?? null,
+      machines: uploaded,
+      names,
+      changes: plans.filter(({ name }) => names.includes(name)).map(appChangeOf),
+    };
+    const input = { ...signed, ...(await uploadTasks(client, part, context)) };
+    await operate(client, application, input, context, { onData });
+  }
 
   let exit: number = machines.unchecked.length === 0 ? EXIT.ok : EXIT.partlyFailed;
   const views = await client.call('services.list', {}, { signal });
@@ -255,6 +260,11 @@ async function applyDifference(difference: Difference, invocation: Invocation, c
     unchecked: machines.unchecked,
   });
   return exit;
+}
+
+function serviceOf(task: Task): readonly string[] {
+  if (task.kind === 'deploy') return [task.request.name];
+  return task.kind === 'remove' ? [task.name] : [];
 }
 
 async function uploadTasks(

@@ -66,8 +66,8 @@ test.each([
   ['settings:\n  log_level: debug\nservices:\n  web: {command: x, on: nobody}', /nobody/],
   ['labels:\n  attic:\n    tasks: off', /room=attic/],
   ['nodes:\n  bb: {tasks: off}', /'bb'/],
-  [`settings:\n  log_level: debug\nservices:\n${manyServices(65)}`, /at most 64 services.*have 66/],
-  [`settings:\n  log_level: debug\nservices:\n${manyServices(64)}`, /at most 64 services[^]*First remove/],
+  [`settings:\n  log_level: debug\nservices:\n${manyServices(501)}`, /at most 500 services.*have 502/],
+  [`settings:\n  log_level: debug\nservices:\n${manyServices(500)}`, /at most 500 services[^]*First remove/],
   ['# nothing', /no settings or services/],
 ])('a mistake anywhere changes nothing, even with --prune: %j', async (text, message) => {
   const { code, err } = await apply(text, '--yes', '--prune');

@@ -9,6 +9,8 @@ export const APPLY_LIMITS = {
   filesMax: 100,
   /** The largest total size of the files that an apply file gives one node, whose agent holds them in memory. */
   contentBytesMax: 8 * 1024 * 1024,
+  /** The most tasks, such as deployments, of one operation. A file with more is applied by several, one after another. */
+  operationTasksMax: 100,
   /** The most new apps that `apply` plans or starts at the same time. */
   concurrentAppsMax: 6,
   /** The time allowed for comparing a node's packages and files with the apply file. */

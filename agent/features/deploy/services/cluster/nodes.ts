@@ -151,12 +151,12 @@ export class Nodes {
 
   /**
    * Returns a function that fetches each node's report at most once. A caller that polls passes the maximum age of a
-   * cached report from a remote device.
+   * cached report from a remote device. With `only`, a report may lack everything about other services.
    */
-  reports(remoteAgeMsMax = 0): Reports {
+  reports(remoteAgeMsMax = 0, only?: string): Reports {
     const asked = new Map<string, ReturnType<Reports>>();
     return (node) => {
-      const report = asked.get(node) ?? this.#recall(node, remoteAgeMsMax);
+      const report = asked.get(node) ?? this.#recall(node, remoteAgeMsMax, only);
       asked.set(node, report);
       return report;
     };
@@ -216,17 +216,17 @@ export class Nodes {
     });
   }
 
-  #recall(node: string, ageMsMax: number): ReturnType<Reports> {
+  #recall(node: string, ageMsMax: number, only: string | undefined): ReturnType<Reports> {
     const member = this.find(node);
     if (!this.isOnline(node)) this.remoteReports.expire(node);
-    if (ageMsMax === 0 || !isRemote(member) || !this.isOnline(node)) return this.#ask(node);
+    if (ageMsMax === 0 || !isRemote(member) || !this.isOnline(node)) return this.#ask(node, only);
     const { entries } = this.#records.placements.local.list('');
     const own = entries.flatMap(({ value }) => value.replicas.filter((replica) => replica.node === node));
     return this.remoteReports.get(node, JSON.stringify([member?.incarnation, own]), ageMsMax, () => this.#ask(node));
   }
 
   /** Requests a node's report. Gives up when the node goes down, so that the wait does not delay a failover. */
-  async #ask(node: string): ReturnType<Reports> {
+  async #ask(node: string, only?: string): ReturnType<Reports> {
     if (!this.isOnline(node)) return undefined;
     const { rpc, members } = this.#platform;
     const timeoutMs = isRemote(this.find(node)) ? LIMITS.remoteResponseMsMax : LIMITS.responseMsMax;
@@ -235,7 +235,7 @@ export class Nodes {
       if (!this.isOnline(node)) down.abort();
     });
     try {
-      return await rpc.call(node, 'services.report', {}, { timeoutMs, signal: down.signal });
+      return await rpc.call(node, 'services.report', { only }, { timeoutMs, signal: down.signal });
     } catch (error) {
       if (isFault(error) || down.signal.aborted) return undefined;
       throw error;

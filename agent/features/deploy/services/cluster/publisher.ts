@@ -289,13 +289,16 @@ export class Publisher {
     if (isRemote(this.#platform.members.self())) return [];
     // Of two services on port 80, the first gets the node's address, so a new one must not come first.
     const oldestFirst = this.#records.all().toSorted((a, b) => a.created - b.created);
+    const statuses = new Map(
+      Array.from(this.#reports, ([node, replicas]) => [node, Map.groupBy(replicas, ({ name }) => name)]),
+    );
     return oldestFirst.flatMap(({ key: name, value: { spec } }) => {
       if (spec.publish === undefined || this.#isOnlyRemote(name)) return [];
       const placement = this.#records.placementOf(name);
       const { versions } = placement;
       const nearby = this.#nodes.replicasOf(name).filter(({ node }) => !isRemote(this.#nodes.find(node)));
       const backends = nearby.map(({ node, version }): Backend => {
-        const status = this.#reports.get(node)?.find((each) => each.name === name);
+        const status = statuses.get(node)?.get(name)?.[0];
         const isUpdating = status !== undefined && (status.version !== version || status.isUpdating === true);
         // The earlier version serves while the node loads the new images.
         const earlier = isUpdating ? undefined : versions[status?.runningVersion ?? ''];

@@ -441,7 +441,7 @@ export class Registry {
         {
           kind: 'put',
           key: KEYS.histories + name,
-          value: withChange(earlier, added, records.placementOf(name).failed).map((change) => ({
+          value: withChange(earlier, added, records.placementOf(name).failed, records.all().length).map((change) => ({
             ...change,
             spec: packSpec(change.spec),
           })),
@@ -481,7 +481,7 @@ export class Registry {
     const { platform, nodes } = this.#parts;
     const members = platform.members.list();
     termsOf(spec.needs, members.map(factsOf));
-    const why = spec.replicas === 0 ? null : await nodes.whyNone(members, name, spec, nodes.reports());
+    const why = spec.replicas === 0 ? null : await nodes.whyNone(members, name, spec, nodes.reports(0, name));
     const next = 'Remove the cause on one of these nodes, or change --on, --needs or --port.';
     if (why !== null) throw new Fault(ERROR_CODE.noNodeMeetsRequirements, `no node can run ${name}. ${why}`, { next });
   }

@@ -113,7 +113,7 @@ async function deploymentOf(parts: Parts, { name, id }: Query): Promise<Deployme
 
 async function judge(parts: Parts, name: string, deployment: Parameters<typeof judgeRollout>[0]): Promise<Rollout> {
   const canUndo = fallbackOf(parts, name) !== undefined;
-  const reports = parts.nodes.reports(LIMITS.remoteResponseMsMax);
+  const reports = parts.nodes.reports(LIMITS.remoteResponseMsMax, name);
   const [view] =
     parts.records.definitions.local.get(name) === undefined ? [] : await listServices(parts, name, reports);
   if (view === undefined) return superseded(name);

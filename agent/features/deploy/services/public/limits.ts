@@ -5,7 +5,7 @@ const MIB = 1_024 * 1_024;
 
 export const SERVICE_LIMITS = {
   /** The most services in one mesh. */
-  servicesMax: 64,
+  servicesMax: 500,
   /** The most replicas of one service. */
   replicasMax: 100,
   /** The largest definition of a service without containers, as JSON. */
@@ -146,6 +146,8 @@ export const SERVICE_LIMITS = {
   historyEntriesMax: 20,
   /** The largest history of a service, as JSON. */
   historyBytesMax: 26 * 1024,
+  /** The size that the histories of all services share equally, as JSON. Each keeps at least its last two entries. */
+  allHistoriesBytesMax: 2 * MIB,
   /** The most stopped services that can be restored. */
   stoppedMax: 32,
   /**
@@ -168,6 +170,10 @@ export const SERVICE_LIMITS = {
   bootGraceMs: 3 * MINUTE,
   /** Time between scheduling rounds, besides those that changes trigger. */
   scheduleMs: 2 * SECOND,
+  /** The most services in a mesh at which a node follows each change of the store at once. */
+  unpausedServicesMax: 64,
+  /** For each further service, the time for which a node collects changes before it follows them together. */
+  pausePerServiceMs: 3,
   /** The time between recomputations of the apps' placement while neither the store nor a member changes. */
   layoutMs: 10 * SECOND,
   /**

@@ -62,9 +62,14 @@ function withWebPortsOf(earlier: ServiceSpec, publish: ServiceSpec['publish']): 
   return { ...publish, http: earlier.publish.http, ports: all.length === 0 ? undefined : all };
 }
 
+/** Caches `isPrivileged`, as `versions` does for `versionOf`. */
+const privileged = new WeakMap<ServiceSpec, boolean>();
+
 /** Whether the definition has a grant or a secret, and therefore needs approval. */
 export function isPrivileged(spec: ServiceSpec): boolean {
-  return privilegesOf(spec).length > 0;
+  const result = privileged.get(spec) ?? privilegesOf(spec).length > 0;
+  privileged.set(spec, result);
+  return result;
 }
 
 /** Whether `next` takes a privilege away from `earlier`, on any node. */

@@ -38,7 +38,9 @@ export function withChange(
   history: readonly Change[],
   change: Change,
   failed: readonly string[] = [],
+  serviceCount = 1,
 ): readonly Change[] {
+  const bytesMax = Math.min(LIMITS.historyBytesMax, LIMITS.allHistoriesBytesMax / serviceCount);
   const kept = [...history, change];
   const isFollowedUp = (each: Change, index: number): boolean =>
     index < kept.length - 2 && actorOf(each) === actorOf(kept[index + 1]);
@@ -46,7 +48,7 @@ export function withChange(
     spec !== null && (failed.includes(versionOf(spec)) || isRepeatedBy(spec, kept.slice(index + 1), failed));
   while (
     kept.length > LIMITS.historyEntriesMax ||
-    (kept.length > 2 && Buffer.byteLength(JSON.stringify(kept)) > LIMITS.historyBytesMax)
+    (kept.length > 2 && Buffer.byteLength(JSON.stringify(kept)) > bytesMax)
   ) {
     const earlierHalf = kept.slice(0, Math.ceil(kept.length / 2));
     const minor = earlierHalf.findIndex((each, index) => isFollowedUp(each, index) && isMinor(each, index));

@@ -57,7 +57,7 @@ export class LocalReplicas {
    */
   #saved: z.infer<typeof savedState> = { mesh: null, revision: 0, assignments: [] };
   readonly #stoppedForDisk = new Set<string>();
-  #lastResidents: readonly string[] = [];
+  #lastResidents: ReadonlySet<string> = new Set();
   #isReady = false;
   /** Whether the store was current when the replicas were resumed. */
   #wasCurrent = false;
@@ -167,8 +167,8 @@ export class LocalReplicas {
   /** Removes the containers that a stop has kept, once their service is removed or runs on another node. */
   #followDepartures(): void {
     const { health, workloads } = this.#parts.platform;
-    const residents = this.#residents();
-    const hasDeparture = this.#lastResidents.some((name) => !residents.includes(name));
+    const residents = new Set(this.#residents());
+    const hasDeparture = !residents.isSupersetOf(this.#lastResidents);
     this.#lastResidents = residents;
     if (hasDeparture && this.#isReady && workloads.containers.isInstalled())
       health.loop('removing the containers of apps that have left').runUntilDone(() => this.#removeLeftovers());
@@ -189,14 +189,16 @@ export class LocalReplicas {
     for (const replica of this.#replicas.values()) replica.onVolumesChange();
   }
 
-  report(): NodeReport {
+  /** `only` leaves out the replicas of other services. */
+  report(only?: string): NodeReport {
     const { workloads, redactor } = this.#parts.platform;
+    const replicas = [...this.#replicas].filter(([name]) => name === (only ?? name));
     return {
       refusal: workloads.refusal(),
       // The previous release deploys only to nodes that report these two fields.
       supportsVolumes: true,
       specFormat: SPEC_FORMAT,
-      replicas: [...this.#replicas].map(([name, replica]) => {
+      replicas: replicas.map(([name, replica]) => {
         const current = replica.currentStatus();
         const status = this.#choices.get(replica)?.report(current) ?? current;
         const detail = status.detail === null ? null : redactor.mask(status.detail);

@@ -155,6 +155,7 @@ async function withAddresses({ platform }: Parts, directory: Directory): Promise
 function directoryOf(parts: Parts): Directory {
   const { platform, records, nodes, permissions, publisher } = parts;
   const hosts = publisher.hosts();
+  const hostsByService = Map.groupBy(hosts, ({ service }) => service);
   const rank = (name: string): number => Number(!permissions.isProtected(name));
   const others = records
     .all()
@@ -168,7 +169,7 @@ function directoryOf(parts: Parts): Directory {
       const node = replica && nodes.find(replica.node);
       const ofLink = node?.self === false ? node.address?.replace(/:\d+$/, '') : undefined;
       // The members' link may use IPv6, which the containers lack.
-      const address = hosts.find(({ service }) => service === name)?.address ?? ofLink;
+      const address = hostsByService.get(name)?.[0]?.address ?? ofLink;
       const spec = versions[replica?.version ?? ''] ?? value.spec;
       const here = presenceOn(platform.members.self(), spec, records.placementOf(name));
       return {
@@ -179,10 +180,11 @@ function directoryOf(parts: Parts): Directory {
         node: node?.self === false ? node.aid : undefined,
       };
     });
+  const addresses = new Map<unknown, string | undefined>(others.map(({ name, address }) => [name, address]));
   const published = hosts.map(({ host, service, address }) => ({
     host,
     service,
-    address: address ?? others.find(({ name }) => name === service)?.address,
+    address: address ?? addresses.get(service),
   }));
   return { published, others, lanAddress: lansOf()[0]?.address };
 }

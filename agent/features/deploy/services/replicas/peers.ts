@@ -116,9 +116,10 @@ export function peersOf(
     ...Object.keys(each.extraHosts ?? {}),
   ]);
   const taken = new Set(['localhost', ...own].map((name) => name.toLowerCase()));
+  const othersByName = new Map<unknown, PlacedService>(others.map((other) => [other.name, other]));
   const candidates: readonly RoutedPeer[] = [
     ...published.map(({ host, service: owner, address }) => {
-      const other = others.find(({ name }) => name === owner);
+      const other = othersByName.get(owner);
       return { names: [host], ...routeTo(other, address), isDirect: servesDns };
     }),
     // While Docker runs a project, its app in the mesh is at most prepared.

@@ -17,7 +17,7 @@ import { isAway } from '#agent/platform/peers/absence.ts';
 export function listServices(
   parts: Parts,
   name: string | undefined,
-  reports: Reports = parts.nodes.reports(),
+  reports: Reports = parts.nodes.reports(0, name),
 ): Promise<ServiceView[]> {
   const entries = name === undefined ? parts.records.all() : [parts.records.find(name)];
   return Promise.all(entries.map((entry) => viewOf(parts, entry, reports)));
