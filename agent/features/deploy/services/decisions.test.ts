@@ -107,6 +107,14 @@ describe('history', () => {
     expect(keptSources(sourcesOf([first, ...restarts]), versionsOf([first]), [])).toHaveLength(7);
   });
 
+  test('the histories of 500 services fit into 2 MiB', () => {
+    const withVariable = (each) => ({ ...each, spec: { ...each.spec, env: { TEXT: 'x'.repeat(1_000) } } });
+    let history = [];
+    for (let at = 1; at < 30; at += 1) history = withChange(history, withVariable(change('owner', at)), [], 500);
+    expect(500 * JSON.stringify(history).length).toBeLessThan(2 * 2 ** 20);
+    expect(history.slice(-2).map(({ at }) => at)).toEqual([28, 29]);
+  });
+
   test("one node's many changes do not push out the state before them", () => {
     let history = [change('owner', 1, 'created'), change('owner', 2)];
     for (let at = 10; at < 100; at += 1) history = withChange(history, change('rogue', at));

@@ -168,7 +168,7 @@ export class LocalReplicas {
   #followDepartures(): void {
     const { health, workloads } = this.#parts.platform;
     const residents = new Set(this.#residents());
-    const hasDeparture = !residents.isSupersetOf(this.#lastResidents);
+    const hasDeparture = [...this.#lastResidents].some((name) => !residents.has(name));
     this.#lastResidents = residents;
     if (hasDeparture && this.#isReady && workloads.containers.isInstalled())
       health.loop('removing the containers of apps that have left').runUntilDone(() => this.#removeLeftovers());
