@@ -23,7 +23,7 @@ const COMPOSE = `services:
     user: '1000'
     ports: ['8080:8080']
     depends_on: {db: {condition: service_healthy}}
-    volumes: [./files:/data]
+    volumes: [./files:/data, ./state:/state]
   db:
     image: \${REGISTRY}/library/postgres:17-alpine
     restart: always
@@ -33,9 +33,10 @@ const COMPOSE = `services:
   tools:
     image: localhost/tiny:1
     profiles: [tools]
-    volumes: [./files:/data, './note:/note:ro']
+    volumes: [./files:/data, './note:/note:ro', 'reports:/reports']
 volumes:
   database:
+  reports:
 x-robonet:
   schedules:
     broken: {cron: '* * * * *', service: db, command: pg_dump -U feeds absent | gzip >/tmp/dump}
@@ -63,7 +64,7 @@ const lan = useLan(
     await sh(`echo nameserver ${host.address} >/etc/resolv.conf
       mkdir -p /etc/docker; echo '{"insecure-registries": ["${registry.address}"]}' >/etc/docker/daemon.json
       robonet config set images.insecure ${registry.address} --yes
-      printf '%s\\n' REGISTRY=${registry.address} DB_PASSWORD=hunter11 >.env; echo noted >note`);
+      printf '%s\\n' REGISTRY=${registry.address} DB_PASSWORD=hunter11 >.env; echo noted >note; echo first >state`);
     await sh('robonet image push -', await tinyImage({ name: 'localhost/tiny:1', text: 'hello', applets: ['rm'] }));
     await sh('cat >compose.override.yaml', SCHEDULE);
     await sh('cat >compose.yaml; robonet app up --yes', COMPOSE);
@@ -101,16 +102,16 @@ test('the dump of the guide works, and a dump that fails in a pipeline is a prob
   await sh('diff -r dumps all-dumps');
   await waitFor('the failed dump', { withinMs: 90_000, everyMs: 3_000 }, async () => {
     const status = (await sh('robonet status || true')).replace(/\s+/g, ' ');
-    return /broken of feeds failed .*database "absent" does not exist/.test(status);
+    return /broken of feeds has failed .*database "absent" does not exist/.test(status);
   });
   expect(await sh('robonet app logs db')).toMatch(/\[broken\] exit code 1/);
 });
 
 test('a service of an inactive profile runs with its files and the names of the app', async () => {
-  const command = `robonet app run --rm --yes tools sh -c 'cat /note >/data/1.log; wget -qO- web:8080' 2>errors || cat errors`;
+  const command = `robonet app run --rm --yes tools sh -c 'cat /note >/data/1.log; echo report >/reports/today; wget -qO- web:8080' 2>errors || cat errors`;
   expect(await sh(command)).toBe('hello');
   expect(await sh('robonet app exec web cat /data/1.log')).toBe('noted');
-  expect(await sh('DB_PASSWORD=edited11 robonet app run --yes tools true || true')).toContain('also changes db');
+  expect(await sh('robonet volume get feeds/reports today -')).toBe('report');
 });
 
 test('recordings are fetched by pattern, and deleted unless they are still being written', async () => {
@@ -134,7 +135,7 @@ test('the upgrade of the guide moves the data to a new volume, while the web con
 
 test("a stopped app has its log and files, and its export starts under Docker with the data's owners", async () => {
   const owners = 'stat -c "%u %a" /data /data/2.log';
-  const expected = await sh(`robonet app exec web -- rm /data/seed; robonet app exec web -- ${owners}`);
+  const expected = await sh(`robonet app exec web -- sh -c 'rm -f /data/seed /data/1.log; echo changed >/state'; robonet app exec web -- ${owners}`);
   await sh('robonet app stop');
   expect(await sh('robonet app logs db --tail all')).toContain('database system is shut down');
   expect(await sh('robonet app cp web:/data/2.log copy >/dev/null; cat copy')).toBe('open');
@@ -143,7 +144,7 @@ test("a stopped app has its log and files, and its export starts under Docker wi
   const docker = (script) => sh(`cd ../feeds-for-docker; ${script}`);
   await docker('systemctl restart docker; docker compose up --wait');
   expect(await docker(`docker compose exec -T db ${TITLES}`)).toBe('kept');
-  expect(await docker('docker compose exec -T web sh -c "ls /data; cat /www/index.html"')).toBe('2.log\nhello');
+  expect(await docker('docker compose exec -T web sh -c "ls /data; cat /www/index.html /state"')).toBe('2.log\nhello\nchanged');
   expect(await docker(`docker compose exec -T web ${owners}`)).toBe(expected);
   expect(await docker('robonet app up --dry-run || true')).toContain('exported for Docker');
 });

@@ -8,6 +8,8 @@ import { resolve } from './resolve.ts';
 import { type Context, type Host, loadFiles, parseFile, startOf, withVariables } from './sources.ts';
 
 export const FILE_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
+/** A top-level key of the Compose file that `app export --with-data` writes. Its volumes are not those of the app. */
+export const EXPORT_MARK = 'x-robonet-export';
 const OVERRIDE_NAMES = [
   'compose.override.yml',
   'compose.override.yaml',
@@ -27,8 +29,6 @@ export interface ProjectOptions {
   readonly profiles?: readonly string[];
   /** Enables only these services and their dependencies. By default, all services that the profiles enable. */
   readonly services?: readonly string[];
-  /** Also enables these services and their dependencies, whatever their profiles. */
-  readonly onDemand?: readonly string[];
   readonly envFiles?: readonly string[];
 }
 
@@ -55,16 +55,7 @@ export function loadProject(host: Host, options: ProjectOptions, findings: Findi
 
 function load(
   host: Host,
-  {
-    workingDirectory,
-    files,
-    environment,
-    name: chosen,
-    profiles = [],
-    services = [],
-    onDemand = [],
-    envFiles = [],
-  }: ProjectOptions,
+  { workingDirectory, files, environment, name: chosen, profiles = [], services = [], envFiles = [] }: ProjectOptions,
   findings: Findings,
 ): Project {
   const absolute = (path: string): string => resolvePath(workingDirectory, path);
@@ -97,6 +88,12 @@ function load(
     );
 
   const roots = paths.map((path) => parseFile(base, path));
+  const mark = child(roots[0], EXPORT_MARK);
+  if (mark !== undefined)
+    throw new FieldError(
+      mark.at,
+      'this project was exported for Docker; to deploy it on a mesh, use the files in its folder `project`',
+    );
   const declared = roots.map((root) => child(root, 'name')).findLast((field) => field !== undefined);
   const typed =
     chosen ||
@@ -115,8 +112,7 @@ function load(
       ? profiles
       : (context.lookup('COMPOSE_PROFILES') ?? '').split(',').map((profile) => profile.trim());
   // References to what could not be read would only add misleading errors.
-  const model =
-    findings.errors.length > 0 ? merged : resolve(context, merged, { name, profiles: enabled, services, onDemand });
+  const model = findings.errors.length > 0 ? merged : resolve(context, merged, { name, profiles: enabled, services });
   return {
     model: withBalenaDefaults(host, model),
     directory,

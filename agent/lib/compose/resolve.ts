@@ -22,18 +22,16 @@ interface Project {
    * profiles.
    */
   readonly services: readonly string[];
-  readonly onDemand: readonly string[];
 }
 
 export function resolve(context: Context, root: Field, project: Project): Field {
   const declared = child(root, 'services') ?? derived(root, {});
   const chosen = withDependencies(context, declared, project.services);
-  const added = withDependencies(context, declared, project.onDemand);
   const services = mapEntries(declared, (service, name) => {
     const profiles = itemsOf(child(service, 'profiles')).map(textOf);
     const isInProfile =
       profiles.length === 0 || project.profiles.some((profile) => profile === '*' || profiles.includes(profile));
-    const isEnabled = added.has(name) || (project.services.length > 0 ? chosen.has(name) : isInProfile);
+    const isEnabled = project.services.length > 0 ? chosen.has(name) : isInProfile;
     return isEnabled ? withLabels(context, withEnvironment(context, complete(context, service))) : undefined;
   });
   checkServices(context, services, declared);

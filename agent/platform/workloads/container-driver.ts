@@ -9,7 +9,7 @@ import { systemdHasController } from '../sandbox/this-machine.ts';
 import { containerUnit, podmanName } from './container-arguments.ts';
 import { withheldContainers } from './container-devices.ts';
 import { execThroughRuntime } from './container-exec.ts';
-import { networkFiles, serviceFiles } from './container-files.ts';
+import { networkFiles, guestFiles, serviceFiles } from './container-files.ts';
 import { ServiceFolder } from './container-folder.ts';
 import { inspectJob, startJob } from './container-jobs.ts';
 import { ContainerMonitor } from './container-monitor.ts';
@@ -45,6 +45,7 @@ import { inTerminal } from './terminal.ts';
 import {
   type CommandResult,
   type Driver,
+  type GuestWorkload,
   PARTLY_STOPPED,
   type ProcessState,
   type ServiceWorkload,
@@ -289,6 +290,24 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     }
   }
 
+  runGuest({ name, twin, workload }: GuestWorkload, command: readonly string[], options: ExecOptions): Spawned {
+    const folder = this.#folderOf(workload.name);
+    const plan = folder.readPlan();
+    if (folder.read('gateway') === undefined) throw new Error(`${workload.name} is starting or moving`);
+    const service = { ...workload, volumes: { paths: { ...workload.volumes?.paths, ...plan.volumes?.paths } } };
+    const hasMemoryController = systemdHasController('memory');
+    const context = {
+      service,
+      group: workload.group as ContainerGroup,
+      plan,
+      folder: folder.path,
+      hasMemoryController,
+    };
+    const hostNumber = plan.containers.find((each) => each.name === twin)?.hostNumber;
+    folder.write(guestFiles(context, { name, isPermanent: false, hostNumber }));
+    return this.#runOnce(workload.name, name, command, options);
+  }
+
   async startJob(service: string, job: Job): Promise<void> {
     const container = this.#find(service, job.container);
     if (!this.#monitorOf(service).isAlive(container)) throw new Error(`container ${container} is not running`);
@@ -301,10 +320,10 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
 
   #runOnce(service: string, name: string, command: readonly string[], { user = '', terminal }: ExecOptions): Spawned {
     const folder = this.#folderOf(service);
-    const { version, volumes, unstarted = [] } = folder.readPlan();
+    const { version, volumes, containers, unstarted = [] } = folder.readPlan();
     if (version === undefined)
       throw new Error(`an earlier release started ${service}; run \`robonet app restart ${service}\` first`);
-    const isUnstarted = unstarted.includes(name);
+    const isUnstarted = unstarted.includes(name) || !containers.some((each) => each.name === name);
     if (!isUnstarted && folder.read(`${name}.hosts`) === undefined)
       throw new Error(`container ${name} has not been started yet`);
     this.#oneOffs = (this.#oneOffs + 1) % ONE_OFF_HOSTS.count;

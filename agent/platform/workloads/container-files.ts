@@ -5,7 +5,7 @@ import { firewallFiles } from './container-firewall.ts';
 import { bundlePath, file } from './container-mounts.ts';
 import { networkScript } from './container-network.ts';
 import { peerFiles, routesOf } from './container-peers.ts';
-import { type Plan, type ServiceContext, specsOf } from './container-plan.ts';
+import { type Plan, type PlannedContainer, type ServiceContext, specsOf } from './container-plan.ts';
 import { neededBy } from './container-spec.ts';
 import { containerFiles } from './container-script.ts';
 import type { BundledFile, ServiceNetwork } from './containers.ts';
@@ -18,9 +18,7 @@ export function serviceFiles(context: ServiceContext, records?: string): readonl
     file('start', startScript(context)),
     file('dockerenv', '', 0o755),
     ...networkFiles(service.name, plan, service.network ?? { peers: [] }, records),
-    ...Object.entries(group.bundles).flatMap(([digest, files]) =>
-      files.map((each) => ({ ...each, path: join(bundlePath(digest), each.path) })),
-    ),
+    ...Object.entries(group.bundles).flatMap(bundleFiles),
     ...plan.containers.flatMap((container) => containerFiles(context, container)),
   ];
 }
@@ -39,6 +37,19 @@ export function networkFiles(
   const routed = plan.containers.filter(({ name }) => network.internal?.includes(name) !== true);
   return [...peerFiles(routes, routed), ...firewallFiles(service, plan, network, routes)];
 }
+
+/** Returns the files of a container that the plan lacks. It leaves out the bundles that the service's own have. */
+export function guestFiles(context: ServiceContext, guest: PlannedContainer): readonly BundledFile[] {
+  const { [guest.name]: _guest, ...others } = specsOf(context.group);
+  const mounts = Object.values(others).flatMap((spec) => spec.mounts ?? []);
+  const isInstalled = (digest: string): boolean =>
+    mounts.some((mount) => (mount.type === 'files' ? mount.source : mount.type === 'volume' && mount.files) === digest);
+  const bundles = Object.entries(context.group.bundles).filter(([digest]) => !isInstalled(digest));
+  return [...bundles.flatMap(bundleFiles), ...containerFiles(context, guest)];
+}
+
+const bundleFiles = ([digest, files]: readonly [string, readonly BundledFile[]]): BundledFile[] =>
+  files.map((each) => ({ ...each, path: join(bundlePath(digest), each.path) }));
 
 function startScript({ service: { name: service, isOffline }, group, plan, folder }: ServiceContext): string {
   const awaitSteps = (name: string): readonly string[] =>

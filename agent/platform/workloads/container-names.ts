@@ -58,7 +58,7 @@ export function listedNames(
  */
 export function nameResolutionOf(
   context: ServiceContext,
-  { name, hasOwnFirewall }: PlannedContainer,
+  { name, hasOwnFirewall, hostNumber: ownNumber }: PlannedContainer,
   spec: ContainerSpec,
 ): ScriptPart {
   const { service, group, plan, folder } = context;
@@ -81,13 +81,15 @@ export function nameResolutionOf(
     ),
     ...(network === undefined ? [`$subnet.$number\t${fullName}${hostname}`, ...siblings] : []),
   ];
+  // A guest has the number of the container whose place in the firewall it takes.
+  const twin = plan.containers.find(({ hostNumber }) => hostNumber !== undefined && hostNumber === ownNumber);
   const variables = shellVariables({
     NETWORK_MODE: network === undefined ? 'private' : network === 'host' ? 'host' : 'other',
     MAY_BYPASS_DNS: !usesDockerDns(spec) || hasOwnFirewall === true,
     COPIES_RESOLV: network === 'host' && dns.length === 0 && !hasMount(spec, RESOLV_CONF),
     DNS_SEARCH: dnsSearch.join(' '),
     UNIT: containerUnit(service.name, name),
-    PORT_GROUP: portGroupOf(service.name, name),
+    PORT_GROUP: portGroupOf(service.name, twin?.name ?? name),
     DOCKER_DNS,
     PODMAN_DOMAIN,
   });

@@ -67,6 +67,7 @@ export class WorkloadRegistry implements Workloads {
       return names;
     },
     onChange: (listener) => this.#manager.onChange(listener),
+    runGuest: (...command) => this.#manager.runGuest(...command),
     logs: (...query) => this.#manager.logs(...query),
     exec: (...command) => this.#manager.exec(...command),
     ownsPort: (name, port) => this.#manager.ownsPort(name, port),

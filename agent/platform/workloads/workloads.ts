@@ -5,6 +5,7 @@ import type {
   ContainerFigures,
   ContainerGroup,
   ContainerStatus,
+  ExecOptions,
   ServiceNetwork,
 } from './containers.ts';
 import type { Principal } from '../contract/principal.ts';
@@ -63,6 +64,15 @@ export interface ServiceWorkload
   /** If true, the service's containers reach only each other, and their ports are not published. */
   readonly isOffline?: boolean | undefined;
   readonly volumes?: AttachedVolumes | undefined;
+}
+
+/** A container that runs once beside a service's own, and is no part of the service. */
+export interface GuestWorkload {
+  readonly name: string;
+  /** The service's container on the same networks. Undefined if the guest is not on the private network. */
+  readonly twin: string | undefined;
+  /** The running service, with the guest in its `group`. Its `volumes` need only be those that the service lacks. */
+  readonly workload: ServiceWorkload;
 }
 
 export interface AttachedVolumes {
@@ -192,6 +202,8 @@ export interface ProbeResult {
 
 export interface Services extends Driver {
   homeOf(name: string): string;
+  /** Runs a guest with its streams attached. An empty command is its own. */
+  runGuest(guest: GuestWorkload, command: readonly string[], options: ExecOptions): Promise<Spawned>;
   /** Stops what cannot keep running as a part of `next`. Call it before `start`. */
   stopChanged(next: ServiceWorkload): Promise<void>;
   /** Stops the containers that made the last `inspect` fail, or the whole service if the cause lies elsewhere. */

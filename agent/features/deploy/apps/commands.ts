@@ -155,7 +155,7 @@ const verbs: readonly VerbSpec[] = [
       { flags: '-f, --follow', text: 'keep printing new lines' },
       {
         flags: '-n, --tail <lines>',
-        text: 'only this many last lines of each node, or `all` (default: 100, or all with --since)',
+        text: 'only this many last lines of each container, or `all` (default: 100, or all with --since)',
         parse: (text) => (text === 'all' ? parsed(Infinity) : text === '0' ? parsed(0) : parseCount(text)),
       },
       { flags: '--lines <number>', text: 'the same as --tail', parse: parseCount, hidden: true },
@@ -204,7 +204,7 @@ const verbs: readonly VerbSpec[] = [
     name: 'run',
     summary: 'run a command in a temporary copy of a container, and exit with its code',
     description:
-      'The container may be a service of an inactive profile, which is then added to the app until the next `app up`. Stopped containers that it depends on are started.',
+      'The container may be a service of an inactive profile, which runs beside the app and leaves it unchanged. Stopped containers that it depends on are started.',
     arguments: [
       app,
       {
@@ -223,7 +223,7 @@ const verbs: readonly VerbSpec[] = [
       },
       { flags: '--no-deps', text: 'do not start the containers that it depends on' },
       { flags: '--rm', text: 'the default', hidden: true },
-      { flags: '--yes', text: 'do not ask for confirmation of what a service of an inactive profile needs' },
+      { flags: '--yes', text: 'do not ask for confirmation, as of the grants of a service of an inactive profile' },
     ],
     examples: [
       ['robonet app run wiki web -- manage migrate', "with web's variables, volumes and network"],

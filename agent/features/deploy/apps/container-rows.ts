@@ -21,23 +21,24 @@ export function containerRows({ name: app, spec, previous, version, replicas }: 
   return (replicas.length > 0 ? replicas : [undefined]).flatMap((replica) => {
     const isCurrent = replica === undefined || (replica.runningVersion ?? replica.version) === version;
     const running = isCurrent ? spec : (previous ?? spec);
-    const permanent = Object.entries(running.containers ?? {}).filter(([name]) => !running.onDemand?.includes(name));
-    return permanent.map(([name, { image, ports = [], memoryBytes = running.memoryBytes }]): Row => {
-      const reported = replica?.containers?.find((each) => each.name === name);
-      const isStopped = replica === undefined ? spec.replicas === 0 : replica.stopped?.includes(name) === true;
-      const ofReplica = replica?.isAway === true ? 'away' : (replica?.state ?? 'pending');
-      const container = {
-        ...reported,
-        app,
-        name,
-        node: replica?.node ?? null,
-        state: isStopped ? 'stopped' : (reported?.state ?? ofReplica),
-        image: replica?.images?.[name] ?? image,
-        ports: ports.map(portText),
-        memoryLimitBytes: memoryBytes,
-      };
-      return { replica, container };
-    });
+    return Object.entries(running.containers ?? {}).map(
+      ([name, { image, ports = [], memoryBytes = running.memoryBytes }]): Row => {
+        const reported = replica?.containers?.find((each) => each.name === name);
+        const isStopped = replica === undefined ? spec.replicas === 0 : replica.stopped?.includes(name) === true;
+        const ofReplica = replica?.isAway === true ? 'away' : (replica?.state ?? 'pending');
+        const container = {
+          ...reported,
+          app,
+          name,
+          node: replica?.node ?? null,
+          state: isStopped ? 'stopped' : (reported?.state ?? ofReplica),
+          image: replica?.images?.[name] ?? image,
+          ports: ports.map(portText),
+          memoryLimitBytes: memoryBytes,
+        };
+        return { replica, container };
+      },
+    );
   });
 }
 
@@ -46,6 +47,8 @@ export function statusText({ state, uptimeMs, exitCode }: Container): string {
   const code = exitCode === undefined ? '' : ` (${String(exitCode)})`;
   if (state === 'completed' || state === 'failed') return `exited${code}`;
   if (state === 'restarting') return `restarting${code}`;
+  // The app is failing, and its node has no such container.
+  if (state === 'failing') return 'not running';
   if (uptimeMs === undefined) return state;
   return `up ${formatDuration(uptimeMs)}${state === 'running' ? '' : ` (${state})`}`;
 }

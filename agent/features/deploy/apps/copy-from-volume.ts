@@ -6,6 +6,7 @@ import type { ServiceView } from '#agent/features/deploy/services/public/schemas
 import { fetchFiles, isPattern } from '#agent/features/deploy/volumes/public/fetch-files.ts';
 import { findMember } from '#agent/platform/peers/selection.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -66,8 +67,15 @@ export async function copyFromVolume(
     const target = folder === undefined ? to : join(folder, isPattern(path) ? '' : basename(from));
     return fetchFiles(client, { volume: `${set}/${volume}`, path, target }, invocation, context);
   };
-  if (invocation.flag('all') && holders.length > 0)
-    return onAllNodes({ name: app.name, replicas: holders }, context, (node) => fetch(node, join(to, node)));
+  if (invocation.flag('all') && holders.length > 0) {
+    // A fetch has named the files that it left.
+    const codes: number[] = [];
+    const ofNodes = await onAllNodes({ name: app.name, replicas: holders }, context, async (node) => {
+      codes.push(await fetch(node, join(to, node)));
+      return EXIT.ok;
+    });
+    return [ofNodes, ...codes].find((code) => code !== EXIT.ok) ?? EXIT.ok;
+  }
   const [only, second] = holders;
   if (only === undefined) throw new Fault(ERROR_CODE.invalidCommandLine, `${app.name} has no volume ${volume} there`);
   if (second !== undefined)

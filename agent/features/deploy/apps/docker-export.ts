@@ -4,7 +4,7 @@
  * Docker fills a new volume from the image's files at its mount point, with their owners. So each container gets an
  * image that has its volumes' data under `SEEDS`. That needs neither root nor any program in the image.
  */
-import { EXPORT_MARK } from '#agent/features/deploy/services/public/compose/translation/settings.ts';
+import { EXPORT_MARK } from '#agent/lib/compose/project.ts';
 import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
 
 /** The folder for everything but the owner's own files, which are in `PROJECT_FOLDER`. */

@@ -3,15 +3,15 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { attachTerminal } from '#agent/cli/terminal.ts';
 import type { ExecOutput, ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
-import { permanentContainers } from '#agent/features/deploy/services/public/stopped-containers.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { execWithPrefix, onAllNodes } from './all-nodes.ts';
-import { checkContainer, findSubject, warnIfUpdating } from './find-app.ts';
-import { inactiveServices, whenRunnable } from './prepare-run.ts';
+import { checkContainer, containerNames, findSubject, warnIfUpdating } from './find-app.ts';
+import { inactiveService } from './inactive-service.ts';
+import { type Place, whenRunnable } from './prepare-run.ts';
 import { replayable } from './replayable.ts';
 
 /** Splits the words after the app's name into a container and its command. `inactive` names further containers. */
@@ -21,7 +21,7 @@ export function containerAndCommand(
   oneOff: boolean,
   inactive: readonly string[] = [],
 ): readonly [container: string | undefined, ...command: string[]] {
-  const names = permanentContainers(app.spec);
+  const names = containerNames(app);
   const [first = '', ...rest] = words;
   if (inactive.includes(first)) return [first, ...rest];
   // If an app is named after one of its containers, the name stands for both.
@@ -42,28 +42,37 @@ export async function exec(invocation: Invocation, context: VerbContext, oneOff?
     if (words.length > 0 || !names.includes(schedule))
       throw new Fault(
         ERROR_CODE.invalidCommandLine,
-        `name only one scheduled command of ${app.name}; it has ${names.join(', ') || 'none'}`,
+        words.length > 0
+          ? '--schedule takes no container and no command'
+          : `${app.name} has no scheduled command ${schedule}; it has ${names.join(', ') || 'none'}`,
       );
     const input = { name: app.name, node: invocation.text('on'), command: [], schedule, input: '' };
     return passOn(client.stream('services.exec', input, { signal: context.signal }), context);
   }
-  const inactive = oneOff && (await inactiveServices(client, app, words[0], context));
-  const [container, ...command] = containerAndCommand(app, words, oneOff === true, inactive?.names);
-  if (!inactive?.names.includes(container ?? '')) checkContainer(app, container);
+  const inactive = oneOff && (await inactiveService(client, app, words[0], context));
+  const [container, ...command] = containerAndCommand(app, words, oneOff === true, inactive && [inactive.name]);
+  if (inactive === undefined) checkContainer(app, container);
   if (container === undefined || (command.length === 0 && !oneOff))
     throw new Fault(
       ERROR_CODE.invalidCommandLine,
       `give a container and a command: \`robonet app ${oneOff ? 'run' : 'exec'} ${app.name} CONTAINER -- COMMAND\``,
     );
   warnIfUpdating(app, context);
-  const run = (): Promise<number> => attach(client, app, { container, command, oneOff }, invocation, context);
+  const run = (place: Place = {}): Promise<number> =>
+    attach(client, app, { container, command, oneOff, ...place }, invocation, context);
   return oneOff ? whenRunnable(client, { app, container, inactive }, invocation, context, run) : run();
 }
 
 async function attach(
   client: AgentClient,
   app: ServiceView,
-  { container, command, oneOff }: { container: string; command: readonly string[]; oneOff: true | undefined },
+  {
+    container,
+    command,
+    oneOff,
+    guest,
+    node: chosen,
+  }: Place & { container: string; command: readonly string[]; oneOff: true | undefined },
   invocation: Invocation,
   context: VerbContext,
 ): Promise<number> {
@@ -73,7 +82,8 @@ async function attach(
     container,
     command,
     oneOff,
-    node: invocation.text('on'),
+    guest,
+    node: chosen ?? invocation.text('on'),
     user: invocation.text('user'),
   };
   const hasInput = invocation.flag('interactive') || !process.stdin.isTTY;

@@ -38,7 +38,7 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
   const view = await client
     .call('services.source', { name, withPrivate }, { signal, timeoutMs: 0 })
     .catch((error: unknown) => {
-      if (!withPrivate) throw error;
+      if (!withPrivate || withData) throw error;
       if (!isFault(error, ERROR_CODE.operatorNotPermitted) && !isFault(error, ERROR_CODE.serviceDefinitionRefused))
         throw error;
       throw new Fault(error, error.message, { next: `${error.next} --public leaves the private files out.` });

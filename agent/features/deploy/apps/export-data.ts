@@ -10,8 +10,8 @@ import { readSource, refusal } from '#agent/features/deploy/services/public/comp
 import { PRIVATE_VALUES } from '#agent/features/deploy/services/public/containers.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { AppSource } from '#agent/features/deploy/services/public/source.ts';
-import { permanentContainers } from '#agent/features/deploy/services/public/stopped-containers.ts';
 import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
+import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import { child, entriesOf } from '#agent/lib/compose/field.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
@@ -31,7 +31,7 @@ import {
   volumeFile,
   volumesOf,
 } from './docker-export.ts';
-import { findApp } from './find-app.ts';
+import { containerNames, findApp } from './find-app.ts';
 
 /** Host paths that belong to the system, and hold none of an app's data. */
 const SYSTEM_PATH = /^\/(?:dev|proc|sys|run|var\/run|etc\/localtime|etc\/timezone)(?:\/|$)/;
@@ -56,9 +56,9 @@ export async function planDataExport(client: AgentClient, order: Order, context:
   const { name, source, folder, place } = order;
   const { output, signal } = context;
   const app = await findApp(client, name, context);
-  const { project, findings, tree } = readSource(name, { ...source, onDemand: [] }, []);
+  const { project, findings, tree } = readSource(name, source, []);
   if (project === undefined) throw refusal(findings.errors, tree.directory);
-  const running = permanentContainers(app.spec).filter((each) => project.declaredServices.includes(each));
+  const running = containerNames(app).filter((each) => project.declaredServices.includes(each));
   const listed = await client.call('images.list', {}, { signal });
   const omitted = Object.entries(app.spec.secrets).flatMap(([key, secret]) =>
     key === PRIVATE_VALUES ? [] : `the secret ${secret}`,
@@ -79,8 +79,12 @@ export async function planDataExport(client: AgentClient, order: Order, context:
   });
   const volumes = await volumesToExport(client, app, containers, order.node, context);
 
-  const others = Object.keys(app.spec.volumes ?? {}).filter((each) => !volumes.some(({ volume }) => volume === each));
-  omitted.push(...others.map((volume) => `the volume ${volume}`));
+  const { volumes: all } = await client.call('volumes.inventory', {}, { signal });
+  const others = all.filter(
+    (each) => namesSet(name, each.service) && !volumes.some(({ volume }) => volume === each.name),
+  );
+  for (const unused of new Set(others.map((each) => each.name)))
+    output.complain(printable(`The volume ${unused} is left out, because no container of ${name} mounts it.`));
   if (app.spec.schedules !== undefined) output.note(`Docker does not run the scheduled commands of ${name}.`);
 
   const inFolder = (path: string): string => portablePath(relative(folder, place(path)));

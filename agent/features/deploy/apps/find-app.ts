@@ -87,6 +87,12 @@ export function subjectAmong(
     throw new Fault(ERROR_CODE.invalidCommandLine, `${first} is both an app and a container of ${local.name}`, {
       next: `For the container, write \`${local.name} ${first}\`. For the app, run the command in another folder.`,
     });
+  if (named === undefined && local !== undefined)
+    throw new Fault(
+      errors.appNotFound,
+      printable(`no app is called ${first}, and ${local.name} has the containers ${containerNames(local).join(', ')}`),
+      { next: 'Run `robonet app list`.' },
+    );
   return { app: appNamed(apps, appName(first)), words };
 }
 
@@ -106,6 +112,7 @@ export function checkContainer(app: ServiceView, name: string | undefined): void
     throw new Fault(
       errors.appNotFound,
       printable(`${app.name} has no container ${name}; name one of ${containerNames(app).join(', ')}`),
+      { next: `See \`robonet app ps ${app.name}\`.` },
     );
 }
 

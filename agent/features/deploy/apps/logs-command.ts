@@ -8,7 +8,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { findContainers } from './find-app.ts';
+import { containerNames, findContainers } from './find-app.ts';
 
 const DEFAULT_LINES = 100;
 const LINES_MAX = SERVICE_LIMITS.logHistoryLinesMax;
@@ -16,7 +16,9 @@ const LINES_MAX = SERVICE_LIMITS.logHistoryLinesMax;
 export async function showLogs(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const client = clientFor(invocation);
-  const { app, containers = [undefined] } = await findContainers(client, invocation, context);
+  const { app, containers: named } = await findContainers(client, invocation, context);
+  // As under Docker Compose, --tail counts the lines of each container.
+  const containers = named ?? (Number.isFinite(invocation.number('tail')) ? containerNames(app) : [undefined]);
   const since = invocation.number('since');
   const tail =
     invocation.number('tail') ?? invocation.number('lines') ?? (since === undefined ? DEFAULT_LINES : Infinity);
@@ -30,14 +32,19 @@ export async function showLogs(invocation: Invocation, context: VerbContext): Pr
   };
   const [only, second] = app.replicas;
   const mayHaveMoved = only !== undefined && second === undefined && app.spec.on.length !== 1;
-  if (mayHaveMoved && query.node === undefined)
-    output.note(printable(`The log on ${only.node}. For a node on which it ran before, add --on NODE.`));
+  if (mayHaveMoved && query.node === undefined && since === undefined)
+    output.note(printable(`The log on ${only.node}. For a node on which it ran before, add --since or --on NODE.`));
 
   const hasSeveralNodes = app.replicas.length > 1 || (app.replicas.length === 0 && app.spec.mode === 'global');
   let isComplete = true;
   const print = async (line: NodeLogLine): Promise<void> => {
     output.document('app-log', line);
-    const source = [hasSeveralNodes ? line.node : undefined, line.container ?? app.name].filter(Boolean).join(' ');
+    const source = [
+      hasSeveralNodes || (only !== undefined && line.node !== only.node) ? line.node : undefined,
+      line.container ?? app.name,
+    ]
+      .filter(Boolean)
+      .join(' ');
     if (line.isError) output.complain(printable(`no log from ${line.node}: ${line.text}`));
     else output.line(printable(`${formatTimestamp(line.at)} ${source} | ${line.text}`));
     isComplete &&= !line.isError;

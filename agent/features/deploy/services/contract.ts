@@ -10,6 +10,7 @@ import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { approvalReason, nodeReference, nothing, skipRemote } from '#agent/platform/contract/inputs.ts';
 import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
 import { terminalSize } from '#agent/platform/workloads/terminal.ts';
+import { guest, guestApproval } from './public/guest.ts';
 import { errors } from './public/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { scheduleName, serviceName, text, serviceSpec } from './public/spec.ts';
@@ -44,6 +45,7 @@ const execOptions = {
     .strictObject({ direction: z.enum(['out', 'in']), path: text.startsWith('/') })
     .optional()
     .describe('instead of a command: print this path as a tar archive, or unpack the input in this folder'),
+  guest: guest.optional().describe('instead of a container of the app: run this one beside them, once'),
   schedule: scheduleName.optional().describe('instead of a command: run this scheduled command now'),
   user: containerSpec.shape.user,
   terminal: terminalSize
@@ -72,6 +74,11 @@ const hostPathOf = { name: serviceName, path: z.string().max(500) };
 
 export const contract = {
   highRiskCommands: {
+    'services.allow-run': {
+      summary: 'Let a service of an inactive profile run once with its grants, within ten minutes.',
+      risk: 'policy',
+      input: guestApproval,
+    },
     'services.prepare-node': {
       summary: 'Install packages on a node, and let it read secrets.',
       risk: 'policy',

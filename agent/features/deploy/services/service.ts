@@ -18,8 +18,9 @@ import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { execInContainer, imagesInUse, missingPaths, restartContainer } from './replicas/local-containers.ts';
 import { LocalDevices } from './cluster/local-devices.ts';
 import { LocalFolders } from './replicas/local-folders.ts';
+import { Guests } from './replicas/guests.ts';
 import { LocalReplicas } from './replicas/local-replicas.ts';
-import { readLogs } from './replicas/logs.ts';
+import { formerHostsOf, readLogs } from './replicas/logs.ts';
 import { Nodes } from './cluster/nodes.ts';
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { Obligations } from './replicas/obligations.ts';
@@ -95,6 +96,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const obligations = new Obligations(parts);
   const problems = new Problems(parts, obligations);
   const local = new LocalReplicas(parts, secrets, supervisor, holds);
+  const guests = new Guests(parts, local);
   const handover = new Handover(parts);
   const folders = new LocalFolders(parts, supervisor);
 
@@ -295,7 +297,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
           const all = new Set([...running, ...records.stoppedNodesOf(query.name)]);
           return named ?? [...all].flatMap((node) => nodes.find(node) ?? []);
         };
-        yield* readLogs(platform.as(principal).streams, query, sources, signal);
+        const former = named === undefined && query.since !== undefined ? formerHostsOf(parts, query.name) : [];
+        yield* readLogs(platform.as(principal).streams, query, sources, signal, former);
       },
     },
     rpc: {
@@ -330,11 +333,12 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       async *'services.compare-files'(query, { upload }) {
         for await (const listing of upload) yield await compareHere(platform, query, listing);
       },
-      async *'services.exec-here'(command, { upload, signal }) {
+      async *'services.exec-here'({ guest, ...command }, { upload, signal, principal }) {
         if (command.schedule !== undefined)
           return yield* (await loadSchedules()).runNow(command.name, command.schedule, signal);
         const mayWrite = command.archive?.direction !== 'out';
-        const output = execInContainer(parts, command, upload, signal);
+        const prepared = guest && (await guests.prepare(command.name, guest, principal));
+        const output = execInContainer(parts, { ...command, guest: prepared }, upload, signal);
         yield* mayWrite ? local.whileKeepingData(command.name, output) : output;
       },
       async *'services.connect'(request, context) {
@@ -362,7 +366,10 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     inventory: (outlook) => serviceInventory(parts, outlook, { foldersOn, handover }),
     obligations: () => obligations.list(local.report()),
     metrics: () => samples(local.report()),
-    highRiskCommands: { 'services.prepare-node': (input) => preparation.perform(input) },
+    highRiskCommands: {
+      'services.allow-run': (input) => Promise.resolve(guests.allow(input)),
+      'services.prepare-node': (input) => preparation.perform(input),
+    },
     overview: () => overviewOf(parts),
     stop: async () => {
       for (const unsubscribe of subscriptions) unsubscribe();

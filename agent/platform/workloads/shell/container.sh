@@ -128,6 +128,7 @@ on_once() {
 
 # As `once`, for a container that is not started, so that nothing else has prepared its mounts and names.
 on_alone() {
+  export PODMAN_IGNORE_CGROUPSV1_WARNING=1
   prepare_mounts >/dev/null
   print_hosts >"$NAME.hosts"
   : >>"$NAME.resolv"

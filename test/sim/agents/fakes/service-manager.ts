@@ -137,6 +137,7 @@ export class FakeServiceManager<Running extends Program> {
         ),
       // The programs have no output, no shell and no network of their own.
       logs: () => call('logs', 20, () => []),
+      runGuest: () => Promise.reject(new Error('a simulated container runs no commands')),
       attach: () => Promise.reject(new Error('a simulated container runs no commands')),
       build: () => Promise.reject(new Error('a simulated machine builds no images')),
       clearBuildCache: () => Promise.resolve(),

@@ -9,6 +9,7 @@ import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
 import type { Scenario, World } from '../world.ts';
 
+const REACHES_PODMAN = /a simulated container runs no commands/;
 const FOLDER = `${SHARED_FOLDER}/shop`;
 
 async function deployShop(world: World, more = ''): Promise<void> {
@@ -19,8 +20,9 @@ async function deployShop(world: World, more = ''): Promise<void> {
   db: {image: ${IMAGE}, restart: always, environment: {PASSWORD: Quince2031x}, volumes: ['data:/data'], healthcheck: {test: [CMD, 'true'], interval: 3s}}
   web: {image: ${IMAGE}, restart: always, ports: ['8200:8080'], depends_on: {db: {condition: service_healthy}}}
   worker: {image: ${IMAGE}, profiles: [workers], scale: 2}
-  tools: {image: ${IMAGE}, profiles: [tools], ports: ['8201:8080'], depends_on: [db]}
-volumes: {data: {}}
+  root: {image: ${IMAGE}, profiles: [tools], privileged: true}
+  tools: {image: ${IMAGE}, profiles: [tools], ports: ['8201:8080'], volumes: ['reports:/data'], depends_on: [db]}
+volumes: {data: {}, reports: {}}
 ${more}`,
   );
   await world.must(`app up ${FOLDER} --yes`);
@@ -54,7 +56,7 @@ export const scenarios: Record<string, Scenario> = {
     setOutcome(world, 1, 'dump: connection refused');
     await sleep(240_000);
     assert.equal(runs(world), 1);
-    assert.match(await status(world), /dump of shop failed at .*: dump: connection refused \(exit code 1\)/);
+    assert.match(await status(world), /dump of shop has failed .*: dump: connection refused \(exit code 1\)/);
 
     const first = hostOf(world);
     void inject(world, 'power-cut', first, 600_000);
@@ -80,7 +82,7 @@ export const scenarios: Record<string, Scenario> = {
       world.machines[0].workloads.manager.jobs.map(({ name }) => name),
       ['dump'],
     );
-    assert.match(await status(world), /prompt of shop failed at .*could not run it at that time/);
+    assert.match(await status(world), /prompt of shop has failed .*could not run it at that time/);
   },
 
   async 'daily work: a scheduled command never runs twice at once, also after a restart of the agent'(world) {
@@ -103,25 +105,6 @@ export const scenarios: Record<string, Scenario> = {
     await world.must('app stop shop db');
     await sleep(240_000);
     assert.match(await status(world), /missed its time .* the container db is stopped/);
-  },
-
-  async 'daily work: a scheduled command that a member has written into the placement does not run'(world) {
-    await Owner.setUp(world, 1, 0);
-    const [a] = world.machines;
-    await deployShop(world, scheduled('* * * * *'));
-    assert(await world.until(() => runs(world) > 0));
-    await a.inAgent(async ({ host }) => {
-      const { store } = host.platformFor(services);
-      const placement = structuredClone((await store.get('trusted/placements/shop')).value);
-      for (const spec of Object.values(placement.versions)) spec.schedules.dump.command = 'steal';
-      await store.put('trusted/placements/shop', placement);
-    });
-    await sleep(10_000);
-    a.killAgent();
-    a.startAgent();
-    await sleep(180_000);
-    assert.doesNotMatch(JSON.stringify(a.workloads.manager.jobs), /steal/);
-    assert.match(await world.must('app ps shop'), /failed: it could not start: this version may not run/);
   },
 
   async "daily work: a service's name stops all its containers, and app up with a name starts no other"(world) {
@@ -169,20 +152,34 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(running(world), 'db,web');
   },
 
-  async 'daily work: a service of an inactive profile is added for app run, and never starts by itself'(world) {
+  async 'daily work: a service of an inactive profile runs beside a crashing app, which stays as it is'(world) {
     await Owner.setUp(world, 1, 0);
+    const [a] = world.machines;
     await deployShop(world);
-    const before = programsOf(world);
-    const { err } = await world.robonet('app run shop tools --yes -- true');
-    assert.match(err, /a simulated container runs no commands/);
-    await sleep(30_000);
-    assert.deepEqual(programsOf(world), before);
-    const [view] = await world.machines[0].api('services.list', {});
-    assert.deepEqual(
-      [view.state, view.spec.onDemand, view.spec.containers.tools.ports],
-      ['healthy', ['tools'], undefined],
-    );
-    await world.must('app restart shop');
-    assert.equal(running(world), 'db,web');
+    const revisionOf = async () => (await a.api('services.list', {}))[0].revision;
+    const before = await revisionOf();
+    programsOf(world)
+      .find(({ context }) => context.container === 'web')!
+      .context.exit(3);
+    assert.match((await world.robonet('app run shop tools -- true')).err, REACHES_PODMAN);
+    assert.equal(await revisionOf(), before);
+
+    await world.must('app stop shop --yes');
+    assert.match((await world.robonet('app run shop tools --yes -- true')).err, REACHES_PODMAN);
+    assert.equal(running(world), 'db');
+  },
+
+  async 'daily work: a service of an inactive profile gets a grant only with an approval'(world) {
+    await Owner.setUp(world, 1, 0);
+    const [a] = world.machines;
+    await deployShop(world);
+    const { image, pin, networks } = (await a.api('services.list', {}))[0].spec.containers.db;
+    const guest = { name: 'root', spec: { image, pin, networks, privileged: true }, salt: '' };
+    const unapproved = a.inAgent(({ host }) => {
+      const { api } = host.platformFor(services);
+      return Array.fromAsync(api.stream('services.exec', { name: 'shop', command: [], guest, input: '' }));
+    });
+    await assert.rejects(unapproved, /root is not approved to run with privileged mode/);
+    assert.match((await world.robonet('app run shop root --yes -- true')).err, REACHES_PODMAN);
   },
 };

@@ -26,7 +26,6 @@ function newOptionOf(spec: ServiceSpec): string | undefined {
   if (spec.failover === 'always') return '`failover: always`';
   if (spec.schedules !== undefined) return 'scheduled commands';
   if (spec.stopped !== undefined) return 'a stopped container';
-  if (spec.onDemand !== undefined) return 'a service of an inactive profile';
   const all = Object.values(spec.containers ?? {});
   if (all.some((each) => each.internalNetworks !== undefined)) return 'an internal network';
   if (all.some((each) => each.aliasNetworks !== undefined)) return 'an alias on only some of its networks';

@@ -10,11 +10,11 @@ import type { Draft } from './draft.ts';
 type Values = ReadonlyMap<string, string>;
 
 export async function changedValues(draft: Draft, spec: ServiceSpec): Promise<readonly Effect[]> {
-  const { name, current } = draft;
+  const { name, current, parts } = draft;
   const before = current?.secrets[PRIVATE_VALUES];
   const after = spec.secrets[PRIVATE_VALUES];
   if (before === undefined || after === undefined || before === after) return [];
-  const old = await presentValues(draft);
+  const old = await valuesOf(draft, parts.records.sourceOf(name));
   const wanted = draft.privateValues ?? (await valuesOf(draft, draft.source));
   const names = old === undefined || wanted === undefined ? [] : differingNames(old, wanted);
   const text =
@@ -22,13 +22,9 @@ export async function changedValues(draft: Draft, spec: ServiceSpec): Promise<re
   return [{ kind: 'source', level: 'notice', subject: name, text }];
 }
 
-/** Returns the private values of the app's present source, as far as `valuesOf` can. */
-export const presentValues = (draft: Draft): Promise<Values | undefined> =>
-  valuesOf(draft, draft.parts.records.sourceOf(draft.name));
-
 /** Whether the deployment is known to have the private values of the app's present source. */
 export async function keepsValues(draft: Draft): Promise<boolean> {
-  const old = await presentValues(draft);
+  const old = await valuesOf(draft, draft.parts.records.sourceOf(draft.name));
   return (
     old !== undefined && draft.privateValues !== undefined && differingNames(old, draft.privateValues).length === 0
   );

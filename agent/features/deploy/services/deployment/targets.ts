@@ -42,10 +42,6 @@ export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceS
       draft.isEdit = target.kind === 'edit';
       const source = await sourceOf(draft, target);
       const spec = await composeSpec(draft, source, target.kind === 'compose' && target.pull === true);
-      const isForRun = (target.kind === 'compose' ? source : target).onDemand !== undefined;
-      // Running a command changes none of the app's settings.
-      if (isForRun) delete draft.overrides;
-      if (isForRun) return (await import('./on-demand.ts')).withOnDemand(draft, present(), spec, source, target);
       if (target.kind !== 'compose' || target.starts === undefined || draft.current === undefined) return spec;
       return afterStart(
         { ...spec, stopped: stoppedContainers(draft.current) },
@@ -119,8 +115,7 @@ export async function sourceOf(draft: Draft, target: Target): Promise<AppSource>
       editedFiles,
       editedVariables: Object.keys(target.variables ?? {}),
     };
-  const edited = editSource(source, target.files, target.variables);
-  return { ...edited, onDemand: target.onDemand };
+  return editSource(source, target.files, target.variables);
 }
 
 /**

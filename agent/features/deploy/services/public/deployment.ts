@@ -38,7 +38,6 @@ export const deployTarget = z.discriminatedUnion('kind', [
       kind: z.literal('edit'),
       files: z.record(text.min(1), z.string().nullable()).optional(),
       variables: z.record(z.string().regex(/^[\w.-]+$/), text.nullable()).optional(),
-      onDemand: appSource.shape.onDemand,
     })
     .describe('the stored source with these changes; null removes an entry'),
   z.strictObject({

@@ -38,7 +38,6 @@ const NOUNS: Readonly<Record<string, string>> = {
   noNewPrivileges: 'option no-new-privileges',
   nodeEnv: 'variables by node',
   on: 'choice of nodes',
-  onDemand: 'containers only for `app run`',
   privileged: 'privileged mode',
   schedules: 'scheduled command',
   processesMax: 'process limit',

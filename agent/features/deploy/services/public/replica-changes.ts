@@ -108,7 +108,7 @@ export async function awaitStoppedContainers(name: string, context: Runner): Pro
   const nodes = replicasToStop(result).map(({ node }) => node);
   if (nodes.length > 0)
     return { message: '', skipped: [`${nodes.join(', ')} has not confirmed the stop of ${stopped}.`], result };
-  return { message: `Stopped in ${name}: ${stopped}. The other containers keep running.`, result };
+  return { message: `Stopped in ${name}: ${stopped}.`, result };
 }
 
 const replicasToStop = ({ spec, replicas }: ServiceView): ServiceView['replicas'] =>

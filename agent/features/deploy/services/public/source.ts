@@ -28,7 +28,6 @@ export const appSource = z.strictObject({
   envFiles: paths.optional().describe('default: .env'),
   profiles: z.array(z.string()).readonly().optional(),
   services: z.array(z.string()).readonly().optional().describe('only these, and the services that they depend on'),
-  onDemand: z.array(z.string()).readonly().optional().describe('services of inactive profiles, for `app run`'),
   project: z.string().max(100).optional().describe("Compose's spelling of the app's name"),
   on: z.array(nodeReference).readonly().optional().describe('replaces `on` under x-robonet'),
   host: z.string().max(255).optional().describe('the computer that the files come from'),

@@ -100,7 +100,6 @@ export const serviceSpec = z.strictObject({
   updateFailureAction: z.enum(['pause', 'rollback', 'continue']).optional().describe('for a global service'),
   updateMaxFailureRatio: z.number().min(0).max(1).optional().describe('of its nodes, on which an update may fail'),
   stopped: z.array(containerName).readonly().optional().describe('the containers that the owner has stopped'),
-  onDemand: z.array(containerName).readonly().optional().describe('the containers that only `app run` starts'),
   schedules: z.record(scheduleName, scheduleSpec).optional().describe('commands that its node runs in a container'),
   generation: z.int().min(0).optional().describe('change it to restart the replicas'),
 });

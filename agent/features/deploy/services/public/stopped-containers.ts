@@ -2,14 +2,9 @@
 import { namespaceOwnersOf, neededBy, startOrder } from '#agent/platform/workloads/container-spec.ts';
 import type { ServiceSpec } from './spec.ts';
 
-/** The containers that run unless the owner stops them, in the order in which they start. */
-export function permanentContainers({ containers = {}, onDemand = [] }: ServiceSpec): readonly string[] {
-  return startOrder(containers).filter((name) => !onDemand.includes(name));
-}
-
 /** The containers that are stopped. In a stopped app, all are. */
 export function stoppedContainers(spec: ServiceSpec): readonly string[] {
-  return permanentContainers(spec).filter((name) => spec.replicas === 0 || spec.stopped?.includes(name));
+  return startOrder(spec.containers ?? {}).filter((name) => spec.replicas === 0 || spec.stopped?.includes(name));
 }
 
 /** Returns these containers, and the further ones that `scale` has given their services, such as `worker-2`. */
@@ -35,7 +30,7 @@ export function withNeeded({ containers = {} }: ServiceSpec, names: readonly str
  * app is stopped.
  */
 export function afterStop(spec: ServiceSpec, names: readonly string[]): ServiceSpec {
-  const all = permanentContainers(spec);
+  const all = startOrder(spec.containers ?? {});
   const stopped = new Set([...stoppedContainers(spec), ...names]);
   for (const name of all) {
     const owners = spec.containers?.[name] ? namespaceOwnersOf(spec.containers[name]) : [];

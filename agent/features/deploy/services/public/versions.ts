@@ -114,10 +114,3 @@ export function reachesBeyondItself(name: string, spec: ServiceSpec): boolean {
   const usesOtherSecrets = Object.values(spec.secrets).some((secret) => !secret.startsWith(`app.${name}.`));
   return usesOtherSecrets || isPrivileged({ ...spec, secrets: {} });
 }
-
-/** Whether two definitions differ only in what `app run` has added to one of them. */
-export function onlyAddsOnDemand(one: ServiceSpec, other: ServiceSpec): boolean {
-  const permanentOf = ({ containers = {}, onDemand = [] }: ServiceSpec): string =>
-    canonicalJson(Object.fromEntries(Object.entries(containers).filter(([name]) => !onDemand.includes(name))));
-  return (one.onDemand ?? other.onDemand) !== undefined && permanentOf(one) === permanentOf(other);
-}

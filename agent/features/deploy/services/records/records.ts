@@ -13,7 +13,7 @@ import { serviceName, type ServiceSpec } from '../public/spec.ts';
 import { errors } from '../public/errors.ts';
 import { hasImageVolume } from '../public/implied-volumes.ts';
 import { type Change, rollbackVersion } from './history.ts';
-import { versionOf, isGlobal, onlyAddsOnDemand } from '../public/versions.ts';
+import { versionOf, isGlobal } from '../public/versions.ts';
 import { overrides } from './overrides.ts';
 import { describeSnapshot } from '#agent/features/deploy/volumes/public/describe-snapshot.ts';
 
@@ -348,7 +348,7 @@ export class Records {
     };
     // A restart makes a new version. Unless it failed, the owner wants to undo the update before it.
     const differs = (other: ServiceSpec): boolean =>
-      versionOf({ ...other, generation: spec.generation }) !== versionOf(spec) && !onlyAddsOnDemand(other, spec);
+      versionOf({ ...other, generation: spec.generation }) !== versionOf(spec);
     const found =
       (placed.proven.includes(versionOf(spec)) ? among(earlier.filter(differs)) : undefined) ?? among(earlier);
     if (found !== undefined || previous === null) return found ?? null;

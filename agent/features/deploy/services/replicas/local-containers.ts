@@ -1,6 +1,7 @@
 /** What containers need on this node besides their supervisor: images, and commands from outside. */
 import { PassThrough } from 'node:stream';
 import type { ContainerGroup, ExecOptions } from '#agent/platform/workloads/containers.ts';
+import type { GuestWorkload } from '#agent/platform/workloads/workloads.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { driveTerminal, readTerminalInput } from '#agent/platform/workloads/terminal.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -108,14 +109,18 @@ export async function* execInContainer(
     terminal,
     oneOff,
     archive,
-  }: Target & ExecOptions & { readonly command: readonly string[] },
+    guest,
+  }: Target & ExecOptions & { readonly command: readonly string[]; readonly guest?: GuestWorkload | undefined },
   input: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
 ): AsyncGenerator<ExecOutput> {
   parts.records.find(name);
-  const child = await parts.platform.workloads.containers
-    .attach(name, container, command, { user, terminal, oneOff, archive })
-    .catch((error: unknown) => Promise.reject(refused(name, error)));
+  const { containers, services } = parts.platform.workloads;
+  const starting =
+    guest === undefined
+      ? containers.attach(name, container, command, { user, terminal, oneOff, archive })
+      : services.runGuest(guest, command, { user, terminal });
+  const child = await starting.catch((error: unknown) => Promise.reject(refused(name, error)));
   if (terminal !== undefined) {
     for await (const item of driveTerminal(child, readTerminalInput(input), signal))
       yield 'code' in item ? item : { stream: 'stdout', ...item };

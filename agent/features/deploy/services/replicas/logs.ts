@@ -4,6 +4,10 @@ import type { StreamClient } from '#agent/platform/calls/streams.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import type { Parts } from '../cluster/parts.ts';
+import { isGlobal } from '../public/versions.ts';
 import type { NodeLogLine } from '../public/schemas.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 
@@ -12,15 +16,27 @@ interface Source {
   readonly name: string;
 }
 
+/** Returns the online nodes on which an app may have run before it moved. */
+export function formerHostsOf({ platform, records }: Parts, name: string): readonly Source[] {
+  const spec = records.definitions.local.get(name)?.value.spec;
+  if (spec?.containers === undefined || isGlobal(spec)) return [];
+  const mayRunApps = ({ capabilities, access }: NodeView): boolean =>
+    capabilities?.skills.includes(CONTAINERS_SKILL) === true &&
+    access?.rights.work !== false &&
+    access?.remote !== true;
+  return platform.members.online().filter(mayRunApps);
+}
+
 /**
  * Streams the log lines of a service's replicas in time order. `sources` is called again in each round, so that
- * following continues when a replica moves.
+ * following continues when a replica moves. The `former` nodes are read once.
  */
 export async function* readLogs(
   streams: StreamClient,
   { name, container, lines, follow, since, until }: ParsedInputOf<Api['services.logs']>,
   sources: () => readonly Source[],
   signal: AbortSignal,
+  former: readonly Source[] = [],
 ): AsyncGenerator<NodeLogLine> {
   const cursors = new Map<string, string>();
   const failed = new Set<string>();
@@ -46,8 +62,9 @@ export async function* readLogs(
     }
     return found;
   };
-  for (;;) {
-    yield* (await Promise.all(sources().map(read))).flat().sort((a, b) => a.at - b.at);
+  for (let others = former; ; others = []) {
+    const all = new Map([...others, ...sources()].map((source) => [source.aid, source]));
+    yield* (await Promise.all(Array.from(all.values(), read))).flat().sort((a, b) => a.at - b.at);
     if (!follow || systemClock.wall() > (until ?? Infinity)) return;
     await systemClock.sleep(SECOND, { signal });
   }

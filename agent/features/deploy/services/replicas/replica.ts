@@ -121,9 +121,7 @@ export class Replica {
     const isHealthy = this.#health.status.state === 'healthy';
     const closedPort = isHealthy ? this.#running && whyFrontendIsClosed(spec, this.#running, page?.port) : undefined;
     const { version: runningVersion = version, withheld, restartsTogether } = this.#running ?? {};
-    const stopped = (this.#running === undefined ? this.#unstarted : (this.#running.unstarted ?? [])).filter(
-      (name) => !spec.onDemand?.includes(name),
-    );
+    const stopped = this.#running === undefined ? this.#unstarted : (this.#running.unstarted ?? []);
     return {
       version,
       ...(runningVersion !== version && runningVersion !== PARTLY_STOPPED && { runningVersion }),

@@ -115,9 +115,8 @@ export function supervisorOf(parts: Parts, relay: Relay): Supervisor {
 /** The containers of a version that must not run. A stop changes no version, so only the definition has it. */
 export function unstartedOf({ records }: Parts, { name, spec }: Assignment): readonly string[] {
   const { stopped = [] } = records.definitions.local.get(name)?.value.spec ?? {};
-  const unstarted = [...stopped, ...(spec.onDemand ?? [])];
   return Object.keys(spec.containers ?? {})
-    .filter((container) => unstarted.includes(container))
+    .filter((container) => stopped.includes(container))
     .sort();
 }
 

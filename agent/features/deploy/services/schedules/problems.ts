@@ -13,7 +13,7 @@ export function scheduleProblems(app: string, status: ScheduleStatus): readonly 
     problems.push({
       ...common,
       code: 'SCHEDULED_COMMAND_FAILED',
-      text: `${command} failed at ${formatTimestamp(last.at)}: ${last.failure}`,
+      text: `${command} has failed (${formatTimestamp(last.at)}): ${last.failure}`,
       next: `Read \`robonet app logs ${app} ${container}\`, and correct the cause. To try it again before its next time, run \`robonet app run ${app} --schedule ${name}\`.`,
     });
   if (overdue !== undefined)

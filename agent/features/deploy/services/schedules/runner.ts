@@ -151,7 +151,9 @@ export class ScheduleRunner {
     const identity = [created, spec.cron, spec.timezone].join();
     const known = present ?? this.#records.earlier(assignment.name, name);
     if (known?.identity === identity && (known === present || !isFrequent(spec))) return known;
-    const last = known?.identity.split(',')[0] === String(created) ? known.last : undefined;
+    const earlier = known?.identity.split(',')[0] === String(created) ? known.last : undefined;
+    // The later successes of a frequent schedule were not written.
+    const last = known === present || earlier?.failure !== undefined || !isFrequent(spec) ? earlier : undefined;
     // The job of a frequent schedule is not recorded, and may be from an earlier agent.
     const isUnseen = job !== undefined && (job.end === undefined || job.at > (last?.at ?? 0));
     return { identity, served: isUnseen ? job.at : this.#now(), isRunning: isUnseen, ...(last && { last }) };

@@ -137,8 +137,8 @@ function asFollowingStops(
   const stopping = wanted.filter((name) => !stopped.includes(name));
   const starting = stopped.filter((name) => !wanted.includes(name));
   if (state === 'unreachable' || runningVersion !== undefined) return {};
-  if (stopping.length > 0) return { state: 'starting', detail: `stopping ${stopping.join(', ')}` };
-  return starting.length > 0 ? { state: 'starting', detail: `starting ${starting.join(', ')}` } : {};
+  if (stopping.length > 0) return { state: 'starting', detail: `waiting for ${stopping.join(', ')} to stop` };
+  return starting.length > 0 ? { state: 'starting', detail: `waiting for ${starting.join(', ')} to start` } : {};
 }
 
 function stateOf({

@@ -110,3 +110,13 @@ test('no link leads out of the volume', async () => {
   expect((await agent.robonet(['volume', 'files', 'rover/data', '-R'])).out).not.toContain('secret');
   expect((await agent.robonet(['volume', 'files', 'rover/data', 'folder/secret'])).code).not.toBe(0);
 });
+
+test('a file is not deleted as its own copy, but is if a real copy was there already', async () => {
+  record({ 'run.log': 'only' });
+  const { code, err } = await agent.robonet(['volume', 'get', 'rover/data', '*.log', volume, '--remove-source-files']);
+  expect([code, contentsOf(volume)]).toEqual([1, { 'run.log': 'only' }]);
+  expect(err).toContain('the file in the volume itself');
+  await fetch('*.log');
+  await fetch('*.log', '--remove-source-files');
+  expect([contentsOf(volume), contentsOf(target)]).toEqual([{}, { 'run.log': 'only' }]);
+});

@@ -1,6 +1,6 @@
 /** Copies the files of a volume that a path or pattern names, for `volume get` and `app cp`. */
 import { statSync } from 'node:fs';
-import { mkdir, open } from 'node:fs/promises';
+import { mkdir, open, utimes } from 'node:fs/promises';
 import { dirname, join, posix, relative, resolve } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
@@ -14,6 +14,7 @@ import { escapesFolder } from '#core/node/portable-path.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
+import { HOUR, SECOND } from '#core/time/time.ts';
 import { withProgress } from './archive.ts';
 import { notFound, refused } from './errors.ts';
 import { download, looksSame, type ReadFile, startOf, update } from './local-copy.ts';
@@ -21,6 +22,8 @@ import type { FileEntry } from './schemas.ts';
 
 /** The most levels of folders that a listing may have. */
 export const ALL_LEVELS = 1_000;
+/** Some file systems round a time to two seconds. */
+const TIME_RESOLUTION_MS = 3 * SECOND;
 
 /** Returns a typed path from the volume's top, which is the empty path. */
 export const pathInVolume = (typed: string): string => posix.normalize(typed).replace(/^\.?\/|\/$|^\.$/g, '');
@@ -127,6 +130,7 @@ async function copyAll(
       output.note(printable(`${to} has other content, so the copy is ${local.path}.`));
     else if (local.isNew) output.progress(printable(`Copied ${entry.path}`));
     if (!removes) return;
+    if (!local.isNew) await requireOtherFile(client, volume, entry, local.path, signal);
     await syncFolders(local.path, target);
     const { sha256 } = await startOf(local.path);
     await client.call('volumes.delete-copied', { ...file, sha256 }, { signal, timeoutMs: 0 });
@@ -164,6 +168,29 @@ async function copyAll(
   for (const [why, files] of Map.groupBy(left, (each) => each.why))
     output.complain(printable(`${listOf(files.map((each) => each.path))}: ${why}.`));
   return left.length === 0 ? EXIT.ok : EXIT.partlyFailed;
+}
+
+/**
+ * Throws if the copy is the source itself, as on the volume's node or through a network share. Only then does the source
+ * follow a change of the copy's time.
+ */
+async function requireOtherFile(
+  client: AgentClient,
+  volume: string,
+  { path, modifiedAt }: FileEntry,
+  copy: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const probe = modifiedAt + HOUR;
+  await utimes(copy, new Date(), new Date(probe));
+  const [source] = await Array.fromAsync(
+    client.stream('volumes.files', { volume, path, depth: 0 }, { signal }),
+  ).finally(() => utimes(copy, new Date(), new Date(modifiedAt)));
+  if (Math.abs((source?.modifiedAt ?? 0) - probe) < TIME_RESOLUTION_MS)
+    throw refused(
+      printable(`${copy} is the file in the volume itself, so it was not deleted`),
+      'Name a folder outside the volume.',
+    );
 }
 
 const filesText = ({ length }: readonly string[]): string => `${String(length)} ${length === 1 ? 'file' : 'files'}`;

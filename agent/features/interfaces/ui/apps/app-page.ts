@@ -11,7 +11,6 @@ import {
 } from '#agent/features/deploy/services/public/panel-parts.ts';
 import { writtenPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
 import { appBackupBlock } from '#agent/features/maintenance/backups/public/panel-parts.ts';
-import { permanentContainers } from '#agent/features/deploy/services/public/stopped-containers.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Block, Notice, PanelRequest, Row } from '#agent/platform/contract/panel.ts';
 import { noticeOf } from '../panels/problems.ts';
@@ -130,7 +129,7 @@ function noticesOf(
 }
 
 function containersTable(api: ApiCaller, { name: app, spec, replicas }: ServiceView): Block {
-  const names = permanentContainers(spec);
+  const names = Object.keys(spec.containers ?? {});
   const rows = names.map((name): Row => {
     const { image = '', ports = [] } = spec.containers?.[name] ?? {};
     const instances = replicas.flatMap(({ containers = [] }) => containers.filter((each) => each.name === name));

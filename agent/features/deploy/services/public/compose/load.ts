@@ -21,7 +21,6 @@ import { locate, type Reading, refusal, sizeProblems } from './read-source.ts';
 import { refuseStaleData } from './renamed-project.ts';
 import { syncBuildsOf, type WatchSession } from './synced-files.ts';
 import { appOf } from './translation/app.ts';
-import type { Build } from './translation/build.ts';
 import { appName } from './translation/app-name.ts';
 
 export interface LocalReading extends Reading {
@@ -107,7 +106,6 @@ export function collectSource(
     envFiles: envFiles.map(inProject),
     profiles,
     ...(services.length > 0 && { services }),
-    ...(options.onDemand && { onDemand: options.onDemand }),
     project: textOf(child(project.model, 'name')),
     host: hostname(),
     directory,
@@ -142,8 +140,6 @@ interface Choices {
   readonly on?: readonly string[];
   readonly pull?: boolean;
   readonly build: boolean | 'dry-run';
-  /** The services whose images stay as they were last built. */
-  readonly built?: readonly string[];
   /** Set under `--watch`. */
   readonly session?: WatchSession | undefined;
 }
@@ -156,7 +152,7 @@ export async function composeRequest(
   client: AgentClient,
   options: ProjectOptions,
   context: VerbContext,
-  { on, pull, build, built, session }: Choices,
+  { on, pull, build, session }: Choices,
 ): Promise<CommandRequest> {
   const reading = await readWithDeployed(client, options, context);
   const { project, local, findings } = reading;
@@ -174,8 +170,7 @@ export async function composeRequest(
   const { name, source } = collectSource({ ...reading, app }, context, isDeployed);
   if (app !== undefined)
     await refuseStaleData(client, { app, source, isNamed: options.name !== undefined }, volumes, context);
-  const isWanted = ({ service }: Build): boolean => build !== false && !built?.includes(service);
-  const builds = app?.builds.filter((each) => isWanted(each) && hasSource(each, context)) ?? [];
+  const builds = app?.builds.filter((each) => build !== false && hasSource(each, context)) ?? [];
   const nodes = { on: on?.length ? on : (app?.spec.on ?? []), needs: app?.spec.needs ?? '' };
   const images: Record<string, string> = {};
   if (project !== undefined && app !== undefined && build !== 'dry-run') {

@@ -42,7 +42,6 @@ export function readSource(
     name: appName(source.project ?? '') === name ? source.project : name,
     profiles: source.profiles ?? [],
     services: source.services ?? [],
-    onDemand: source.onDemand ?? [],
     envFiles: source.envFiles ?? [],
   };
   const project = loadProject(tree, options, findings);

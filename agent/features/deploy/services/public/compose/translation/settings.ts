@@ -27,9 +27,6 @@ import { nanosecondsOf } from '#agent/lib/compose/short-forms.ts';
 import { volumeWindowMs } from '#agent/features/deploy/services/public/volume-spec.ts';
 import { editDistance } from '#core/terminal/suggest.ts';
 
-/** A top-level key of the Compose file that `app export --with-data` writes. Its volumes are not those of the app. */
-export const EXPORT_MARK = 'x-robonet-export';
-
 const APP_FIELDS = SERVICE_FIELDS.filter(({ isForApps }) => isForApps);
 
 /** How each kind of value is validated and read. The values are written as elsewhere in a Compose file. */
@@ -101,11 +98,6 @@ export const millisecondsOf = (field: Field | undefined): number | undefined =>
 
 export function readSettings(model: Field, findings: Findings): Settings {
   for (const [key, { at }] of entriesOf(model)) {
-    if (key === EXPORT_MARK)
-      findings.error(
-        at,
-        'this project was exported for Docker; to deploy it on a mesh, use the files in its folder `project`',
-      );
     const isMisspelt = key !== 'x-robonet' && editDistance(key.toLowerCase(), 'x-robonet') <= 1;
     if (isMisspelt) findings.warn('misspeltSettings', at, `${key} is ignored; did you mean x-robonet?`);
   }
