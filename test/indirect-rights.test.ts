@@ -9,7 +9,7 @@ import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { features } from '#agent/features.ts';
 import { objectOf } from '#agent/features/deploy/images/library.ts';
-import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests.ts';
+import { digestOf, plainManifest } from '#agent/features/deploy/images/public/manifests.ts';
 import { Permissions } from '#agent/features/deploy/services/cluster/permissions.ts';
 import { Records } from '#agent/features/deploy/services/records/records.ts';
 import { DEVICE_METHODS } from '#agent/features/interfaces/ui/device-roles.ts';

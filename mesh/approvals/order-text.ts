@@ -37,6 +37,10 @@ const FEATURE_OPERATIONS: ReadonlyMap<string, Wording> = new Map([
       unseen: "the files' contents, owners and modes",
     },
   ],
+  [
+    'services.allow-run',
+    { text: 'run the image {image} once beside the app {name}, with {grants}', omitted: ['digest'] },
+  ],
   ['services.prepare-node', { text: 'give {name} what services need', omitted: ['node'] }],
   ['board.change', { text: 'turn hardware interfaces on or off' }],
   [

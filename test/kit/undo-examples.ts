@@ -1,5 +1,5 @@
 /** The calls with which a member without a key changes what an undo must revert. The member is `b`, and `a` the only voter. */
-import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests.ts';
+import { digestOf, plainManifest } from '#agent/features/deploy/images/public/manifests.ts';
 
 export const blobs = new Map<string, Buffer>();
 function imageOf(content: string): string {

@@ -135,7 +135,9 @@ test('the upgrade of the guide moves the data to a new volume, while the web con
 
 test("a stopped app has its log and files, and its export starts under Docker with the data's owners", async () => {
   const owners = 'stat -c "%u %a" /data /data/2.log';
-  const expected = await sh(`robonet app exec web -- sh -c 'rm -f /data/seed /data/1.log; echo changed >/state'; robonet app exec web -- ${owners}`);
+  const expected = await sh(
+    `robonet app exec -u 0 web -- sh -c 'rm -f /data/seed /data/1.log; echo changed >/state'; robonet app exec web -- ${owners}`,
+  );
   await sh('robonet app stop');
   expect(await sh('robonet app logs db --tail all')).toContain('database system is shut down');
   expect(await sh('robonet app cp web:/data/2.log copy >/dev/null; cat copy')).toBe('open');
@@ -144,7 +146,9 @@ test("a stopped app has its log and files, and its export starts under Docker wi
   const docker = (script) => sh(`cd ../feeds-for-docker; ${script}`);
   await docker('systemctl restart docker; docker compose up --wait');
   expect(await docker(`docker compose exec -T db ${TITLES}`)).toBe('kept');
-  expect(await docker('docker compose exec -T web sh -c "ls /data; cat /www/index.html /state"')).toBe('2.log\nhello\nchanged');
+  expect(await docker('docker compose exec -T web sh -c "ls /data; cat /www/index.html /state"')).toBe(
+    '2.log\nhello\nchanged',
+  );
   expect(await docker(`docker compose exec -T web ${owners}`)).toBe(expected);
   expect(await docker('robonet app up --dry-run || true')).toContain('exported for Docker');
 });

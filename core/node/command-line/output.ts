@@ -63,6 +63,16 @@ export class Output {
     return this.json ? this.withoutDocuments() : new Output(this.#stderr, this.#stderr, options, {});
   }
 
+  /** Returns an output that prints only errors and warnings, for a step whose progress is of no interest. */
+  muted(): Output {
+    return new Output(
+      { write: () => true },
+      this.#stderr,
+      { json: this.json, quiet: true, verbose: false, colour: false },
+      {},
+    );
+  }
+
   /** Whether stdout is a terminal and `--json` is off. */
   get interactive(): boolean {
     return this.#stdout.isTTY === true && !this.json;

@@ -1,4 +1,4 @@
-import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests.ts';
+import { digestOf, plainManifest } from '#agent/features/deploy/images/public/manifests.ts';
 import { IMAGE } from '#test/sim/agents/app.ts';
 import { archiveOf } from '#test/sim/agents/fakes/volume-archives.ts';
 import { example, type Examples, onApps } from '../example.ts';

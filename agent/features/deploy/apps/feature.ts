@@ -4,7 +4,18 @@ import { commands } from './commands.ts';
 
 export const apps: Feature = {
   name: 'apps',
-  requires: ['holds', 'operations', 'approvals', 'changes', 'secrets', 'images', 'volumes', 'status', 'services'],
+  requires: [
+    'holds',
+    'operations',
+    'approvals',
+    'changes',
+    'secrets',
+    'images',
+    'ingress',
+    'volumes',
+    'status',
+    'services',
+  ],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   changes: () => import('./changes.ts'),

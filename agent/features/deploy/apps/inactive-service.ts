@@ -102,6 +102,12 @@ export async function guestOf(
   await buildImages(client, sources, { on: view.spec.on, needs: view.spec.needs, pull: false }, context);
 
   const withFiles = async (mount: ContainerMount): Promise<ContainerMount> => {
+    if (mount.type === 'volume' && mount.files !== undefined) {
+      if (volumes.includes(mount.source)) return { ...mount, files: undefined };
+      // Only a deployment keeps a volume in step with the owner's file.
+      context.output.note(printable(`${mount.target} is read-only, because no running service has that file.`));
+      return withFiles({ type: 'files', source: mount.files, target: mount.target, readOnly: true });
+    }
     if (mount.type !== 'files') return mount;
     const files = tree.publicBundle(app.uploads.find((_, index) => pendingDigest(index) === mount.source)?.path ?? '');
     const body = Readable.from([Buffer.from(JSON.stringify(files))]);

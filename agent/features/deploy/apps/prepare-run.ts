@@ -43,7 +43,7 @@ export async function whenRunnable(
   const { name, spec } = app;
   const context = { ...outer, output: outer.output.onStderr() };
   const deploy = (target: Target, detach: boolean): Promise<number> =>
-    runDeployment({ name, target }, invocation.with([], { detach }), context);
+    runDeployment({ name, target }, invocation.with([], { detach }), { ...context, output: context.output.muted() });
   const guest = inactive && (await guestOf(client, app, inactive, context));
   const run = async (): Promise<number> =>
     command(guest === undefined ? {} : await placeOf(client, name, guest, invocation, context));
@@ -56,6 +56,7 @@ export async function whenRunnable(
     });
   const containers = withNeeded(spec, direct).filter((each) => stoppedContainers(spec).includes(each));
   if (containers.length === 0 && spec.replicas > 0) return run();
+  context.output.note(`Starting ${containers.join(', ') || `the network and volumes of ${name}`}.`);
   // Another container of the app may be failing, and this command may be its repair.
   const exit = await deploy({ kind: 'start', containers }, true);
   if (exit !== EXIT.ok) return exit;

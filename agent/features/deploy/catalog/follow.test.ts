@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests.ts';
+import { digestOf, plainManifest } from '#agent/features/deploy/images/public/manifests.ts';
 import { Permissions } from '#agent/features/deploy/services/cluster/permissions.ts';
 import { Records } from '#agent/features/deploy/services/records/records.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';

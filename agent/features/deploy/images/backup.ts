@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { StateKind } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { Library } from './library.ts';
-import { variantsOf } from './manifests.ts';
+import { variantsOf } from './public/manifests.ts';
 
 const saved = z.object({
   name: z.string(),

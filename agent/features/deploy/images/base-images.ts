@@ -10,7 +10,7 @@ import type { Files, Step } from './dockerfile/steps.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { errors } from './public/errors.ts';
-import { parseDocument, type ReadDocument, variantsOf } from './manifests.ts';
+import { parseDocument, type ReadDocument, variantsOf } from './public/manifests.ts';
 
 const baseConfiguration = z.object({
   created: z.string().optional().catch(undefined),

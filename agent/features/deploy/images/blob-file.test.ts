@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { completeBlob } from './blob-file.ts';
-import { digestOf } from './manifests.ts';
+import { digestOf } from './public/manifests.ts';
 
 const content = randomBytes(200_000);
 const folder = mkdtempSync(join(tmpdir(), 'blob-'));

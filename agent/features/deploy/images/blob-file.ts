@@ -3,8 +3,8 @@ import { createReadStream, statSync } from 'node:fs';
 import { open, rm } from 'node:fs/promises';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
-import type { Bytes } from './compression.ts';
-import { type Descriptor, verified } from './manifests.ts';
+import type { Bytes } from './public/compression.ts';
+import { type Descriptor, verified } from './public/manifests.ts';
 
 const UNSYNCED_BYTES_MAX = 4 * 1_024 * 1_024;
 

@@ -13,7 +13,7 @@ import { PodmanOutput } from './builder/podman-output.ts';
 import { keyOfLayers, type Layer, type Layers, type StepCache, uncompressedLayer } from './builder/step-cache.ts';
 import type { LayerStorage } from './builder/step-runner.ts';
 import { BuildRefusal } from './dockerfile/refusal.ts';
-import { type Descriptor, digestOf, hexOf, OCI, plainManifest } from './manifests.ts';
+import { type Descriptor, digestOf, hexOf, OCI, plainManifest } from './public/manifests.ts';
 import { tarOf } from './public/tar-archive.ts';
 
 /** The builder's Podman has lost or damaged what the cache lists. */

@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { startAgents } from '#test/kit/agents.ts';
 import { Builds, chooseBuilders } from './builds.ts';
-import { digestOf, plainManifest } from './manifests.ts';
+import { digestOf, plainManifest } from './public/manifests.ts';
 
 let mesh;
 beforeAll(async () => {

@@ -22,7 +22,7 @@ import { errors } from './public/errors.ts';
 import { annotationsOf, cacheScopeFor, type LatestBuild, originOf } from './latest-build.ts';
 import type { Library } from './library.ts';
 import { saveContext } from './local-builder.ts';
-import { type Descriptor, OCI, variantsOf } from './manifests.ts';
+import { type Descriptor, OCI, variantsOf } from './public/manifests.ts';
 import { resolveTemplate } from './public/templates.ts';
 import { tagsFor } from './reference.ts';
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { startAgents } from '#test/kit/agents.ts';
-import { digestOf, plainManifest } from './manifests.ts';
+import { digestOf, plainManifest } from './public/manifests.ts';
 
 let mesh, a;
 beforeEach(async () => {

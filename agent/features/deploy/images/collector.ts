@@ -11,7 +11,7 @@ import type { ImageUse, ImageView } from './contract.ts';
 import { errors } from './public/errors.ts';
 import { type Library, objectOf } from './library.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
-import { variantsOf } from './manifests.ts';
+import { variantsOf } from './public/manifests.ts';
 import type { ImageRecord } from './records.ts';
 import { usersOfImages, usesOf } from './uses.ts';
 

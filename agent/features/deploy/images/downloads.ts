@@ -12,7 +12,7 @@ import { SECOND } from '#core/time/time.ts';
 import { sizeOf } from './blob-file.ts';
 import { errors } from './public/errors.ts';
 import type { ImageSource } from './image-source.ts';
-import { type Descriptor, hexOf } from './manifests.ts';
+import { type Descriptor, hexOf } from './public/manifests.ts';
 
 interface LayerStore {
   has(layer: Descriptor): boolean;

@@ -2,7 +2,7 @@
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { settings } from './contract.ts';
-import type { Descriptor } from './manifests.ts';
+import type { Descriptor } from './public/manifests.ts';
 import { parseMirrors } from './mirrors.ts';
 import { type Reference, secretOf } from './reference.ts';
 import { RegistryClient } from './registry-client.ts';

@@ -5,7 +5,7 @@
 import * as z from 'zod';
 import { dockerArchitecture } from './base-images.ts';
 import { keyOf } from './builder/step-cache.ts';
-import { descriptor } from './manifests.ts';
+import { descriptor } from './public/manifests.ts';
 
 const BUILDER = 'robonet.builder';
 const CACHE_SCOPE = 'robonet.cache-scope';

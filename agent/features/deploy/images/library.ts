@@ -13,7 +13,7 @@ import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
-import { checkExpansion } from './compression.ts';
+import { checkExpansion } from './public/compression.ts';
 import type { PullProgress } from './contract.ts';
 import { Downloads } from './downloads.ts';
 import { ImageSource } from './image-source.ts';
@@ -28,7 +28,7 @@ import {
   type Variant,
   variantsOf,
   verified,
-} from './manifests.ts';
+} from './public/manifests.ts';
 import { IMAGE_KEYS, imageRecord, type ImageRecord } from './records.ts';
 import { isOnLoopback, parseReference, type Reference, tagsFor, tagsHiddenBy } from './reference.ts';
 import { usesOf } from './uses.ts';

@@ -19,7 +19,7 @@ import { stageFacts } from '#test/kit/stage-facts.ts';
 import { pathsDownTo } from './builder/image-view.ts';
 import { objectOf } from './library.ts';
 import { LocalBuilder } from './local-builder.ts';
-import { digestOf, hexOf, plainManifest } from './manifests.ts';
+import { digestOf, hexOf, plainManifest } from './public/manifests.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 
 const ID = '0'.repeat(64);

@@ -24,7 +24,7 @@ import type { Plan } from './dockerfile/plan.ts';
 import { type Step, stepsFor } from './dockerfile/steps.ts';
 import { errors } from './public/errors.ts';
 import { type Library, objectOf } from './library.ts';
-import { plainManifest, verified } from './manifests.ts';
+import { plainManifest, verified } from './public/manifests.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import { readBlob } from './read-blob.ts';
 

@@ -28,7 +28,7 @@ import {
   type Variant,
   variantsOf,
   verified,
-} from './manifests.ts';
+} from './public/manifests.ts';
 
 /** The prefix of the name of the folder in which an image is assembled. */
 const LAYOUT_PREFIX = 'loading-';

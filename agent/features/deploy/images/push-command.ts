@@ -15,7 +15,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { readArchive } from './archive.ts';
-import { type Bytes, uncompressed } from './compression.ts';
+import { type Bytes, uncompressed } from './public/compression.ts';
 import { errors } from './public/errors.ts';
 import { shortDigest } from './public/short-digest.ts';
 import { parseReference } from './reference.ts';

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Backoff } from './backoff.ts';
-import { digestOf, readAll, variantsOf, verified } from './manifests.ts';
+import { digestOf, readAll, variantsOf, verified } from './public/manifests.ts';
 import { parseReference } from './reference.ts';
 import { RegistryClient } from './registry-client.ts';
 

@@ -9,7 +9,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { Backoff, type Timer } from './backoff.ts';
 import { errors } from './public/errors.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
-import { type Descriptor, digestOf, MANIFEST_TYPES, parseDocument, readAll, verified } from './manifests.ts';
+import { type Descriptor, digestOf, MANIFEST_TYPES, parseDocument, readAll, verified } from './public/manifests.ts';
 import { DOCKER_HUB, isOnLoopback, type Reference, secretOf } from './reference.ts';
 import { retryAfterMsOf } from '#core/node/retry-after.ts';
 

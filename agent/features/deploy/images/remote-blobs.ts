@@ -9,7 +9,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { type Library, objectOf } from './library.ts';
-import { variantsOf } from './manifests.ts';
+import { variantsOf } from './public/manifests.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 
 export interface Blob {

@@ -19,7 +19,7 @@ import { bundle } from './contract.ts';
 import { Library, objectOf } from './library.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import { LocalImages } from './local-images.ts';
-import { readAll } from './manifests.ts';
+import { readAll } from './public/manifests.ts';
 import { TagChecks } from './tag-checks.ts';
 
 export function start(platform: Platform): Service<'images'> {

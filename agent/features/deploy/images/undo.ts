@@ -3,7 +3,7 @@ import { restorePurged } from '#agent/features/storage/objects/public/restore-pu
 import type { Reversal, RevertedKey } from '#agent/platform/contract/revert.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Library, objectOf } from './library.ts';
-import { variantsOf } from './manifests.ts';
+import { variantsOf } from './public/manifests.ts';
 import { imageRecord } from './records.ts';
 
 export async function reversalOf(platform: Platform, reverted: RevertedKey): Promise<Reversal> {

@@ -18,7 +18,7 @@ import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { execInContainer, imagesInUse, missingPaths, restartContainer } from './replicas/local-containers.ts';
 import { LocalDevices } from './cluster/local-devices.ts';
 import { LocalFolders } from './replicas/local-folders.ts';
-import { Guests } from './replicas/guests.ts';
+import { Guests } from './guests/guests.ts';
 import { LocalReplicas } from './replicas/local-replicas.ts';
 import { formerHostsOf, readLogs } from './replicas/logs.ts';
 import { Nodes } from './cluster/nodes.ts';

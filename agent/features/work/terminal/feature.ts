@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const terminal: Feature = {
   name: 'terminal',
-  requires: ['approvals', 'changes', 'services', 'status'],
+  requires: ['approvals', 'changes', 'services', 'status', 'tasks'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

@@ -64,6 +64,7 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(60_000);
     assert.equal(runs(world), 1);
     assert.match(await world.must('app ps shop'), /failed: dump: connection refused/);
+    assert.match(await status(world), new RegExp(`dump of shop has failed on ${first.name}`));
 
     setOutcome(world, 0);
     await world.must('app run shop --schedule dump');

@@ -4,9 +4,9 @@ import * as z from 'zod';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { assert } from '#core/errors/assert.ts';
-import { uncompressed } from '../compression.ts';
-import { flattened } from '../flatten.ts';
-import { parseDocument, variantsOf } from '../manifests.ts';
+import { uncompressed } from './compression.ts';
+import { flattened } from './flatten.ts';
+import { parseDocument, variantsOf } from './manifests.ts';
 import { tarOf } from './tar-archive.ts';
 
 const words = z.array(z.string()).nullish();

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { connect } from '#agent/client/index.ts';
 import { Library } from '#agent/features/deploy/images/library.ts';
-import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests.ts';
+import { digestOf, plainManifest } from '#agent/features/deploy/images/public/manifests.ts';
 import { conflict } from '#agent/features/deploy/services/deployment/registry.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';

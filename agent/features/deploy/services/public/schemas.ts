@@ -17,6 +17,7 @@ export type ContainerView = z.infer<typeof containerStatus>;
 
 export const lastRun = z.object({
   at: z.number(),
+  node: z.string().optional().describe('where it ran'),
   failure: z.string().optional().describe('absent if it succeeded'),
   exitCode: z.int().optional(),
 });

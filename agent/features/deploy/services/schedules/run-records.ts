@@ -18,6 +18,8 @@ const runRecord = z.object({
   served: z.number(),
   /** True from before a run starts until its end is seen. */
   isRunning: z.boolean(),
+  /** The name of the node that started the last job. */
+  node: z.string().optional(),
   last: lastRun.optional(),
 });
 export type RunRecord = z.infer<typeof runRecord>;

@@ -70,7 +70,9 @@ export class ScheduleRunner {
   problems(): readonly Problem[] {
     return this.#scheduled().flatMap((each) => {
       const status = this.#statusOf(each);
-      return status === undefined ? [] : scheduleProblems(each.assignment.name, status);
+      return status === undefined
+        ? []
+        : scheduleProblems(each.assignment.name, status, this.#parts.platform.members.self().name);
     });
   }
 
@@ -135,8 +137,9 @@ export class ScheduleRunner {
       record = { ...record, isRunning: true };
       this.#guard(scheduled);
     } else if (record.isRunning) {
+      const { node } = record;
       const end = job?.at === record.served ? job.end : undefined;
-      record = { ...record, isRunning: false, last: { at: record.served, ...this.#outcomeOf(end) } };
+      record = { ...record, isRunning: false, last: { at: record.served, node, ...this.#outcomeOf(end) } };
     }
     this.#set(scheduled, record);
     return record;
@@ -161,10 +164,10 @@ export class ScheduleRunner {
 
   async #start(scheduled: Scheduled, record: RunRecord): Promise<void> {
     const { assignment, name, spec } = scheduled;
-    const { workloads, redactor } = this.#parts.platform;
+    const { workloads, redactor, members } = this.#parts.platform;
     const at = this.#now();
     // If the agent ends between these steps, the run counts as interrupted, and is not repeated.
-    this.#set(scheduled, { ...record, served: at, isRunning: true });
+    this.#set(scheduled, { ...record, served: at, isRunning: true, node: members.self().name });
     try {
       const resolve = resolverOf(await this.#local.admitCommand(assignment));
       const words = [spec.command].flat().map(resolve);

@@ -1,6 +1,6 @@
 /** Copies the files of a volume that a path or pattern names, for `volume get` and `app cp`. */
 import { statSync } from 'node:fs';
-import { mkdir, open, utimes } from 'node:fs/promises';
+import { mkdir, open } from 'node:fs/promises';
 import { dirname, join, posix, relative, resolve } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
@@ -17,7 +17,7 @@ import { printable } from '#core/terminal/table.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
 import { withProgress } from './archive.ts';
 import { notFound, refused } from './errors.ts';
-import { download, looksSame, type ReadFile, startOf, update } from './local-copy.ts';
+import { download, looksSame, type ReadFile, setTime, startOf, update } from './local-copy.ts';
 import type { FileEntry } from './schemas.ts';
 
 /** The most levels of folders that a listing may have. */
@@ -96,7 +96,10 @@ export async function fetchFiles(
     if (entry.type !== 'file' || to === undefined) return [];
     const isThere = isIncremental(path, invocation) && looksSame(to, entry);
     const copy = isThere ? [] : [`copy ${entry.path} (${formatBytes(entry.bytes)}) from ${volume} to ${to}`];
-    return [...copy, ...(removes ? [`delete ${entry.path} in ${volume} once its copy is verified`] : [])];
+    return [
+      ...copy,
+      ...(removes ? [`delete ${entry.path} in ${volume} once its copy is verified, unless it is open`] : []),
+    ];
   });
   const run = (): Promise<number> => copyAll(client, fetch, copies, invocation, context);
   return runLocalChange(
@@ -182,10 +185,10 @@ async function requireOtherFile(
   signal: AbortSignal,
 ): Promise<void> {
   const probe = modifiedAt + HOUR;
-  await utimes(copy, new Date(), new Date(probe));
+  await setTime(copy, probe);
   const [source] = await Array.fromAsync(
     client.stream('volumes.files', { volume, path, depth: 0 }, { signal }),
-  ).finally(() => utimes(copy, new Date(), new Date(modifiedAt)));
+  ).finally(() => setTime(copy, modifiedAt));
   if (Math.abs((source?.modifiedAt ?? 0) - probe) < TIME_RESOLUTION_MS)
     throw refused(
       printable(`${copy} is the file in the volume itself, so it was not deleted`),

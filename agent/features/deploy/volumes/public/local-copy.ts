@@ -16,6 +16,8 @@ export interface LocalCopy {
   readonly isNew: boolean;
 }
 
+export const setTime = (path: string, at: number): Promise<void> => utimes(path, new Date(at), new Date(at));
+
 export async function startOf(path: string): Promise<FileStart> {
   const hash = createHash('sha256');
   let bytes = 0;
@@ -86,6 +88,6 @@ async function append(pieces: AsyncIterable<Uint8Array>, file: FileEntry, path: 
   } finally {
     await handle.close();
   }
-  await utimes(path, new Date(), new Date(file.modifiedAt));
+  await setTime(path, file.modifiedAt);
   return bytes;
 }

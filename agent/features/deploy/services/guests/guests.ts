@@ -13,9 +13,9 @@ import { approvalOf, type Guest, type GuestApproval } from '../public/guest.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { withVariables } from '../records/node-selectors.ts';
 import type { Assignment } from '../records/records.ts';
-import { prepareGroup } from './local-containers.ts';
-import type { LocalReplicas } from './local-replicas.ts';
-import { workloadOf } from './supervisor.ts';
+import { prepareGroup } from '../replicas/local-containers.ts';
+import type { LocalReplicas } from '../replicas/local-replicas.ts';
+import { workloadOf } from '../replicas/supervisor.ts';
 
 /** How long an approval waits for its run. */
 const APPROVAL_MS = 10 * MINUTE;

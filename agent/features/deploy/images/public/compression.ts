@@ -2,11 +2,11 @@
 import { pipeline } from 'node:stream';
 import { createGunzip, createZstdDecompress, type ZstdDecompress } from 'node:zlib';
 import { extract } from 'tar-stream';
-import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
+import { IMAGE_LIMITS as LIMITS } from './limits.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { errors } from './public/errors.ts';
+import { errors } from './errors.ts';
 import type { Descriptor } from './manifests.ts';
 
 export type Bytes = AsyncIterable<Uint8Array>;

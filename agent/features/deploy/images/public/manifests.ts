@@ -4,8 +4,8 @@ import * as z from 'zod';
 import type { LoadedImage } from '#agent/platform/workloads/containers.ts';
 import { containerPath, digestSchema } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { errors } from './public/errors.ts';
-import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
+import { errors } from './errors.ts';
+import { IMAGE_LIMITS as LIMITS } from './limits.ts';
 
 export const OCI = 'application/vnd.oci.image';
 export const MANIFEST_TYPES = [

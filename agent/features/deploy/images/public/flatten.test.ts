@@ -2,7 +2,7 @@ import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { entriesOf } from '#core/node/local-archive.ts';
 import { flattened } from './flatten.ts';
-import { tarOf } from './public/tar-archive.ts';
+import { tarOf } from './tar-archive.ts';
 
 /** A name that ends in a slash is a folder, and a content that begins with `=` is a hard link. */
 const layerOf = (files) => () =>

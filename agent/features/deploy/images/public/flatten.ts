@@ -1,7 +1,7 @@
 /** Merges an image's layers into one archive of its file system. */
 import { posix } from 'node:path';
 import { entriesOf } from '#core/node/local-archive.ts';
-import type { ArchiveEntry } from './public/tar-archive.ts';
+import type { ArchiveEntry } from './tar-archive.ts';
 
 const WHITEOUT = '.wh.';
 const OPAQUE = '.wh..wh..opq';
