@@ -72,7 +72,7 @@ export class PeerUpdates {
   async round(): Promise<void> {
     const { platform, records } = this.#parts;
     const failures: unknown[] = [];
-    if (this.#running.size === 0) return;
+    if (this.#running.size === 0) return this.#relay.resetAbandoned();
     const directory = await this.#currentDirectory();
     const beganAt = platform.clock.mono();
     const isPaused = beganAt < Math.min(this.#pausedUntil, this.#changedAt + QUIET_MS);
