@@ -40,7 +40,10 @@ describe('the relay', () => {
   async function start(peer = peerOn('b')) {
     const backend = createServer({ allowHalfOpen: true }, (socket) => {
       let received = '';
-      socket.on('data', (bytes) => (received += bytes)).on('end', () => socket.end(`got ${received}`));
+      socket.on('data', (bytes) => {
+        received += bytes;
+      });
+      socket.on('end', () => socket.end(`got ${received}`));
       socket.on('error', () => undefined);
     }).listen(0, '127.0.0.1');
     await once(backend, 'listening');
@@ -91,6 +94,13 @@ describe('the relay', () => {
     await relay.serve('proxy', [peerOn('b')]);
     await text(dial().end());
     expect(relay.problems()).toEqual([]);
+  });
+
+  test('fails a connection to an offline node at once', async () => {
+    const { dial, nodes, open } = await start();
+    nodes.isOnline = () => false;
+    await expect(text(dial())).rejects.toThrow('ECONNRESET');
+    expect(open).not.toHaveBeenCalled();
   });
 
   test('resets the connections to a failed node once the peer runs on another', async () => {

@@ -133,7 +133,9 @@ export class Relay {
   }
 
   #carry(client: Socket, node: string, request: RelayRequest): void {
-    const { platform } = this.#parts;
+    const { platform, nodes } = this.#parts;
+    // The stream would wait a minute for the node, and a client that retries would use up the limit.
+    if (!nodes.isOnline(node)) return reset(client);
     const open = this.#tunnels.get(node) ?? new Set();
     this.#tunnels.set(node, open);
     if (open.size >= LIMITS.relayedMax) {
@@ -147,7 +149,7 @@ export class Relay {
     tunnel.once('close', () => open.delete(tunnel));
     tunnel.on('error', (error) => {
       // A closed port is no fault of the mesh, and an offline node is reported already.
-      const isDeclined = tunnel.connecting && isFault(error) && this.#parts.nodes.isOnline(node);
+      const isDeclined = tunnel.connecting && isFault(error) && nodes.isOnline(node);
       if (isDeclined) this.#report(node, request, error.message);
     });
     join(client, tunnel);
