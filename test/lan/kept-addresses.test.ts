@@ -82,6 +82,13 @@ test('Docker serves until the approval, and the app then has the same address an
   await on('laptop', "robonet app exec proxy -- sh -c 'echo later | busybox tee /routes.db >/config/state' </dev/null");
 });
 
+test("a backend's floating address leads to its own port, on the node where the proxy has port 80", async () => {
+  const compose = "services: {web: {image: 'localhost/proxy:1', ports: ['8090:8080']}}";
+  await on('laptop', 'mkdir notes; cd notes; cat >compose.yaml; robonet app up --on c --yes', compose);
+  await on('laptop', 'robonet app address notes 10.77.0.201 --yes');
+  await eventually('laptop', 'curl -fsS -m 5 http://10.77.0.201:8090/');
+});
+
 test('a floating address outlasts `app up`, and brings the clients to the next node', async () => {
   await on('laptop', `robonet app address proxy ${FLOATING} --yes`);
   const key = await on('laptop', 'cat /root/.config/robonet/operator.key');

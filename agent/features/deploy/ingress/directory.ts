@@ -211,13 +211,17 @@ export class Directory {
 
   /**
    * Returns the nodes that can serve a name, and if `address` is given, can also hold that floating address. Nodes with
-   * HTTPS displace the others.
+   * HTTPS displace the others. A replica's node may hold the address even if it cannot serve the name, as when another
+   * app has its port 80, because only that node has the replica's own ports.
    */
   candidates(publication: Publication, address?: string, online = this.online()): readonly Candidate[] {
-    const { name, hasHttp } = publication;
-    const isFree = (obstacles: Obstacles): boolean =>
-      !Object.hasOwn(obstacles, name) && !Object.hasOwn(obstacles, address ?? name);
-    const able = online.filter(({ node, obstacles }) => isFree(obstacles) && isServedBy(publication, node));
+    const { name, hasHttp, backends } = publication;
+    const isFree = (node: string, obstacles: Obstacles): boolean => {
+      const servesName = !Object.hasOwn(obstacles, name);
+      if (address === undefined) return servesName;
+      return !Object.hasOwn(obstacles, address) && (servesName || backends.some((each) => each.node === node));
+    };
+    const able = online.filter(({ node, obstacles }) => isFree(node, obstacles) && isServedBy(publication, node));
     const secure = able.filter(({ keys }) => keys.includes('local'));
     return hasHttp && address === undefined && secure.length > 0 ? secure : able;
   }

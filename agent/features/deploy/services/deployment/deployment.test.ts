@@ -464,6 +464,25 @@ describe('`app up`', () => {
     expect(readFileSync(settings, 'utf8')).toBe('by the app');
   });
 
+  test('leaves alone a file that came from Docker, until the owner edits it', async () => {
+    const files = { 'compose.yaml': composeFile({ volumes: ['./app.db:/app.db'] }), 'app.db': 'at the stop' };
+    const folder = project('moved', files);
+    const target = (isPreparation, more = {}) => ({
+      kind: 'compose',
+      source: { files: { ...files, ...more } },
+      moveIn: { isPreparation },
+    });
+    await deploy('moved', target(true, { 'app.db': 'before the stop' }));
+    const [volume] = Object.keys((await viewOf('moved')).spec.volumes);
+    await run('volume', 'import', `moved/${volume}`, join(folder, 'app.db'), '--yes');
+    await deploy('moved', target(false));
+    const inVolume = join(await (await a.platform('services').use('volumes')).folderOf('moved', volume), 'app.db');
+    writeFileSync(inVolume, 'by the app');
+    expect(await run('app', 'up', folder, '--yes')).toContain('up to date');
+    project('moved', { 'app.db': 'by the owner' });
+    expect((await a.robonet(['app', 'up', folder, '--yes'])).err).toContain('both you and moved have changed');
+  });
+
   test("refuses, also in a dry run, to fill a protected app's volume for a member without a key", async () => {
     await deploy('guarded', compose({ cap_add: ['NET_ADMIN'] }));
     const target = compose({ volumes: ['./data:/d'] }, { 'data/file': '' });

@@ -120,6 +120,9 @@ export class Registry {
     const acceptsUndo = request.kind !== 'update' && records.undoneTo(name, spec) !== undefined;
     const isClosed = permissions.isClosedTo(name, by);
     if (acceptsUndo && isClosed) note('retry', 'keep: the version from before the failed update');
+    const endsMove = existing?.value.movingIn !== undefined && request.moveIn?.isPreparation !== true;
+    // Otherwise the change of the replicas ends the move.
+    if (endsMove && spec.replicas === 0) note('source', 'move from Docker: finish');
     if (isAdoption) note('author', `new author: ${by.name}`);
     if (restore !== undefined) note('restore', `volumes: return to ${describeRestore(spec, restore)}`);
     const diff = [
