@@ -33,7 +33,7 @@ const LAUNCHING_MS = 30 * SECOND;
  * How long a container's listening state is cached while its socket counts are unchanged. A new connection can hide a
  * closed listener for this long.
  */
-const LISTENING_MS = 5 * MINUTE;
+const LISTENING_MS = 30 * SECOND;
 
 const NAME_PROBLEMS = {
   starting: 'its containers do not resolve each other yet',

@@ -7,8 +7,6 @@ import type { NodeReport } from '../public/schemas.ts';
 import type { Parts } from '../cluster/parts.ts';
 
 const LINES_SAVED = 200;
-/** The time until the next save, as a multiple of the replica's age. Each save starts `journalctl`. */
-const PAUSE_PER_AGE = 8;
 /** The cursor of a saved line that the journal no longer has. The whole journal comes after such a line. */
 const SAVED = 'saved';
 const GAP = '(lines may be missing here: the journal has lost them, as in a power cut)';
@@ -60,7 +58,7 @@ export class SavedLogs {
       const known = this.#schedule.get(name);
       const { since, dueAt } = known?.version === version ? known : { since: now, dueAt: now };
       if (now < dueAt) continue;
-      this.#schedule.set(name, { version, since, dueAt: now + Math.min(PAUSE_PER_AGE * (now - since), HOUR) });
+      this.#schedule.set(name, { version, since, dueAt: now + Math.min(now - since, HOUR) });
       await this.#save(name, true);
     }
     for (const name of this.#schedule.keys()) {
