@@ -17,6 +17,8 @@ import { APP_LIMITS } from '#agent/lib/compose/limits.ts';
 import { SourceTree } from '../public/compose/source-tree.ts';
 import { compareHere } from './deliver-files.ts';
 import { planFolders } from '../deployment/folders.ts';
+import { refuseStaleFiles } from '../deployment/replaced-files.ts';
+import { readSource } from '../public/compose/read-source.ts';
 import { compareFiles, mergeFiles } from './owner-files.ts';
 import { VOLUME_EDITOR } from './volume-editor.ts';
 
@@ -219,4 +221,28 @@ test("a node's copy of a file moves into the volume, and returns for an earlier 
   await editor.returnCopy(volume, 'state.json', copy);
   expect(readFileSync(copy.path, 'utf8')).toBe('written under 0.6');
   expect(await editor.hasCopy({ ...copy, origin: 'second' })).toBe(false);
+});
+
+test.each([
+  ['./app.db:/app.db:ro', /app cp shop web:\/app.db \.\/app.db/],
+  ['./db/app.db:/app.db', /renamed: \{file\.db\.app\.db-\w+: file\.app\.db-\w+\}/],
+])("%s does not replace the app's changes with an older file", async (mount, advice) => {
+  const read = (volumes, text, existing = []) => {
+    const compose = JSON.stringify({ services: { web: { image: 'web', volumes } } });
+    return readSource('shop', { files: { 'compose.yaml': compose, 'app.db': text, 'db/app.db': text } }, existing);
+  };
+  const current = read(['./app.db:/app.db'], 'first').app.spec;
+  const names = Object.keys(current.volumes);
+  const draft = {
+    name: 'shop',
+    current,
+    parts: { nodes: { isOnline: () => true }, permissions: { isClosedTo: () => false } },
+    acting: { streams: { open: (_node, _method, _input, { upload }) => [compareFiles(editor, volume, upload[0])] } },
+  };
+  const plan = (text) => refuseStaleFiles(draft, read([mount], text, names), { names, holder: 'a' });
+  await merge({ 'app.db': 'first' });
+  await plan('edited');
+  writeFileSync(join(volume, 'app.db'), 'row');
+  await expect(plan('first')).rejects.toMatchObject({ next: expect.stringMatching(advice) });
+  await plan('row');
 });

@@ -36,6 +36,7 @@ import { nodeToName } from './move-in.ts';
 import { hostsFor, nodesFor, readersAmong } from './placement.ts';
 import { planPrivateValues } from './private-values.ts';
 import { earlierSourceOf } from './earlier-source.ts';
+import { refuseStaleFiles } from './replaced-files.ts';
 import { planSource, type Translation } from './source.ts';
 import { occupiedBy, publicationFor } from '../cluster/endpoints.ts';
 
@@ -213,6 +214,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
     app.volumeSettingsOf,
   );
   await requireExternalVolumes(draft, translation);
+  await refuseStaleFiles(draft, translation, volumes);
   const withFiles = await withPlannedFiles(draft, translation, spec, volumes);
   return withAvailableName(draft, app.naming, withFiles, fromFile.publish);
 }

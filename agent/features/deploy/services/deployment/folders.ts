@@ -102,7 +102,7 @@ export async function planFolders(
   return digests;
 }
 
-async function compare(
+export async function compare(
   { name, acting }: Draft,
   { volume, listing }: Folder,
   holder: string,

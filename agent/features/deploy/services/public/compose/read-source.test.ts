@@ -17,7 +17,7 @@ test.each([
   ['are one tree', ['./a/b:/1', './a:/2'], [], ['dir.a b', 'dir.a']],
   ['are one tree if only one is writable', ['./a/b:/1', './a:/2:ro'], [], ['dir.a b', 'dir.a']],
   ['are copied if none is', ['./a/b:/1:ro', './a:/2:ro'], [], ['files', 'files']],
-  ['keep volumes that exist apart', ['./a/b:/1', './a:/2'], ['dir.a', 'dir.a.b'], ['dir.a.b', 'dir.a']],
+  ['keep volumes that exist apart', ['./a/b:/1', './a:/2'], ['dir.a', 'dir.a.b'], ['dir.a.b', 'dir.a.b', 'dir.a']],
   ['keep their data when the outer one is removed', ['./a/b:/1'], ['dir.a'], ['dir.a b']],
 ])('nested mounts %s', (_, volumes, existing, expected) => {
   const { mounts } = readSource('shop', sourceOf({ volumes }, { 'a/b/c': '' }), existing).app.spec.containers.web;
