@@ -43,7 +43,8 @@ x-robonet:
 `;
 const TITLES = `psql -U feeds -Atc 'select title from notes'`;
 
-const [base, images] = [await dockerTree(), await debianImages()];
+const base = await dockerTree();
+const images = await debianImages();
 const lan = useLan(
   () => [
     {

@@ -334,8 +334,10 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         for await (const listing of upload) yield await compareHere(platform, query, listing);
       },
       async *'services.exec-here'({ guest, ...command }, { upload, signal, principal }) {
-        if (command.schedule !== undefined)
-          return yield* (await loadSchedules()).runNow(command.name, command.schedule, signal);
+        if (command.schedule !== undefined) {
+          yield* (await loadSchedules()).runNow(command.name, command.schedule, signal);
+          return;
+        }
         const mayWrite = command.archive?.direction !== 'out';
         const prepared = guest && (await guests.prepare(command.name, guest, principal));
         const output = execInContainer(parts, { ...command, guest: prepared }, upload, signal);

@@ -32,7 +32,7 @@ const hostOf = (world: World) => world.machines.find((machine) => machine.progra
 const programsOf = (world: World) => world.machines.flatMap((machine) => machine.programs('shop'));
 const running = (world: World): string =>
   programsOf(world)
-    .map(({ context }) => context.container)
+    .map(({ context }) => String(context.container))
     .sort()
     .join();
 

@@ -26,7 +26,8 @@ export async function* flattened(layers: readonly Layer[]): AsyncGenerator<Archi
     return decided.has(path);
   };
   for (const layer of layers.toReversed()) {
-    const [deciding, closing] = [new Set<string>(), new Set<string>()];
+    const deciding = new Set<string>();
+    const closing = new Set<string>();
     /** The hard links that stay although their target does not, by target. */
     const orphans = new Map<string, Header[]>();
     for await (const entry of entriesOf(layer())) {

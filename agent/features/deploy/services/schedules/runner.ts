@@ -196,8 +196,8 @@ export class ScheduleRunner {
     async function* untilEnd(): AsyncGenerator<JobState> {
       for (; ; await clock.sleep(SECOND, { signal, ref: false })) {
         const job = await workloads.containers.inspectJob(assignment.name, name);
-        if (job === undefined) return;
-        if (job.end !== undefined) return yield job;
+        if (job?.end !== undefined) yield job;
+        if (job === undefined || job.end !== undefined) return;
       }
     }
     void Array.fromAsync(this.#local.whileKeepingData(assignment.name, untilEnd()))

@@ -26,7 +26,8 @@ vi.mock('#agent/platform/workloads/root-script.ts', () => {
 });
 
 const root = fs.mkdtempSync(join(tmpdir(), 'robonet-fetch-'));
-const [volume, target] = [join(root, 'volume'), join(root, 'target')];
+const volume = join(root, 'volume');
+const target = join(root, 'target');
 const local = {
   holder: () => ({ epoch: 1, folderOf: async () => volume }),
   get: () => ({

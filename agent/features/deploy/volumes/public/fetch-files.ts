@@ -58,8 +58,10 @@ export async function* matchingFiles(
   }: { volume: string; path: string; depth: number; at?: number | undefined; snapshot?: string | undefined },
   signal: AbortSignal,
 ): AsyncGenerator<FileEntry> {
-  if (!isPattern(path))
-    return yield* client.stream('volumes.files', { ...source, path: path || undefined, depth }, { signal });
+  if (!isPattern(path)) {
+    yield* client.stream('volumes.files', { ...source, path: path || undefined, depth }, { signal });
+    return;
+  }
   const base = baseOf(path);
   const levels = path.includes('**') ? ALL_LEVELS : path.slice(base.length).split('/').filter(Boolean).length + depth;
   const input = { ...source, path: base || undefined, depth: Math.min(levels, ALL_LEVELS) };
@@ -186,9 +188,12 @@ async function requireOtherFile(
 ): Promise<void> {
   const probe = modifiedAt + HOUR;
   await setTime(copy, probe);
-  const [source] = await Array.fromAsync(
-    client.stream('volumes.files', { volume, path, depth: 0 }, { signal }),
-  ).finally(() => setTime(copy, modifiedAt));
+  let source: FileEntry | undefined;
+  try {
+    [source] = await Array.fromAsync(client.stream('volumes.files', { volume, path, depth: 0 }, { signal }));
+  } finally {
+    await setTime(copy, modifiedAt);
+  }
   if (Math.abs((source?.modifiedAt ?? 0) - probe) < TIME_RESOLUTION_MS)
     throw refused(
       printable(`${copy} is the file in the volume itself, so it was not deleted`),
@@ -204,6 +209,10 @@ async function syncFolders(file: string, target: string): Promise<void> {
   const top = dirname(dirname(resolve(target)));
   for (let folder = dirname(resolve(file)); relative(top, folder) !== ''; folder = dirname(folder)) {
     const handle = await open(folder);
-    await handle.sync().finally(() => handle.close());
+    try {
+      await handle.sync();
+    } finally {
+      await handle.close();
+    }
   }
 }
