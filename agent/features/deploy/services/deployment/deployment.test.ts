@@ -466,21 +466,21 @@ describe('`app up`', () => {
 
   test('leaves alone a file that came from Docker, until the owner edits it', async () => {
     const files = { 'compose.yaml': composeFile({ volumes: ['./app.db:/app.db'] }), 'app.db': 'at the stop' };
-    const folder = project('moved', files);
+    const folder = project('arrived', files);
     const target = (isPreparation, more = {}) => ({
       kind: 'compose',
       source: { files: { ...files, ...more } },
       moveIn: { isPreparation },
     });
-    await deploy('moved', target(true, { 'app.db': 'before the stop' }));
-    const [volume] = Object.keys((await viewOf('moved')).spec.volumes);
-    await run('volume', 'import', `moved/${volume}`, join(folder, 'app.db'), '--yes');
-    await deploy('moved', target(false));
-    const inVolume = join(await (await a.platform('services').use('volumes')).folderOf('moved', volume), 'app.db');
+    await deploy('arrived', target(true, { 'app.db': 'before the stop' }));
+    const [volume] = Object.keys((await viewOf('arrived')).spec.volumes);
+    await run('volume', 'import', `arrived/${volume}`, join(folder, 'app.db'), '--yes');
+    await deploy('arrived', target(false));
+    const inVolume = join(await (await a.platform('services').use('volumes')).folderOf('arrived', volume), 'app.db');
     writeFileSync(inVolume, 'by the app');
     expect(await run('app', 'up', folder, '--yes')).toContain('up to date');
-    project('moved', { 'app.db': 'by the owner' });
-    expect((await a.robonet(['app', 'up', folder, '--yes'])).err).toContain('both you and moved have changed');
+    project('arrived', { 'app.db': 'by the owner' });
+    expect((await a.robonet(['app', 'up', folder, '--yes'])).err).toContain('both you and arrived have changed');
   });
 
   test("refuses, also in a dry run, to fill a protected app's volume for a member without a key", async () => {
@@ -764,8 +764,8 @@ test('a private file has its text in a mounted folder too, and after an edit mak
   expect(inFolder).toEqual({ ...alone, target: '/app/keys.yaml' });
 
   await deploy('twice', { kind: 'edit', files: compose({ volumes: ['./keys.yaml:/etc/keys.yaml'] }).source.files });
-  const [{ source }] = (await viewOf('twice')).spec.containers.web.mounts;
-  const [{ content }] = await (await a.platform('apps').use('images')).files(source);
+  const [{ files: bundle }] = (await viewOf('twice')).spec.containers.web.mounts;
+  const [{ content }] = await (await a.platform('apps').use('images')).files(bundle);
   expect(atob(content)).toBe(files['keys.yaml']);
 });
 
