@@ -18,6 +18,22 @@ const example = {
   load: async ({ query }) => [
     { kind: 'figures', figures: [{ label: 'Searched', value: query || null }] },
     {
+      kind: 'toolbar',
+      actions: [
+        {
+          label: 'Rewind',
+          method: 'drill',
+          input: {},
+          preview: async () => ({
+            losses: ['Lost: the volume data of wiki, which has no other copy.'],
+            steps: ['This will rewind wiki.'],
+            warnings: ['At risk: stored files keep only one copy.'],
+            differences: [{ file: 'app.conf', lines: ['-port: 1', '+port: 2', ...Array(40).fill(` ${MARKUP}`)] }],
+          }),
+        },
+      ],
+    },
+    {
       kind: 'graph',
       title: 'Backup',
       steps: [
@@ -254,6 +270,17 @@ test("a removed app's page reinstalls it, and an app's page has sections", async
   await click('Remove', phone);
   await click('Remove', phone.getByRole('dialog'));
   await shows('Volumes kept', phone);
+});
+
+test('a long plan opens at its loss, which stands before the steps and the risks', async () => {
+  const phone = await openPhone('example');
+  await click('Rewind', phone);
+  const plan = phone.getByRole('group', { name: 'Plan' });
+  expect(await plan.innerText()).toMatch(/^Lost: .*This will rewind.*At risk/s);
+  expect((await plan.getByText('Lost:').boundingBox()).y).toBeGreaterThan(0);
+  expect(await plan.locator('img, b').count()).toBe(0);
+  expect(await accessibilityViolations(phone)).toEqual([]);
+  await screenshot('loss', phone);
 });
 
 test('More leaves the advanced pages to one entry', async () => {

@@ -153,13 +153,13 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, newPlan, onCo
                 ))}
               </ul>
             )}
-            <Differences files={preview.differences} />
             {preview.qr && <QrCode rows={preview.qr} />}
             {preview.code && <pre class="copyable typed-code">{preview.code}</pre>}
             <Folded lines={preview.details} />
             {preview.warnings?.map((text, index) => (
               <NoticeView key={index} tone="warning" text="" next={text} />
             ))}
+            <Differences files={preview.differences} />
           </div>
         )}
         <footer>
