@@ -46,7 +46,7 @@ const ROBONET = {
     restart: 'robonet app restart --yes',
     'stop and start': 'robonet app stop --yes; robonet app start --yes',
     'down and up': 'robonet app down --yes; robonet app up --yes',
-    move: 'robonet node drain $NODE; robonet node drain $NODE --undo',
+    move: 'robonet app move "${PWD##*/}" "$(echo "$NODE" | tr ab ba)"',
     remove: 'robonet app down --yes',
   },
 };
@@ -67,6 +67,7 @@ const lan = useLan(
     await found(lan.host('a'));
     await adopt(lan.host('a'), [lan.host('b')]);
     await waitForMembers(lan.host('a'), NODES);
+    await sh('a', 'robonet node verify b');
     for (const [name, config] of [[PLAIN_IMAGE], [VOLUME_IMAGE, { Volumes: { '/declared': {} } }]]) {
       const image = await tinyImage({ name, text: 'hello', applets: ['timeout', 'sed'], config });
       await sh('docker', 'systemctl start docker; docker load', image);
