@@ -23,7 +23,9 @@ export function withForeignSeparator(spec: VerbSpec, argv: readonly string[]): r
       verb = subcommand;
       options = [...options, ...(verb.options ?? [])];
     } else if (argument?.isForeign === true) {
-      const isSeparated = checkRest(word, argv.slice(index + 1), options, argument.mayBeginWithName === true);
+      const before = argv[index - 1] ?? '';
+      const flag = isOption(before) && !before.includes('=') && before.startsWith('--') ? before : undefined;
+      const isSeparated = checkRest(word, argv.slice(index + 1), options, argument.mayBeginWithName === true, flag);
       return isSeparated ? argv : argv.toSpliced(index, 0, '--');
     } else position += 1;
   }
@@ -36,6 +38,7 @@ function checkRest(
   rest: readonly string[],
   options: readonly OptionSpec[],
   mayBeName: boolean,
+  flagBefore: string | undefined,
 ): boolean {
   const isOwn = (word: string): boolean => isOption(word) && lengthOf(word, options) !== undefined;
   let end = 0;
@@ -44,8 +47,9 @@ function checkRest(
   // After a name and one more word, the other program's command line has certainly begun.
   const ambiguous = rest.slice(0, mayBeName ? 1 : undefined).find(isOwn);
   if (ambiguous === undefined) return false;
+  const reason = flagBefore === undefined ? '' : `${flagBefore} takes no value, so ${first} begins a command. `;
   throw new Fault(ERROR_CODE.invalidCommandLine, `'${ambiguous}' could also be an option of ${first}`, {
-    next: 'Put -- in front of the command. Everything after it is passed to the command.',
+    next: `${reason}Put -- in front of the command. Everything after it is passed to the command.`,
   });
 }
 

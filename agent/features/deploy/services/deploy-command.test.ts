@@ -70,3 +70,10 @@ test('the undo of a change of nodes waits until the replica has moved back', () 
   };
   expect(['b', 'a'].map(phaseOn)).toEqual(['undoing', 'failed']);
 });
+
+test('a name after --publish is explained', async () => {
+  const agent = await startFakeAgent({});
+  const { err } = await agent.robonet(['service', 'update', 'web', '--publish', 'memo', '--yes']);
+  await agent.stop();
+  expect(err).toContain('--publish takes no value, so memo begins a command');
+});
