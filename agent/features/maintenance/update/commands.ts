@@ -20,7 +20,7 @@ export const commands: readonly CommandGroup[] = [
             flags: '--key <file>',
             text: "the signer's public key; saved if none is trusted yet (default: /etc/robonet/release.pub)",
           },
-          { flags: '--downgrade', text: 'with --file: allow a release older than the current one' },
+          { flags: '--downgrade', text: 'allow an older release with --file, or a --rollback that stops apps' },
           {
             flags: '--self',
             text: 'install the executable that runs this command; needs no signature',

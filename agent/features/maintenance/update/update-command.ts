@@ -15,6 +15,7 @@ import { freshPath, takePrevious } from './install/place.ts';
 import { keepPlaced, notePlaced } from './install/pushed.ts';
 import { askRelease, type Release, type ReleaseSource, unpackRelease } from './install/release.ts';
 import { RELEASE_KEY_PATH, trustedKeys } from './install/trusted-keys.ts';
+import { refuseUnreadableApps } from './install/unreadable-apps.ts';
 import { installRelease, refuseIncompatible } from './install/update.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { Fault, isFault, isFaultAmong } from '#core/errors/fault.ts';
@@ -77,6 +78,8 @@ async function install(
   const { output, signal } = context;
   const { release, comment, neighbours, firstKeys } = found;
   await refuseIncompatible(freshPath(executable), createClient(SOCKET_PATH), signal);
+  if (invocation.flag('rollback') && !invocation.flag('downgrade'))
+    await refuseUnreadableApps(buildIdentity, release, createClient(SOCKET_PATH), signal);
   const changed = release.build !== buildIdentity.build;
   const steps = changed
     ? [`replace ${named(buildIdentity)} with ${named(release)}, and roll back if it fails its health check`]

@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest';
+import { refuseUnreadableApps } from './unreadable-apps.ts';
+
+const services = [
+  { name: 'plain', spec: {} },
+  { name: 'notes', spec: { containers: { web: { mounts: [{ type: 'volume', isFile: true }] } } } },
+];
+const rollBackTo = (version) =>
+  refuseUnreadableApps({ version: '1.10.1' }, { version }, { call: async () => services }, AbortSignal.any([]));
+
+test('a rollback names the apps that the earlier release cannot read', async () => {
+  await expect(rollBackTo('1.9.0')).rejects.toThrow('cannot run notes (a writable file)');
+  await rollBackTo('1.10.0');
+  await rollBackTo('1.11.0');
+});
