@@ -151,5 +151,6 @@ test("a stopped app has its log and files, and its export starts under Docker wi
     '2.log\nhello\nchanged',
   );
   expect(await docker(`docker compose exec -T web ${owners}`)).toBe(expected);
+  expect(await docker('tar -xOf data/volume-reports.tar ./today')).toBe('report');
   expect(await docker('robonet app up --dry-run || true')).toContain('exported for Docker');
 });

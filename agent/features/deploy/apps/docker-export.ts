@@ -5,7 +5,7 @@
  * image that has its volumes' data under `SEEDS`. That needs neither root nor any program in the image.
  */
 import { EXPORT_MARK } from '#agent/lib/compose/project.ts';
-import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
+import type { ContainerMount, ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
 
 /** The folder for everything but the owner's own files, which are in `PROJECT_FOLDER`. */
 export const DATA_FOLDER = 'data';
@@ -23,6 +23,8 @@ export interface ExportedContainer {
   /** The first lines of its Dockerfile, which give it the image that it runs now. */
   readonly base: readonly string[];
   readonly platform: string | undefined;
+  /** The volumes that its image fills: its own, and perhaps those of inactive services. */
+  readonly seeds: readonly string[];
 }
 
 export interface DockerExport {
@@ -31,7 +33,7 @@ export interface DockerExport {
   readonly stamp: string;
   readonly containers: readonly ExportedContainer[];
   /** The services of the Compose files that the app does not run. */
-  readonly inactive: readonly string[];
+  readonly inactive: readonly { readonly name: string; readonly mounts: readonly ContainerMount[] }[];
   readonly externalNetworks: readonly string[];
   /** The paths are relative to the export's folder. */
   readonly composeFiles: readonly string[];
@@ -44,18 +46,20 @@ export interface DockerExport {
 const value = (json: unknown): string => JSON.stringify(json).replaceAll('$', () => '$$');
 const text = (lines: readonly string[]): string => `${lines.join('\n')}\n`;
 
-export const volumesOf = ({ mounts = [] }: ContainerSpec): readonly string[] => [
+export const volumesOf = ({ mounts = [] }: Pick<ContainerSpec, 'mounts'>): readonly string[] => [
   ...new Set(mounts.flatMap((mount) => (mount.type === 'volume' ? mount.source : []))),
 ];
 
 /** Returns the text of each file, by its path in the export's folder. The last one makes the folder a project. */
 export function dockerFilesOf(project: DockerExport): ReadonlyMap<string, string> {
   const { name, stamp, containers, inactive, externalNetworks, composeFiles, envFiles } = project;
-  const volumes = [...new Set(containers.flatMap(({ spec }) => volumesOf(spec)))];
+  const volumes = [...new Set(containers.flatMap(({ seeds }) => seeds))];
   const override = [
     'services:',
     ...containers.flatMap((container) => serviceLines(project, container)),
-    ...inactive.map((service) => `  ${value(service)}: {profiles: [not-deployed]}`),
+    ...inactive.map(
+      (each) => `  ${value(each.name)}: ${value({ profiles: ['not-deployed'], volumes: exportedMounts(each) })}`,
+    ),
     ...(volumes.length > 0 ? ['volumes:'] : []),
     ...volumes.map((volume) => `  exported-${volume}: {name: ${value(`${name}_${volume}_${stamp}`)}}`),
     ...(externalNetworks.length > 0 ? ['networks:'] : []),
@@ -77,27 +81,18 @@ export function dockerFilesOf(project: DockerExport): ReadonlyMap<string, string
   ]);
 }
 
-function dockerfileOf({ base, spec }: ExportedContainer): readonly string[] {
+function dockerfileOf({ base, seeds }: ExportedContainer): readonly string[] {
   return [
     ...base,
-    ...volumesOf(spec).flatMap((volume) => [
+    ...seeds.flatMap((volume) => [
       `ADD ${volumeFile(volume)} ${SEEDS}/${volume}/`,
       `ADD ${ownerFile(volume)} ${SEEDS}/`,
     ]),
   ];
 }
 
-function serviceLines(
-  { name: app, stamp, context }: DockerExport,
-  { name, spec, platform }: ExportedContainer,
-): string[] {
-  const seeds = volumesOf(spec).map((volume) => ({
-    type: 'volume',
-    source: `exported-${volume}`,
-    target: `${SEEDS}/${volume}`,
-    read_only: true,
-  }));
-  const mounts = (spec.mounts ?? [])
+function exportedMounts({ mounts = [] }: Pick<ContainerSpec, 'mounts'>): readonly object[] {
+  return mounts
     .filter((mount) => mount.type === 'volume')
     .map(({ source, target, readOnly = false, subpath }) => ({
       type: 'volume',
@@ -106,6 +101,19 @@ function serviceLines(
       read_only: readOnly,
       volume: { nocopy: true, subpath },
     }));
+}
+
+function serviceLines(
+  { name: app, stamp, context }: DockerExport,
+  { name, spec, platform, seeds: filled }: ExportedContainer,
+): string[] {
+  const seeds = filled.map((volume) => ({
+    type: 'volume',
+    source: `exported-${volume}`,
+    target: `${SEEDS}/${volume}`,
+    read_only: true,
+  }));
+  const mounts = exportedMounts(spec);
   return [
     `  ${value(name)}:`,
     `    image: ${value(`localhost/${app}-${name.toLowerCase().replace(/[^a-z\d]+/g, '-')}-export:${stamp}`)}`,
@@ -113,7 +121,7 @@ function serviceLines(
     '    pull_policy: never',
     '    profiles: !reset []',
     ...(platform === undefined ? [] : [`    platform: ${platform}`]),
-    ...(mounts.length > 0 ? ['    volumes:'] : []),
+    ...(seeds.length > 0 ? ['    volumes:'] : []),
     ...[...seeds, ...mounts].map((mount) => `      - ${value(mount)}`),
   ];
 }

@@ -63,28 +63,47 @@ export async function planDataExport(client: AgentClient, order: Order, context:
   const omitted = Object.entries(app.spec.secrets).flatMap(([key, secret]) =>
     key === PRIVATE_VALUES ? [] : `the secret ${secret}`,
   );
+  const { volumes: all } = await client.call('volumes.inventory', {}, { signal });
+  const existing = [...new Set(all.flatMap((each) => (namesSet(name, each.service) ? each.name : [])))];
+  // Undefined if an inactive service needs a file that the mesh lacks.
+  const whole = readSource(name, { ...source, profiles: ['*'], services: [] }, existing).app;
+  const inactive = project.declaredServices
+    .filter((service) => !running.includes(service))
+    .map((service) => {
+      const mounts = whole?.spec.containers[service]?.mounts ?? [];
+      return {
+        name: service,
+        mounts: mounts.filter((each) => each.type === 'volume' && existing.includes(each.source)),
+      };
+    });
+  const mounted = running.flatMap((container) => volumesOf(app.spec.containers?.[container] ?? {}));
+  const ofInactive = [...new Set(inactive.flatMap(volumesOf))].filter((volume) => !mounted.includes(volume));
   const embedded = new Map<string, ExportedImage>();
   const containers = await Array.fromAsync(running, async (container): Promise<ExportedContainer> => {
     const spec = app.spec.containers?.[container];
     assert(spec?.pin !== undefined, 'each deployed container has a pin');
     const { digest } = spec.pin;
+    const seeds = [...volumesOf(spec), ...(container === running[0] ? ofInactive : [])];
     const image = await exportImage(client, spec.pin, signal);
     omitted.push(...foldersOutsideVolumes(container, spec, image));
     const isInRegistry = listed.some((each) => each.digest === digest && !each.isPushed);
     if (isInRegistry)
-      return { name: container, spec, platform: undefined, base: [`FROM ${spec.image.replace(/@.*/, '')}@${digest}`] };
+      return {
+        name: container,
+        spec,
+        seeds,
+        platform: undefined,
+        base: [`FROM ${spec.image.replace(/@.*/, '')}@${digest}`],
+      };
     embedded.set(imageFile(digest), image);
     const base = ['FROM scratch', `ADD ${imageFile(digest)} /`, ...image.instructions];
-    return { name: container, spec, platform: image.platform, base };
+    return { name: container, spec, seeds, platform: image.platform, base };
   });
   const volumes = await volumesToExport(client, app, containers, order.node, context);
 
-  const { volumes: all } = await client.call('volumes.inventory', {}, { signal });
-  const others = all.filter(
-    (each) => namesSet(name, each.service) && !volumes.some(({ volume }) => volume === each.name),
-  );
-  for (const unused of new Set(others.map((each) => each.name)))
-    output.complain(printable(`The volume ${unused} is left out, because no container of ${name} mounts it.`));
+  for (const unused of existing.filter((each) => !volumes.some(({ volume }) => volume === each)))
+    if (whole === undefined) omitted.push(`the volume ${unused}`);
+    else output.complain(printable(`The volume ${unused} is left out, because no service of ${name} mounts it.`));
   if (app.spec.schedules !== undefined) output.note(`Docker does not run the scheduled commands of ${name}.`);
 
   const inFolder = (path: string): string => portablePath(relative(folder, place(path)));
@@ -93,7 +112,7 @@ export async function planDataExport(client: AgentClient, order: Order, context:
     name,
     stamp: new Date(systemClock.wall()).toISOString().replace(/\D/g, '').slice(0, 14),
     containers,
-    inactive: project.declaredServices.filter((service) => !running.includes(service)),
+    inactive,
     externalNetworks: entriesOf(child(project.model, 'networks')).flatMap(([key, network]) =>
       child(network, 'external')?.value === true ? key : [],
     ),
@@ -142,7 +161,7 @@ async function volumesToExport(
   context: VerbContext,
 ): ReturnType<typeof holdersOf> {
   const { name, replicas } = app;
-  const wanted = [...new Set(containers.flatMap(({ spec }) => volumesOf(spec)))];
+  const wanted = [...new Set(containers.flatMap(({ seeds }) => seeds))];
   if (wanted.length === 0) return [];
   const volumes = (await holdersOf(client, app, node, context)).filter(({ volume }) => wanted.includes(volume));
   const refused = (text: string, next: string): Fault => new Fault(errors.appFilesNotCopied, text, { next });

@@ -5,6 +5,7 @@ import { dirname, join, posix, relative, resolve } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -22,6 +23,7 @@ import type { FileEntry } from './schemas.ts';
 
 /** The most levels of folders that a listing may have. */
 export const ALL_LEVELS = 1_000;
+const PROGRESS_MS = 5 * SECOND;
 /** Some file systems round a time to two seconds. */
 const TIME_RESOLUTION_MS = 3 * SECOND;
 
@@ -133,7 +135,6 @@ async function copyAll(
     (local.isNew ? result.copied : result.present).push(local.path);
     if (local.isNew && local.path !== to)
       output.note(printable(`${to} has other content, so the copy is ${local.path}.`));
-    else if (local.isNew) output.progress(printable(`Copied ${entry.path}`));
     if (!removes) return;
     if (!local.isNew) await requireOtherFile(client, volume, entry, local.path, signal);
     await syncFolders(local.path, target);
@@ -141,9 +142,14 @@ async function copyAll(
     await client.call('volumes.delete-copied', { ...file, sha256 }, { signal, timeoutMs: 0 });
     result.deleted.push(entry.path);
   };
+  const timer = systemClock
+    .every(PROGRESS_MS, () => output.note(`${volume}: ${filesText(result.copied)} copied so far`))
+    .unref();
   try {
     for (const { entry, to } of copies) {
       if (to === undefined) left.push({ path: entry.path, why: 'this computer cannot have its name' });
+      else if (entry.path.includes('\uFFFD'))
+        left.push({ path: entry.path, why: 'its name is not UTF-8; `robonet volume export` includes it' });
       else if (entry.type === 'folder') await mkdir(to, { recursive: true });
       else if (entry.type !== 'file') left.push({ path: entry.path, why: 'it is a link or a special file' });
       else
@@ -161,7 +167,7 @@ async function copyAll(
           'Free some space, or name another target.',
         );
   } finally {
-    output.progress('');
+    clearInterval(timer);
     const counts = [
       `copied ${filesText(result.copied)} (${formatBytes(total.bytes)}) to ${target}`,
       ...(result.present.length > 0 ? [`skipped ${filesText(result.present)} already there`] : []),

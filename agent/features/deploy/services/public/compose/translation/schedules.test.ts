@@ -27,6 +27,8 @@ test.each([
   ['cron: 0 3 31 2 *, service: db, command: dump', 'cron: expected'],
   ['cron: 0 3 * * *, service: db', 'needs a `command`'],
   ['cron: 0 3 * * *, service: db, command: []', 'needs a `command`'],
+  ['cron: 0 3 * * *, service: db, command: "dump | gzip >a && mv a b\\nclean"', 'failure before &&'],
+  ['cron: 0 3 * * *, service: db, command: [sh, -c, "dump && mv a b; clean"]', 'failure before &&'],
   ['cron: 0 3 * * *, command: dump', 'choose from: db, web, tools'],
   ['cron: 0 3 * * *, service: db, command: dump, timezone: Berlin', 'Europe/Berlin'],
 ])('{%s} is refused', (schedule, text) => {
@@ -36,4 +38,13 @@ test.each([
 test('the schedule of a service that is not enabled is left out, with a warning', () => {
   const { app, findings } = read('cron: 0 3 * * *, service: tools, command: dump');
   expect([app.spec.schedules, findings.warnings.map(({ kind }) => kind)]).toEqual([undefined, ['inactiveSchedule']]);
+});
+
+test.each([
+  'clean\ndump &&\nmv a b\n',
+  'dump && mv a b || exit\nclean',
+  '[ -f a ] && rm a\ndump',
+  "echo 'a && b'\ndump",
+])('the script %j hides no failure', (script) => {
+  expect(read(`cron: 0 3 * * *, service: db, command: ${JSON.stringify(script)}`).findings.errors).toEqual([]);
 });

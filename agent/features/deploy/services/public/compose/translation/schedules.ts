@@ -28,6 +28,12 @@ function scheduleOf(draft: Draft, name: string, entry: Field, running: ReadonlyS
   if (timezone !== undefined && !isTimeZone(textOf(timezone)))
     throw new FieldError(timezone.at, 'timezone: expected a name such as Europe/Berlin');
   checkCron(draft, cron);
+  const script = words === undefined ? command : words.find((_, index) => /^-[elu]*c$/.test(textOf(words[index - 1])));
+  if (script !== undefined && hidesFailure(textOf(script)))
+    throw new FieldError(
+      script.at,
+      'the shell would ignore a failure before &&, because another command follows; put each command on a line of its own, or end that line with `|| exit`',
+    );
 
   const { declaredServices } = draft.project;
   const container = service === undefined && declaredServices.length === 1 ? declaredServices[0] : textOf(service);
@@ -52,6 +58,20 @@ function scheduleOf(draft: Draft, name: string, entry: Field, running: ReadonlyS
     ...(user && { user: textOf(user) }),
     ...(textOf(child(entry, 'catch_up')) === 'none' && { skipsMissed: true }),
   };
+}
+
+/** Whether a command before the last has the form `A && B`. Even with -e, the shell goes on if A fails. */
+function hidesFailure(script: string): boolean {
+  const code = script
+    .replace(/<<[^]*/, '')
+    .replace(/\\.|'[^']*'|"(?:[^"\\]|\\.)*"|(?<=^|\s)#[^\n]*/gs, ' ')
+    .replace(/(&&|\|)\s+/g, '$1 ');
+  const commands = code.split(/[;\n]/).filter((command) => !/^\s*(?:fi|done|esac|[)}])?\s*$/.test(command));
+  const isCondition = (command: string): boolean =>
+    /^\s*(?:then\s+|do\s+)?(?:\[\[?|!|test|if|elif|while|until)\s/.test(command);
+  return commands
+    .slice(0, -1)
+    .some((command) => command.includes('&&') && !command.includes('||') && !isCondition(command));
 }
 
 function checkCron({ findings }: Draft, cron: Field): void {
