@@ -1,7 +1,7 @@
 /** Stored files on the web page. */
 import type { ObjectInfo } from './public/object-info.ts';
 import type { Action, Block, Cell, LabelledLink, Panel, PanelRequest, Row } from '#agent/platform/contract/panel.ts';
-import { redundancy } from './wording.ts';
+import { redundancy } from './public/wording.ts';
 
 const DELETED_MAX = 1_000;
 const PARTIAL_NOTE = 'This folder is too large to list at once. Filtering and sorting cover only this part.';

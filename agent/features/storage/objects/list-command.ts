@@ -8,7 +8,7 @@ import { printable } from '#core/terminal/table.ts';
 import type { Listing } from './contract.ts';
 import type { ObjectInfo } from './public/object-info.ts';
 import { notFound } from './public/errors.ts';
-import { redundancy } from './wording.ts';
+import { redundancy } from './public/wording.ts';
 import { asFolder, latestUnder } from './public/names.ts';
 import { patient } from './public/transfer.ts';
 

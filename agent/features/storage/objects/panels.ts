@@ -1,6 +1,6 @@
 import type { Block, Cell, Panel, PanelRequest } from '#agent/platform/contract/panel.ts';
 import { copiesCell, deletedPanel, filesPanel } from './files-panel.ts';
-import { repairState, STATE_WORDS } from './wording.ts';
+import { repairState, STATE_WORDS } from './public/wording.ts';
 
 export const panels: readonly Panel[] = [
   filesPanel,

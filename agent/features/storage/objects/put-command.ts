@@ -22,7 +22,7 @@ import type { ObjectInfo } from './public/object-info.ts';
 import { versionOfPartial } from './download.ts';
 import { errors } from './public/errors.ts';
 import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
-import { redundancy } from './wording.ts';
+import { redundancy } from './public/wording.ts';
 import {
   type Described,
   describesFile,

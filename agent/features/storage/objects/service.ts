@@ -41,7 +41,7 @@ import { scrubMesh, scrubNode } from './scrub.ts';
 import { DATA_KEYS } from './store-keys.ts';
 import { serveRequests } from './transport.ts';
 import { KEY_RECORD } from './public/usage.ts';
-import { summary } from './wording.ts';
+import { summary } from './public/wording.ts';
 import { storeInventory } from './inventory.ts';
 
 /** A node looks for its disk this often. */

@@ -8,7 +8,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import type { StoreStatus } from './contract.ts';
-import { guarantee, redundancy, refusalOfWrites, repairState, STATE_WORDS, summary } from './wording.ts';
+import { guarantee, redundancy, refusalOfWrites, repairState, STATE_WORDS, summary } from './public/wording.ts';
 import { patient, progressLine } from './public/transfer.ts';
 
 const right = (heading: string): { heading: string; align: 'right' } => ({ heading, align: 'right' });

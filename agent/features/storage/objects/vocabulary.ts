@@ -31,7 +31,7 @@ import type { Listing, ScrubReport } from './contract.ts';
 import { currentNames, deletedNames, FILE } from './public/file-names.ts';
 import type { ObjectInfo } from './public/object-info.ts';
 import { DATA, STORE, statusAnswer } from './public/status-answer.ts';
-import { redundancy } from './wording.ts';
+import { redundancy } from './public/wording.ts';
 
 /**
  * The stored files that a sentence may delete without the word "store". Only listed files qualify: any other name may

@@ -1,8 +1,8 @@
 /** Phrases that commands, sentences and the panel share. */
 import { counted } from '#agent/platform/contract/answers.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import type { NodeStatus, StoreStatus } from './contract.ts';
-import type { ObjectInfo } from './public/object-info.ts';
+import type { NodeStatus, StoreStatus } from '../contract.ts';
+import type { ObjectInfo } from './object-info.ts';
 
 export const STATE_WORDS: Readonly<Record<NodeStatus['state'], string>> = {
   ok: 'ok',
