@@ -204,3 +204,9 @@ test('a chunked response is read whole, however it is split', () => {
   });
   fc.assert(property, { seed: 1 });
 });
+
+test('the floating address of an app with its own port 80 gets no 404 from another node', async () => {
+  const proxy = { ...published('proxy', await saying('proxy'), { address: '10.0.0.53' }), hasHttp: false };
+  const { ask } = await start([proxy], []);
+  expect(await ask('http://10.0.0.53/')).toBe(503);
+});

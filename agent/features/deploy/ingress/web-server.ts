@@ -165,6 +165,12 @@ export class WebServer {
     if (url === '/' && this.#leadsToPage(host) && this.#serveEntry(host, request, response)) return true;
     const pool = this.#sites.get(host)?.pool;
     if (pool === undefined) return false;
+    const { address, hasHttp } = pool.publication;
+    // An app with its node's own port 80 is on its way to this address, and a client may cache a 404.
+    if (host === address && !hasHttp && siteOn(pool, HTTP_PORT) === undefined) {
+      sendText(response, 503, 'nothing serves HTTP at this address now', ['Retry-After', '5']);
+      return true;
+    }
     const redirects = !isSecure(request) && this.#redirects(host, pool.publication, request);
     if (!redirects && pool.publication.isPage !== true) return false;
     if (!pool.admits(clientOf(request.socket))) return false;

@@ -5,7 +5,7 @@ import { usesWebPort } from '../cluster/endpoints.ts';
 import { isSelected } from '../cluster/nodes.ts';
 import { withoutSecret } from '../cluster/rank-nodes.ts';
 import { hasServer } from '../placement/edge-nodes.ts';
-import { usesNodeAddress } from '../public/addresses.ts';
+import { moveAgainAdvice, usesNodeAddress } from '../public/addresses.ts';
 import { refused } from '../public/errors.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { portsOf, versionOf } from '../public/versions.ts';
@@ -15,7 +15,7 @@ import type { Draft } from './draft.ts';
 export const unfinishedMove = (name: string): Fault =>
   refused(
     `${name} has not finished moving in from Docker, so it may lack data`,
-    `Run \`robonet app up --from-docker\` again, or remove it with \`robonet app down ${name}\`.`,
+    `If the command that moves it has ended, ${moveAgainAdvice(name)}`,
   );
 
 /** Returns Docker's node if an app runs there only when it is named, as on an edge node or a remote device. */

@@ -51,6 +51,10 @@ export function boundAddressesOf({ containers, publish }: ServiceSpec): readonly
   return [...new Set(addresses)].filter((address) => address !== publish?.address);
 }
 
+/** What to do about an app whose move from Docker has not finished. A partial copy is never continued. */
+export const moveAgainAdvice = (name: string): string =>
+  `run \`robonet app down ${name}\` and, if it has volumes, \`robonet volume remove ${name}\`. Docker still has its data, so you can then run \`robonet app up --from-docker\` again.`;
+
 export function floatingAdvice(name: string, { containers }: ServiceSpec): string {
   const command = containers === undefined ? `service update ${name} --address IP` : `app address ${name} IP`;
   return `\`robonet ${command}\` gives it a floating address, which follows it`;

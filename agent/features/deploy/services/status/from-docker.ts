@@ -5,7 +5,7 @@ import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import { isSelected } from '../cluster/nodes.ts';
 import type { Parts } from '../cluster/parts.ts';
-import { describeNodeAddress } from '../public/addresses.ts';
+import { describeNodeAddress, moveAgainAdvice } from '../public/addresses.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import type { Definition } from '../records/records.ts';
 
@@ -15,7 +15,7 @@ const CODE = 'SERVICE_ADDRESS_CHANGED';
 export function unfinishedMove({ key: name, value }: Entry<Definition>): readonly Problem[] {
   if (value.movingIn === undefined) return [];
   const text = `${name} has not finished moving in from Docker, and does not run in the mesh yet`;
-  const next = 'If `robonet app up --from-docker` has ended, run it again on the same machine.';
+  const next = `If the command that moves it has ended, ${moveAgainAdvice(name)}`;
   return [{ code: 'SERVICE_MOVING_IN', severity: 'warning', subject: name, text, next }];
 }
 
