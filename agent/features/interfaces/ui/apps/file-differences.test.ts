@@ -9,14 +9,14 @@ const mounting = (content) => ({
 });
 
 test('distant changes are shown with their context, and a gap between them', () => {
-  const text = [...'abcdefghijkl'].join('\n');
+  const text = 'abcdefghijkl'.split('').join('\n');
   expect(diff(text, text.replace('b', 'B').replace('k\n', '')).join()).toBe(' a,-b,+B, c, d,…, i, j,-k, l');
 });
 
 test('other line ends are no difference', () => expect(diff('a\r\nb\r\n', 'a\nb')).toBeUndefined());
 
 test('the marked lines give back both files, for all short files of two different lines', () => {
-  const files = Array.from({ length: 15 }, (_, index) => [...(index + 1).toString(2).slice(1)]);
+  const files = Array.from({ length: 15 }, (_, index) => (index + 1).toString(2).slice(1).split(''));
   for (const before of files)
     for (const after of files.filter((each) => each !== before)) {
       const lines = diff(before.join('\n'), after.join('\n'));

@@ -120,11 +120,12 @@ export function CardsView({ block: { title, cards, empty, filters } }: { block: 
             </p>
           )}
           <div class="card-foot">
-          <EntriesView entries={card.entries} />
-          <div class="row toolbar">
-            <Buttons buttons={card.actions} subject={card.title} />
-            <OpenLink {...card} />
-          </div></div>
+            <EntriesView entries={card.entries} />
+            <div class="row toolbar">
+              <Buttons buttons={card.actions} subject={card.title} />
+              <OpenLink {...card} />
+            </div>
+          </div>
         </li>
       ))}
       {cards.length > count && (

@@ -73,7 +73,8 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, newPlan, onCo
     if (button.hasForm || (needsPlan && fields.length === 0)) load('Loading…', fetchForm);
   }, []);
   useEffect(() => {
-    if (planView.current === null) return dialog.current?.querySelector<HTMLElement>('a, select, input, textarea')?.focus();
+    if (planView.current === null)
+      return dialog.current?.querySelector<HTMLElement>('a, select, input, textarea')?.focus();
     // A long plan must be read from its beginning, where its losses are.
     planView.current.focus({ preventScroll: true });
     dialog.current?.scrollTo(0, 0);

@@ -94,7 +94,13 @@ function App(): JSX.Element {
         </div>
         <Actions route={route} onDone={refresh} onFocusLost={() => heading.current?.focus({ preventScroll: true })}>
           {blocks ? (
-            <Blocks key={place} route={route} blocks={blocks} loadedSection={shown?.section} isStale={error !== undefined} />
+            <Blocks
+              key={place}
+              route={route}
+              blocks={blocks}
+              loadedSection={shown?.section}
+              isStale={error !== undefined}
+            />
           ) : (
             !error && <p class="empty">Loading…</p>
           )}

@@ -107,9 +107,11 @@ export function MorePage({ page }: { page: Page }): JSX.Element {
         {Object.entries(GROUPS).map(([title, ids]) => (
           <Fragment key={title}>
             <h2>{title}</h2>
-            {ids.flatMap((id) => page.panels.filter((entry) => entry.id === id)).map((entry) => (
-              <Tile key={entry.id} {...entry} />
-            ))}
+            {ids
+              .flatMap((id) => page.panels.filter((entry) => entry.id === id))
+              .map((entry) => (
+                <Tile key={entry.id} {...entry} />
+              ))}
           </Fragment>
         ))}
       </nav>

@@ -95,7 +95,11 @@ export function Sentence({ isOpen, onRun }: { isOpen: boolean; onRun: () => void
             {isBusy && <NoticeView tone="active" text={plan === undefined ? 'Planning…' : 'Running…'} next="" />}
             {error && <NoticeView tone="critical" text={error.message} next={error.next} />}
             {outcome && !isQuestion && <NoticeView tone="active" text={outcome.message} next="" />}
-            {outcome && isQuestion && <p class="answer"><Prose text={outcome.message} /></p>}
+            {outcome && isQuestion && (
+              <p class="answer">
+                <Prose text={outcome.message} />
+              </p>
+            )}
           </div>
           {isQuestion && graph && (
             <details class="folded">
