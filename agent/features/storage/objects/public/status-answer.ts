@@ -2,8 +2,7 @@
 import { counted, listOf } from '#agent/platform/contract/answers.ts';
 import type { Answer } from '#agent/platform/contract/vocabulary.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import type { StoreStatus } from '../contract.ts';
-import { refusalOfWrites, repairState, STATE_WORDS as DISK_WORDS, summary } from './wording.ts';
+import { refusalOfWrites, repairState, STATE_WORDS as DISK_WORDS, type StoreStatus, summary } from './wording.ts';
 
 export const STORE =
   'store, object store, stored, mesh storage, object storage, shared storage, file store, file storage, distributed storage, cluster storage, storage pool, data store';

@@ -1,8 +1,11 @@
 /** Phrases that commands, sentences and the panel share. */
 import { counted } from '#agent/platform/contract/answers.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import type { NodeStatus, StoreStatus } from '../contract.ts';
 import type { ObjectInfo } from './object-info.ts';
+
+export type StoreStatus = OutputOf<Api['objects.status']>;
+type NodeStatus = StoreStatus['nodes'][number];
 
 export const STATE_WORDS: Readonly<Record<NodeStatus['state'], string>> = {
   ok: 'ok',
