@@ -6,8 +6,6 @@ import { resolve } from 'node:path/posix';
 import { child, derived, entriesOf, type Field, mapEntries, textOf, withDefaults, withEntries } from './field.ts';
 import type { Host } from './sources.ts';
 
-export const TEMPLATE_NAME = 'Dockerfile.template';
-
 /** The Compose file that is assumed for a balena project that has none. */
 export const SINGLE_CONTAINER = `services:
   main:

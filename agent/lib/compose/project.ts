@@ -3,11 +3,11 @@ import { basename, dirname, join, resolve as resolvePath } from 'node:path/posix
 import { fromWindows, isFromWindows } from '#core/node/portable-path.ts';
 import { withBalenaDefaults } from './balena-project.ts';
 import { child, entriesOf, type Field, FieldError, type Findings, type Json, textOf, toJson } from './field.ts';
+import { FILE_NAMES } from './file-names.ts';
 import { substitute } from './interpolation.ts';
 import { resolve } from './resolve.ts';
 import { type Context, type Host, loadFiles, parseFile, startOf, withVariables } from './sources.ts';
 
-export const FILE_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
 /** A top-level key of the Compose file that `app export --with-data` writes. Its volumes are not those of the app. */
 export const EXPORT_MARK = 'x-robonet-export';
 const OVERRIDE_NAMES = [

@@ -56,6 +56,7 @@ export const api: Examples = {
   'backups.dependants': (scene) => ({ node: scene.aid('a') }),
   'backups.list': {},
   'backups.apps': {},
+  'backups.dates': onApps((_scene, name) => ({ name })),
   'backups.state': {},
   'backups.restic': onApps(async (scene, app) => ({ job: { source: await source(scene, app), excludes: [] } }), TUNNEL),
   'backups.contents': {},

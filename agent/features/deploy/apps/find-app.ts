@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -6,11 +7,15 @@ import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { child, textOf } from '#agent/lib/compose/field.ts';
+import { FILE_NAMES, TEMPLATE_NAME } from '#agent/lib/compose/file-names.ts';
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
 import { readApp } from '#agent/features/deploy/services/public/compose/load.ts';
 import { appName } from '#agent/features/deploy/services/public/compose/translation/app-name.ts';
 import { withReplicas } from '#agent/features/deploy/services/public/stopped-containers.ts';
 import { appNamed, isApp } from './named-app.ts';
+
+/** A project's folder has one of these. `.env` can name other Compose files. */
+const PROJECT_SIGNS = [...FILE_NAMES, TEMPLATE_NAME, '.env'];
 
 export async function listApps(client: AgentClient, { signal }: VerbContext): Promise<readonly ServiceView[]> {
   return (await client.call('services.list', {}, { signal })).filter(isApp);
@@ -49,6 +54,9 @@ function refuseContainer(given: string, context: VerbContext): void {
 }
 
 function projectHere({ env }: VerbContext): { readonly name: string; readonly services: readonly string[] } {
+  // Loading the Compose parser takes longer than the rest of most commands.
+  const mayBeProject = env['COMPOSE_FILE'] !== undefined || PROJECT_SIGNS.some((name) => existsSync(name));
+  if (!mayBeProject) return { name: '', services: [] };
   const { project } = readApp({ workingDirectory: process.cwd(), files: [], environment: env });
   return { name: appName(textOf(child(project?.model, 'name'))), services: project?.declaredServices ?? [] };
 }
