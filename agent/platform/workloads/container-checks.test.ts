@@ -102,7 +102,7 @@ test('services share the checks of their DNS server, and all notice its failure 
   const host = { onChange: vi.fn(), wasFrozenWithin: () => false };
   const services = Array.from({ length: 20 }, () => new ContainerChecks('shop', { read: () => '10.89.0.1' }, host));
   const statesAfter = async (seconds) => {
-    for (const end = now + seconds * 1_000; now < end; ) {
+    for (const end = now + seconds * 1_000; now < end;) {
       now += 5_000;
       for (const checks of services) await setImmediate(checks.names(members));
     }

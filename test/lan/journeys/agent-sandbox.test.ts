@@ -22,8 +22,9 @@ const HANDLED = {
   '/proc/1/environ': ['machine.ts'],
   '/dev/kmsg': ['logs.ts', 'log-formats.ts'],
   '/var/tmp/': ['public-file.ts'],
-  // container-locks.ts names a container's /tmp, and not the node's.
-  '/tmp': ['host-path.ts', 'public-file.ts', 'systemd-sandbox.ts', 'container-locks.ts'],
+  // The files container-*.ts name a container's folders, and not the node's.
+  '/var/tmp': ['container-defaults.ts'],
+  '/tmp': ['host-path.ts', 'public-file.ts', 'systemd-sandbox.ts', 'container-locks.ts', 'container-defaults.ts'],
   // Only as the home of another process.
   '/root': ['service.ts', 'source-tree.ts', 'appliance.ts'],
 };
