@@ -146,7 +146,7 @@ export class Layouts {
     for (const [name, want] of wanted)
       plans.set(name, {
         ...want,
-        moveWarnings: this.#moveWarningsOf(name, states.get(name)),
+        moveWarnings: want.use === 'running' ? this.#moveWarningsOf(name, states.get(name)) : [],
         epoch: states.get(name)?.epoch,
         layout: layouts.get(appNameOf(name, want))?.volumes,
       });
