@@ -308,7 +308,7 @@ export const contract = {
     },
     'volumes.read-file': {
       summary: 'The present content of one file of a volume.',
-      timeline: 'copy files from the volume {volume}',
+      timeline: 'copy files from a volume',
       isFrequent: true,
       role: 'admin',
       risk: 'read',
@@ -323,7 +323,7 @@ export const contract = {
       risk: 'write',
       touches: { admin: 'delete a file of a volume' },
       safeguard: 'approval',
-      timeline: 'delete copied files from the volume {volume}',
+      timeline: 'delete copied files from a volume',
       isFrequent: true,
       input: z.strictObject({ volume: reference, ...deletion }),
       output: z.null(),

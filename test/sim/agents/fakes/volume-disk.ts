@@ -1,10 +1,10 @@
 /** The `volumeDisk` port in memory. */
 import { hash } from 'node:crypto';
-import { FILE_FAILURES } from '#agent/features/deploy/volumes/disk/calls.ts';
 import { basename, dirname } from 'node:path';
 import {
   type CopyCalls,
   EARLIER_POOL,
+  FILE_FAILURES,
   type FolderCalls,
   type LogCalls,
   POOL,

@@ -1,4 +1,4 @@
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2154 # enter_parent sets name
 volume=$1 entry=$2 hash=$3
 enter_parent "$volume" "$entry"
 open_file
