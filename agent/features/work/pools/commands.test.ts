@@ -110,13 +110,14 @@ test('map sends each file, returns the results of successes, and resumes', async
 });
 
 test('a resumed map repeats only the item that failed', async () => {
-  const map = (broken) => {
+  const map = (broken, ...flags) => {
     pipeIn('a\nb\n');
-    const options = ['--resume', join(mesh.folder, 'failed.done'), '--env', `BROKEN=${broken}`];
+    const options = ['--resume', join(mesh.folder, 'failed.done'), '--env', `BROKEN=${broken}`, ...flags];
     return attic.robonet(['map', ...options, '--', 'sh', '-c', 'test $1 != $BROKEN && echo $1', 'sh']);
   };
   expect(await map('b')).toMatchObject({ code: 2, out: 'a\n' });
-  expect(await map('a')).toMatchObject({ code: 0, out: 'a\nb\n' });
+  expect(await map('a')).toMatchObject({ code: 65 });
+  expect(await map('a', '--keep-results')).toMatchObject({ code: 0, out: 'a\nb\n' });
 });
 
 test('map numbers its items, and resumes one whose file changed while it ran', async () => {

@@ -29,7 +29,8 @@ export async function versionsTable(request: PanelRequest, app: ServiceView): Pr
   const rows = versions.toReversed().map((view): Row => {
     const { at, author, state, images, snapshot } = view;
     const index = history.findIndex((entry) => entry.at === at);
-    const [before, after] = [history[index - 1], history[index]];
+    const before = history[index - 1];
+    const after = history[index];
     const changes = changeSentences(before, after);
     const more = changes.length > CHANGES_SHOWN ? [`And ${changes.length - CHANGES_SHOWN} more.`] : [];
     const canReturn = state !== 'current' && state !== 'failed';
