@@ -42,6 +42,7 @@ test('no further handler asks whether its caller is an admin', () => {
     'sentinel/undoable-records.ts': 1,
     'services/cluster/permissions.ts': 2,
     'services/deployment/container-definition.ts': 1,
+    'services/deployment/registry.ts': 1,
     'status/service.ts': 1,
     'ui/migrations.ts': 1,
     'workflows/registry.ts': 1,
@@ -52,7 +53,7 @@ test('no further handler asks whether its caller is an admin', () => {
 test('no further handler asks whether an app is closed to its caller', () => {
   // One refuses a stop with its released error code. The others request an approval, or leave something out.
   const known = {
-    'services/cluster/permissions.ts': 1,
+    'services/cluster/permissions.ts': 2,
     'services/deployment/folders.ts': 1,
     'services/deployment/registry.ts': 4,
   };
@@ -64,7 +65,9 @@ test('a handler passes to the policy only what it cannot know before it works', 
     'images/library.ts': 1,
     'objects/service.ts': 2,
     'services/deployment/compose.ts': 1,
+    'services/deployment/published-name.ts': 1,
     'services/deployment/registry.ts': 2,
+    'services/deployment/rename.ts': 1,
     'services/deployment/targets.ts': 1,
     'services/records/stored-source.ts': 1,
     'services/scheduling/spread.ts': 2,

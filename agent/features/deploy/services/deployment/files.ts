@@ -5,7 +5,7 @@ import { conversionsOf, fileMountsOf, type VolumeMount } from '../public/implied
 import type { ServiceSpec } from '../public/spec.ts';
 import { isGlobal } from '../public/versions.ts';
 import type { Draft } from './draft.ts';
-import { asTyped, type ExistingVolumes, planEdits, reportUndelivered } from './folders.ts';
+import { asTyped, type ExistingVolumes, mayCompareFiles, planEdits, reportUndelivered } from './folders.ts';
 import type { Translation } from './source.ts';
 
 /** Returns a mount's path in its volume. A file that the owner has renamed keeps its name in the volume. */
@@ -33,7 +33,7 @@ export async function planFiles(
   spec: ServiceSpec,
   { names, holder }: ExistingVolumes,
 ): Promise<void> {
-  const { name, current, effects, parts, by } = draft;
+  const { name, current, effects, parts } = draft;
   const { app, tree } = translation;
   const conversions = conversionsOf(current, spec);
   for (const [volume, file] of app.files) {
@@ -50,7 +50,7 @@ export async function planFiles(
     } else if (mount?.subpath === undefined || tree.isPartial(file)) {
       const text = `${path} is too large or cannot be read, so it is not compared with the app's file. To replace that, run \`robonet volume import ${name}/${volume} ${path}\`.`;
       effects.push({ kind: 'file-kept', level: 'notice', subject: path, text });
-    } else if (!parts.permissions.isClosedTo(name, by)) {
+    } else if (mayCompareFiles(draft)) {
       const listing = listingOfFile(mount.subpath, tree.bundle(file));
       const next = `To keep the app's version, copy it over yours with \`robonet app cp ${name} CONTAINER:${mount.target} ${path}\`, or undo your edit. To replace it with yours, run \`robonet volume import ${name}/${volume} ${path}\`. Then run \`robonet app up\`.`;
       const folder = { volume, path: dirname(path), listing, next };

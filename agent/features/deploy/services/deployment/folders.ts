@@ -57,7 +57,7 @@ export async function planFolders(
   { names, holder }: ExistingVolumes,
   canSend: boolean,
 ): Promise<ReadonlyMap<string, string>> {
-  const { name, current, effects, acting, parts, by } = draft;
+  const { name, current, effects, acting, parts } = draft;
   const { app, tree } = translation;
   const digests = new Map(current && ownerFilesOf(current));
   for (const [volume, seed] of app.seeds) {
@@ -83,7 +83,7 @@ export async function planFolders(
     if (!canSend || hashes.length === 0) continue;
 
     const digest = await slowHash(JSON.stringify([...hashes, ...executables]), `${name}/${volume}`);
-    const isOpen = !parts.permissions.isClosedTo(name, by);
+    const isOpen = mayCompareFiles(draft);
     const folder = { volume, path, listing };
     const canCompare = exists && isOpen;
     if (digest === digests.get(volume)) {
@@ -232,4 +232,9 @@ function labelled(label: string, text: string, lines: readonly string[]): readon
   const shown = lines.filter((line) => line !== '').slice(0, LINES_SHOWN);
   if (shown.length === 0) return [`  ${label}: (${text === '' ? 'empty or deleted' : 'no further lines'})`];
   return shown.map((line) => `  ${label}: ${line.slice(0, CHARACTERS_SHOWN)}`);
+}
+
+/** Whether the plan may tell its caller anything about the app's own files. */
+export function mayCompareFiles({ name, parts, by }: Draft): boolean {
+  return !parts.permissions.isClosedTo(name, by);
 }

@@ -6,7 +6,7 @@ import type { ServiceSpec } from '../public/spec.ts';
 import { mapContainers } from '../records/saved-service.ts';
 import type { Draft } from './draft.ts';
 import { planFiles } from './files.ts';
-import { asTyped, type ExistingVolumes, planEdits } from './folders.ts';
+import { asTyped, type ExistingVolumes, mayCompareFiles, planEdits } from './folders.ts';
 import type { Translation } from './source.ts';
 
 const mountOf = (spec: ServiceSpec | undefined, volume: string): VolumeMount | undefined =>
@@ -24,7 +24,7 @@ export async function withPlannedFiles(
   spec: ServiceSpec,
   volumes: ExistingVolumes,
 ): Promise<ServiceSpec> {
-  const { name, current, parts, by } = draft;
+  const { current } = draft;
   const { app, tree } = translation;
   const { holder, names } = volumes;
   const others = new Map(app.files);
@@ -32,7 +32,7 @@ export async function withPlannedFiles(
   for (const [volume, file] of app.files) {
     const { subpath, files, ownerFiles } = mountOf(current, volume) ?? {};
     const isImported = names.includes(volume) && subpath !== undefined && (files ?? ownerFiles) === undefined;
-    const canCompare = !tree.isPartial(file) && !parts.permissions.isClosedTo(name, by);
+    const canCompare = !tree.isPartial(file) && mayCompareFiles(draft);
     if (holder === undefined || !isImported || !canCompare) continue;
     others.delete(volume);
     const folder = {

@@ -6,7 +6,7 @@ import { errors } from '../public/compose/errors.ts';
 import { pendingDigest } from '../public/compose/translation/mounts.ts';
 import { hasOwnVolume, type VolumeMount } from '../public/implied-volumes.ts';
 import type { Draft } from './draft.ts';
-import { asTyped, compare, type ExistingVolumes } from './folders.ts';
+import { asTyped, compare, type ExistingVolumes, mayCompareFiles } from './folders.ts';
 import type { Translation } from './source.ts';
 
 /** No file has this hash, so a comparison sends it only to a file that the app has not changed. */
@@ -17,9 +17,9 @@ export async function refuseStaleFiles(
   translation: Translation,
   { names, holder }: ExistingVolumes,
 ): Promise<void> {
-  const { name, current, parts, by, signal } = draft;
+  const { name, current, parts, signal } = draft;
   const { app, tree } = translation;
-  if (holder === undefined || !parts.nodes.isOnline(holder) || parts.permissions.isClosedTo(name, by)) return;
+  if (holder === undefined || !parts.nodes.isOnline(holder) || !mayCompareFiles(draft)) return;
   const dropped = Object.entries(current?.containers ?? {}).flatMap(([container, { mounts = [] }]) =>
     mounts
       .filter((mount): mount is VolumeMount => mount.type === 'volume' && mount.isFile === true && hasOwnVolume(mount))

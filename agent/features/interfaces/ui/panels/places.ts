@@ -103,7 +103,7 @@ export function placeOf(command: string): Place | undefined {
 }
 
 /** Matches a command with the verb before it, or a value that the owner has typed. */
-const MENTION = /"[^"]*"|(?:\b([Rr]un) )?`robonet ([^`]+)`/g;
+const MENTION = /"[^"]*"|(?:\b([Rr]un) )?`robonet\s([^`]+)`/g;
 
 /** Replaces each command that the page has a place for. A text that sends the reader to a terminal stays as it is. */
 export function withPlaces(text: string): string {
