@@ -17,10 +17,10 @@ const SECTIONS = new Map<string, Sections>([
   [
     'app',
     {
-      'Install and remove': ['up', 'install', 'search', 'catalog', 'config', 'down'],
+      'Install and remove': ['up', 'install', 'search', 'catalog', 'config', 'rename', 'down'],
       Inspect: ['list', 'ps', 'stats', 'logs', 'history', 'export'],
       'Update and undo': ['update', 'rollback', 'pin', 'unpin'],
-      'Start, stop and move': ['restart', 'stop', 'start', 'spread'],
+      'Start, stop and move': ['restart', 'stop', 'start', 'move', 'address', 'spread'],
       'Work inside a container': ['exec', 'run', 'cp'],
     },
   ],

@@ -237,7 +237,7 @@ export const vocabulary: Vocabulary = {
     }),
     frame({
       method: 'volumes.move',
-      commands: ['volume move'],
+      commands: ['volume move', 'app move'],
       examples: ['move {volume} to {node}'],
       verbs: 'move, migrate, relocate, transfer, shift, fail over, switch, hand over, rehome',
       also: 'over, back, across, and its data, with its data, and its volume, with its volume, together, along with its data, including its data, all, its',

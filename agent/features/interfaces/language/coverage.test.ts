@@ -14,7 +14,7 @@ const EXEMPT = {
   'it works on a file that the caller writes or builds': `apply, alerts apply, workflow check, workflow apply, workflow schema, plugin new, plugin dev, plugin sign, plugin upgrade,
     plugin script, seed *, forge batch, forge fetch-model, app rename, app config, app export, app cp, image push, volume import, volume get, volume files`,
   'it takes a command line or a definition':
-    'service run, app exec, app run, map, worker *, semaphore run, barrier wait, task grant, task revoke, task grants, forge add, forge serve, name add',
+    'service run, app exec, app run, map, worker *, semaphore run, barrier wait, task grant, task revoke, task grants, forge add, forge serve, name add, app address',
   'it decides where apps come from': 'app catalog remove',
   'it writes a file': 'doctor bundle',
   'it names an operator, who may have been revoked': 'kv undo',

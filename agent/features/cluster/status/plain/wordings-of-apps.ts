@@ -24,6 +24,11 @@ export const APP_WORDINGS: Wordings = {
     'That data was not copied, and new data is saved apart from it.',
     'Move the app back, or dismiss this to do without that data.',
   ],
+  SERVICE_DATA_LOCAL: [
+    '{text}',
+    'That data would be lost with its node.',
+    "Apply the app's Compose file again. That keeps the data, and moves it into volumes.",
+  ],
   SCHEDULED_COMMAND_FAILED: [
     '{text}',
     'Whatever that command saves or cleans up is out of date.',

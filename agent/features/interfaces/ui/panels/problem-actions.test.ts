@@ -160,3 +160,13 @@ test('a decision on what to back up links to the page that has its form', () => 
   const next = 'To back that up, run `robonet backup run /b --on a --every 1d --include /srv/films`.';
   expect(adviceLink({ next, node: null })).toMatchObject({ panel: 'backups' });
 });
+
+test('the button of a scheduled command runs no other command, and reports a failure', () => {
+  const [button] = buttonsOf('services.exec', { name: 'shop', schedule: 'dump', command: ['rm', '-r', '/data'] });
+  expect(button.input).toEqual({ name: 'shop', command: [], schedule: 'dump', input: '' });
+  expect([[{ code: 0 }], [{ code: 1 }], []].map((items) => button.describe(items).tone)).toEqual([
+    undefined,
+    'warning',
+    'warning',
+  ]);
+});

@@ -29,6 +29,7 @@ import * as z from 'zod';
 import { pruneImages } from '#agent/features/deploy/images/public/changes.ts';
 import { removeName, renewCertificate } from '#agent/features/deploy/ingress/public/changes.ts';
 import { dismissData, moveApp, spreadApps } from '#agent/features/deploy/services/public/changes.ts';
+import { restartContainers } from '#agent/features/deploy/services/public/replica-changes.ts';
 import { deployAction, startAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import {
   dismissLosses,
@@ -121,6 +122,20 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
   'backups.restore-app': ({ name = '' }, _, api) =>
     changeAction(api, restoreApp, { name }, { label: 'Restore the backup', danger: true }),
   'services.restart': ({ name = '' }, _, api) => deployAction(api, name, { kind: 'restart' }, { label: 'Restart' }),
+  'services.restart-container': ({ name = '', container = '' }, _, api) =>
+    changeAction(api, restartContainers, { name, containers: [container] }, { label: `Restart ${container}` }),
+  // The button runs only a command of the app's approved definition, whatever command the remedy names.
+  'services.exec': ({ name = '', schedule = '' }): Action<'services.exec'> => ({
+    method: 'services.exec',
+    label: 'Run it now',
+    input: { name, command: [], schedule, input: '' },
+    confirm: `Run the scheduled command ${schedule} of ${name} now?`,
+    isStream: true,
+    describe: (items) =>
+      items.some((item) => 'code' in item && item.code === 0)
+        ? { message: `The command ${schedule} has succeeded.` }
+        : { message: `The command ${schedule} has failed again. Read the log of ${name}.`, tone: 'warning' },
+  }),
   'services.rollback': ({ name = '' }, _, api) => deployAction(api, name, { kind: 'rollback' }, { label: 'Roll back' }),
   'services.spread': (_names, { only }, api) => {
     const { data: move } = chosenMove.safeParse(only);

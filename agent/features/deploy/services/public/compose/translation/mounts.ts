@@ -56,6 +56,8 @@ export class Mounts {
   #writtenRoots: ReadonlySet<string> | undefined;
   /** All mounted paths that are given relative to the Compose file. */
   readonly #mounted = new Set<string>();
+  /** Caches, for each folder, the mounted paths that lie inside it. */
+  #mountedIn: ReadonlyMap<string, readonly { readonly path: string }[]> | undefined;
   /** The volumes that the app already has. */
   readonly #existing: readonly string[];
   /** Caches each service's mounts. Without the cache, each level of `volumes_from` would multiply the work. */
@@ -143,9 +145,13 @@ export class Mounts {
     if (source?.isRelative !== true) return [];
     const outer = cleanPath(textOf(source));
     const readOnly = child(item, 'read_only')?.value === true || undefined;
-    return [...this.#mounted]
-      .filter((path) => path.startsWith(`${outer}/`) && this.#isWritten(path))
-      .map((path) => {
+    this.#mountedIn ??= Map.groupBy(
+      [...this.#mounted].flatMap((path) => ancestorsOf(path).map((folder) => ({ folder, path }))),
+      ({ folder }) => folder,
+    );
+    return (this.#mountedIn.get(outer) ?? [])
+      .filter(({ path }) => this.#isWritten(path))
+      .map(({ path }) => {
         const target = join(textOf(child(item, 'target')), relative(outer, path));
         const volume = this.#folderVolume(path);
         this.volumes.add(volume);
