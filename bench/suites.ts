@@ -102,6 +102,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   devices: async (options) => (await import('./devices/run.ts')).run(options),
   disks: async (options) => (await import('./disks/run.ts')).run(options),
   everyday: async (options) => (await import('./everyday/run.ts')).run(options),
+  jobs: async (options) => (await import('./jobs/run.ts')).run(options),
   builds: async (options) => (await import('./everyday/run.ts')).runBuilds(options),
   household: async (options) => (await import('./household/run.ts')).run(options),
   'idle-app': async (options) => (await import('./idle-app/run.ts')).run(options),

@@ -18,7 +18,7 @@ export async function press(world, actionOf, values, machine = world.machines[0]
     const context = { env, signal: new AbortController().signal, output: new Output(silent, silent, {}, {}) };
     const action = await actionOf(api);
     const fields = await action.form?.();
-    const { id: plan, steps, losses = [], warnings } = await action.preview(values);
+    const { id: plan, steps, losses = [], warnings = [] } = await action.preview(values);
     const { message, code, download } = await action.run({
       api,
       values,
@@ -31,7 +31,7 @@ export async function press(world, actionOf, values, machine = world.machines[0]
           : operate(api, kind, input, context, options),
       approved: (request) => approved(api, { request, value: null }, context),
     });
-    world.checkWording([...losses, ...steps, ...(warnings ?? []), message ?? ''].join('\n'));
+    world.checkWording([...losses, ...steps, ...warnings, message ?? ''].join('\n'));
     return { fields, steps: steps.join(' '), warnings: [...losses, ...warnings], message, code, download };
   });
   return pressed.finally(() => process.kill());

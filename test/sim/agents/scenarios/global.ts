@@ -46,7 +46,7 @@ export const scenarios: Record<string, Scenario> = {
       [...app.reached.get(2)].map(({ name }) => name),
       [b.name],
     );
-    await fails(app.deploy('good', '--canary', 'x'), /canary x is no node/);
+    await fails(app.deploy('good', '--canary', 'x'), /canary x is not a node/);
     await fails(app.deploy('good', '--canary', 'c'), /must first succeed on c/);
     assert.equal(app.releases(), '1,1,-');
     app.updateConfig = 'parallelism: 0';

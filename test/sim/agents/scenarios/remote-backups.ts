@@ -91,7 +91,7 @@ export const scenarios: Record<string, Scenario> = {
     await assert.rejects(world.must(`${restore} --yes`), /the remote device b, which is offline/);
     await printed(world, 'app down sensor', 75);
     const { out, err } = await world.robonet(`${restore} --dry-run`);
-    assert.match(out + err, /on each of b/);
+    assert.match(out + err, /on b, each with its own data/);
   },
 
   async 'the page restores one node of a fleet, and says which the backup has missed'(world) {

@@ -1,5 +1,6 @@
 /** Only a standby with everything that the app has synced takes over by itself. */
 import assert from 'node:assert/strict';
+import { VOLUME_LIMITS } from '#agent/features/deploy/volumes/public/limits.ts';
 import { editActions } from '#agent/features/interfaces/ui/apps/edits.ts';
 import { inject } from '../faults.ts';
 import { now, sleep } from '../os/time.ts';
@@ -69,7 +70,8 @@ export const scenarios: Record<string, Scenario> = {
         .programs(app.name)
         .find(({ context }) => context.container === 'db')
         .context.volumes.get('/data');
-    for (let commit = 0; commit < 8; commit += 1) {
+    // Each commit takes two rounds, and together they use a whole burst.
+    for (let commit = 0; commit < VOLUME_LIMITS.syncBurst / 2; commit += 1) {
       folderOn(holder).write('journal', 'the earlier page');
       await new Promise((done) => holder.workloads.gates.sync(app.name, done));
       await sleep(30);

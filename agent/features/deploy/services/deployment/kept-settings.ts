@@ -113,21 +113,16 @@ export function withChosenNodes(draft: Draft, spec: ServiceSpec, chosen: readonl
   return chosen;
 }
 
-/**
- * Returns the record of the settings from commands after a deployment, or undefined if it stays as it is. `targeted` is
- * the definition before the request's own options.
- */
+/** Returns the record of the settings from commands after a deployment, or undefined if it stays as it is. */
 export function overridesAfter(
   { name, current, parts, overrides, isEdit }: Draft,
   target: Target,
-  targeted: ServiceSpec,
   spec: ServiceSpec,
 ): Overrides | undefined {
   if (overrides !== undefined) {
-    const settings = afterCommand(overrides.settings, { canary: targeted.canary }, { canary: spec.canary });
-    if (isEdit !== true || current?.failover === spec.failover) return { ...overrides, settings };
+    if (isEdit !== true || current?.failover === spec.failover) return overrides;
     // The page's button for the failover edits the stored source.
-    const edited = afterCommand(settings, { failover: current?.failover }, { failover: spec.failover });
+    const edited = afterCommand(overrides.settings, { failover: current?.failover }, { failover: spec.failover });
     return { ...overrides, settings: edited.map((each) => ({ ...each, isInSource: each.key === 'failover' })) };
   }
   if (target.kind !== 'spec' && target.kind !== 'place') return undefined;
@@ -145,6 +140,8 @@ export function overridesAfter(
 /** Whether a deployment may have added this setting to an app's file by itself. */
 function isSetByMesh(key: string, { containers }: ServiceSpec, isTied: boolean): boolean {
   if (key === 'on') return isTied;
+  // `app up --canary` applies to one deployment, so that a node that is off later blocks no update.
+  if (key === 'canary') return true;
   return containers !== undefined && /^(?:mode|volumes \S+)$/.test(key);
 }
 

@@ -130,7 +130,7 @@ async function planRequest(
     needsApproval,
   };
   const commit: Planned['commit'] = async (id, awaitApproval) => {
-    const overrides = undo === undefined ? overridesAfter(draft, target, targeted, spec) : undefined;
+    const overrides = undo === undefined ? overridesAfter(draft, target, spec) : undefined;
     const final = { ...request, spec, id, source: draft.source, overrides, succession: draft.succession };
     const store = async (wantedChange: Parameters<Registry['change']>[0]): Promise<Applied> => {
       const { platform } = parts;

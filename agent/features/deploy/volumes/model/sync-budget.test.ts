@@ -25,20 +25,6 @@ test('an import gets only a few rounds, and a busy app on a card a few thousand 
   expect(paid(CARD, { saves: DAY / 5_000, everyMs: 5_000, roundsPerSave: 1 })).toBeLessThan(3_000);
 });
 
-test.each([
-  ['that never rests', 0, 4],
-  ['after a quiet minute', 2 * MINUTE, 60],
-])('on a card, an app %s gets its share of sixty saves', (_, quietMs, expected) => {
-  const budget = new SyncBudget();
-  budget.observe(0, quietMs, 0, CARD);
-  const times = Array.from({ length: 60 }, (_save, index) => (index + 1) * 5_000);
-  const paidSaves = times.filter((at) => {
-    budget.observe(at, 5_000, 1, CARD);
-    return budget.take(at, CARD);
-  });
-  expect(paidSaves).toHaveLength(expected);
-});
-
 test('there is room again a minute after an import, which is not yet usual', () => {
   const budget = new SyncBudget();
   budget.observe(0, 2_000, 10_000, SSD);

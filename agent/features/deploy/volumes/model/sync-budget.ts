@@ -13,11 +13,9 @@ const OBSERVED_MS_MIN = 10 * MINUTE;
 /** Whether this replication window comes from the write budget of an SD card. */
 export const isCardWindow = (windowMs: number): boolean => windowMs > LIMITS.roundMs;
 
-const cardIntervalOf = (windowMs: number): number => Math.max(LIMITS.cardSyncIntervalMs, windowMs);
-
 /** The lasting time between the rounds that a standby with this replication window can afford. */
 const intervalOf = (windowMs: number): number =>
-  isCardWindow(windowMs) ? cardIntervalOf(windowMs) : LIMITS.syncIntervalMs;
+  isCardWindow(windowMs) ? Math.max(LIMITS.cardSyncIntervalMs, windowMs) : LIMITS.syncIntervalMs;
 
 /** A rate limit. Each round adds its interval to a debt, which time pays off. */
 class Debt {
@@ -40,16 +38,13 @@ export class SyncBudget {
   /** The rounds that the app would have needed within the last `rejoinQuietMs`, oldest first. */
   #demand: readonly { readonly at: number; readonly rounds: number }[] = [];
   #refusedAt = -Infinity;
-  /** Whether a card could have paid for some whole minute. An app that never rests gets no `cardSyncBurst`. */
-  #hasRested = false;
   /** Sums of time that decay over `USUAL_MS`. */
   #observedMs = 0;
   #exceededMs = 0;
 
   /** Pays for one round. Returns false if the budget is used up. */
   take(now: number, windowMs: number): boolean {
-    const neverRests = isCardWindow(windowMs) && !this.#hasRested && !this.#isAffordable(cardIntervalOf(windowMs));
-    if (neverRests || this.#usedShare(now, windowMs) >= 1) {
+    if (this.#usedShare(now, windowMs) >= 1) {
       this.#refusedAt = now;
       return false;
     }
@@ -65,13 +60,14 @@ export class SyncBudget {
     const decay = Math.exp(-elapsedMs / USUAL_MS);
     this.#observedMs = decay * this.#observedMs + elapsedMs;
     this.#exceededMs = decay * this.#exceededMs + (isComplete || this.hasRoom(now, windowMs) ? 0 : elapsedMs);
-    this.#hasRested ||= this.#observedMs >= LIMITS.rejoinQuietMs && this.#isAffordable(cardIntervalOf(windowMs));
   }
 
   /** Whether the budget could have paid for the last `rejoinQuietMs`, and has something left. */
   hasRoom(now: number, windowMs: number): boolean {
+    const rounds = this.#demand.reduce((sum, each) => sum + each.rounds, 0);
+    const affordable = LIMITS.rejoinQuietMs / intervalOf(windowMs) + SPARE_ROUNDS;
     const hasRefused = now - this.#refusedAt < LIMITS.rejoinQuietMs;
-    return !hasRefused && this.#isAffordable(intervalOf(windowMs)) && this.#usedShare(now, windowMs) < USED_SHARE_MAX;
+    return !hasRefused && rounds <= affordable && this.#usedShare(now, windowMs) < USED_SHARE_MAX;
   }
 
   isMostlyUnused(now: number, windowMs: number): boolean {
@@ -80,11 +76,6 @@ export class SyncBudget {
 
   get isUsuallyExceeded(): boolean {
     return this.#observedMs >= OBSERVED_MS_MIN && 2 * this.#exceededMs > this.#observedMs;
-  }
-
-  #isAffordable(intervalMs: number): boolean {
-    const rounds = this.#demand.reduce((sum, each) => sum + each.rounds, 0);
-    return rounds <= LIMITS.rejoinQuietMs / intervalMs + SPARE_ROUNDS;
   }
 
   #usedShare(now: number, windowMs: number): number {
