@@ -121,3 +121,11 @@ test('a file is not deleted as its own copy, but is if a real copy was there alr
   await fetch('*.log', '--remove-source-files');
   expect([contentsOf(volume), contentsOf(target)]).toEqual([{}, { 'run.log': 'only' }]);
 });
+
+test("a numbered copy does not take the name of another file's copy", async () => {
+  record({ 'run.log': 'first' });
+  await fetch('*.log', '--remove-source-files');
+  record({ 'run.log': 'later', 'run.1.log': 'other' });
+  expect(await fetch('*.log', '--remove-source-files')).toMatchObject({ code: 0 });
+  expect(contentsOf(target)).toEqual({ 'run.log': 'first', 'run.1.log': 'other', 'run.2.log': 'later' });
+});

@@ -1,10 +1,11 @@
 /** Copies the files of a volume that a path or pattern names, for `volume get` and `app cp`. */
-import { statSync } from 'node:fs';
+import { lstatSync, statSync } from 'node:fs';
 import { mkdir, open } from 'node:fs/promises';
 import { dirname, join, posix, relative, resolve } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
+import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -24,6 +25,8 @@ import type { FileEntry } from './schemas.ts';
 /** The most levels of folders that a listing may have. */
 export const ALL_LEVELS = 1_000;
 const PROGRESS_MS = 5 * SECOND;
+/** A small file mostly waits: for the node, and for this computer's disk. */
+const COPIES_AT_ONCE = 6;
 /** Some file systems round a time to two seconds. */
 const TIME_RESOLUTION_MS = 3 * SECOND;
 
@@ -42,6 +45,11 @@ export interface Fetch {
   readonly path: string;
   /** The name of the copy, or the folder that gets the matches of a pattern. */
   readonly target: string;
+}
+
+interface FileCopy {
+  readonly entry: FileEntry;
+  readonly to: string;
 }
 
 /** Returns the folder above a pattern's first wildcard. */
@@ -146,19 +154,24 @@ async function copyAll(
     .every(PROGRESS_MS, () => output.note(`${volume}: ${filesText(result.copied)} copied so far`))
     .unref();
   try {
+    const files: FileCopy[] = [];
     for (const { entry, to } of copies) {
       if (to === undefined) left.push({ path: entry.path, why: 'this computer cannot have its name' });
       else if (entry.path.includes('\uFFFD'))
         left.push({ path: entry.path, why: 'its name is not UTF-8; `robonet volume export` includes it' });
       else if (entry.type === 'folder') await mkdir(to, { recursive: true });
       else if (entry.type !== 'file') left.push({ path: entry.path, why: 'it is a link or a special file' });
-      else
-        await copy(entry, to).catch((error: unknown) => {
-          if (isFault(error, ERROR_CODE.volumeNotFound)) left.push({ path: entry.path, why: 'it is no longer there' });
-          else if (!isFault(error, ERROR_CODE.volumeFileDiffers)) throw error;
-          else left.push({ path: entry.path, why: `copied but not deleted, because ${error.message}` });
-        });
+      else files.push({ entry, to });
     }
+    const attempt = ({ entry, to }: FileCopy): Promise<void> =>
+      copy(entry, to).catch((error: unknown) => {
+        if (isFault(error, ERROR_CODE.volumeNotFound)) left.push({ path: entry.path, why: 'it is no longer there' });
+        else if (!isFault(error, ERROR_CODE.volumeFileDiffers)) throw error;
+        else left.push({ path: entry.path, why: `copied but not deleted, because ${error.message}` });
+      });
+    const { independent = [], dependent = [] } = byIndependence(files);
+    await forEachLimited(independent, COPIES_AT_ONCE, attempt);
+    for (const file of dependent) await attempt(file);
   } catch (error) {
     throw isFault(error) || signal.aborted
       ? error
@@ -175,10 +188,24 @@ async function copyAll(
     ];
     output.line(printable(`${volume}: ${counts.join(', ')}.`));
   }
+  for (const paths of Object.values(result)) paths.sort();
   output.document('volume-fetch', { volume, target, ...result, left });
   for (const [why, files] of Map.groupBy(left, (each) => each.why))
     output.complain(printable(`${listOf(files.map((each) => each.path))}: ${why}.`));
   return left.length === 0 ? EXIT.ok : EXIT.partlyFailed;
+}
+
+/**
+ * Tells apart the copies that cannot affect each other. Such a copy has a name that is free, and that differs from every
+ * other also on a file system that ignores case and Unicode normalisation. It thus needs no number.
+ */
+function byIndependence(files: readonly FileCopy[]): Partial<Record<'independent' | 'dependent', FileCopy[]>> {
+  const keyOf = ({ to }: FileCopy): string => to.normalize().toUpperCase();
+  const namesakes = Map.groupBy(files, keyOf);
+  return Object.groupBy(files, (file) => {
+    const isFree = lstatSync(file.to, { throwIfNoEntry: false }) === undefined;
+    return isFree && namesakes.get(keyOf(file))?.length === 1 ? 'independent' : 'dependent';
+  });
 }
 
 /**
