@@ -7,6 +7,7 @@ import { HOUR } from '#core/time/time.ts';
 import { IMAGE } from '../app.ts';
 import { visit } from '../browser.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
+import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
 import type { Scenario, World } from '../world.ts';
 
@@ -23,7 +24,7 @@ function writeApp(index: number, release = 1): string {
 }
 
 /** Deploys that many apps with one command, and then edits and visits some. */
-export async function deployMany(world: World, nodes: number, count: number): Promise<void> {
+async function deployMany(world: World, nodes: number, count: number): Promise<void> {
   await Owner.setUp(world, nodes, 0);
   const indexes = Array.from({ length: count }, (_, index) => index);
   const apps = Object.fromEntries(indexes.map((index) => [nameOf(index), { file: [writeApp(index)] }]));
@@ -31,12 +32,18 @@ export async function deployMany(world: World, nodes: number, count: number): Pr
   world.patienceMs = HOUR;
   await world.must(`apply ${SHARED_FOLDER}/mesh.yaml --yes`);
   await world.must(`app up ${writeApp(0, 2)} --yes`);
+  // A proxy learns of another node's replica at its next poll.
+  await sleep(2_000);
 
   assert.match(await world.must('status'), new RegExp(`${count} of ${count} services healthy`));
   for (const index of [0, count >> 1, count - 1]) assert.equal(await visit(nameOf(index)), null);
 }
 
 export const scenarios: Record<string, Scenario> = {
+  async 'one command deploys twelve apps, and each answers at its name'(world) {
+    await deployMany(world, 2, 12);
+  },
+
   async 'a mesh holds 500 apps with their names, and refuses a further one (long)'(world) {
     assert.deepEqual([SERVICE_LIMITS.servicesMax, INGRESS_LIMITS.namesMax], [500, 500]);
     await deployMany(world, 2, 500);
