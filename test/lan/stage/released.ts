@@ -30,7 +30,10 @@ export const RELEASED_HOLD_STATE = join(ROOT, 'test/fixtures/state-55b1502ae');
 /** Lets a state folder open on another machine. */
 export const PORTABLE_CONFIG = 'hardware_binding: none\n';
 
-/** Builds the release on first use, with the checkout's installed packages. Needs the full git history. */
+/**
+ * Builds the release on first use, with the checkout's installed packages. `@balena/dockerignore` is among those only for
+ * this purpose. Needs the full git history.
+ */
 export function releasedProgram(name: 'robonet' | 'provision', release: Release = 'b7fa499'): string {
   const lockfile = readFileSync(join(ROOT, 'package-lock.json'));
   const packages = createHash('sha256').update(lockfile).digest('hex').slice(0, 16);
