@@ -1,6 +1,6 @@
 /** Packs a local file or folder into a tar archive, and unpacks such archives. */
-import { createReadStream, createWriteStream } from 'node:fs';
-import { lstat, mkdir, readdir, readlink, rename, rm, stat } from 'node:fs/promises';
+import { closeSync, createReadStream, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { lstat, mkdir, readdir, readlink, stat } from 'node:fs/promises';
 import { dirname, join, posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -74,12 +74,19 @@ export async function unpackTo(
   return skipped;
 }
 
+/** Uses synchronous calls, because for a small file the thread pool's round trips take longer than the calls. */
 async function replaceWith(path: string, content: AsyncIterable<Uint8Array>, mode: number): Promise<void> {
   const partial = join(dirname(path), `.robonet-${String(process.pid)}`);
   try {
-    await pipeline(content, createWriteStream(partial, { mode, flags: 'wx' }));
-    await rename(partial, path);
-  } finally {
-    await rm(partial, { force: true });
+    const descriptor = openSync(partial, 'wx', mode);
+    try {
+      for await (const piece of content) writeFileSync(descriptor, piece);
+    } finally {
+      closeSync(descriptor);
+    }
+    renameSync(partial, path);
+  } catch (error) {
+    rmSync(partial, { force: true });
+    throw error;
   }
 }

@@ -101,6 +101,8 @@ async function copyOnNode(
     const { target, run } = await (isDownload
       ? download(transfer, inner, to, isForAll ? node : undefined, context)
       : upload(transfer, from, inner, context));
+    // A copy finds a missing source by itself. With --all, it must do so before the node's folder is created.
+    if (isDownload && (isForAll || invocation.flag('dryRun'))) await isFolderArchive(transfer(inner));
     const destination = isDownload ? target : `${container}:${target}`;
     const copyAndReport = async (): Promise<number> => {
       const skipped = await run();
@@ -134,9 +136,8 @@ async function download(
   const isInto =
     node !== undefined || to.endsWith('/') || statSync(to, { throwIfNoEntry: false })?.isDirectory() === true;
   const target = isInto ? join(to, node ?? '', basename(from)) : to;
-  // Both throw for a missing path, also in a dry run.
+  // This throws for a missing folder, also in a dry run.
   statSync(dirname(node === undefined ? target : to));
-  await isFolderArchive(transfer(from));
   const run = (): Promise<readonly string[]> => {
     if (node !== undefined) mkdirSync(dirname(target), { recursive: true });
     return unpackTo(target, withProgress(transfer(from), context, { bytes: 0 }));
