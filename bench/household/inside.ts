@@ -2,7 +2,6 @@
 import { mkdtempSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { VOLUME_LIMITS } from '#agent/features/deploy/volumes/public/limits.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { dockerTree } from '#test/lan/lab/base-tree.ts';
 import { runChecked } from '#test/lan/lab/command.ts';
@@ -16,11 +15,10 @@ import { figures, Household, sh } from './household.ts';
 
 const SETTLE_MS = 20 * SECOND;
 /**
- * The wait after the disks are declared SD cards, during which a volume's first changes are still replicated at once.
+ * The wait after the disks are declared SD cards. In this time a busy app uses up the extra copies that a card allows
+ * after a quiet minute.
  */
-const BURST_MS = 40 * SECOND;
-/** The time in which an app that commits every 5 s uses up the held syncs that a card allows after a quiet minute. */
-const SYNC_BURST_MS = VOLUME_LIMITS.cardSyncBurst / (1 / (5 * SECOND) - 1 / VOLUME_LIMITS.cardSyncIntervalMs);
+const BURST_MS = 7 * MINUTE;
 const REJOIN_MS = 30 * SECOND;
 
 const { measure, system, dist, parts, apps, seconds, barrier } = JSON.parse(process.argv[2] ?? '') as Settings;
@@ -88,7 +86,6 @@ async function measureRunning(home: Household): Promise<void> {
   }
   if (!parts.includes('sqlite')) return;
   await home.useSqlite(true);
-  if (home.system === 'three cards') await sleep(SYNC_BURST_MS);
   await reportUsage(home, 'SQLite: ');
   await home.useSqlite(false);
 }

@@ -1,6 +1,6 @@
 /**
  * The wire benchmark: measures the rate, CPU time and latency of requests between two processes. All systems run
- * interleaved in the same run, and it reports medians and ratios. docs/reference/benchmarks.md has the goals.
+ * interleaved in the same run, and it reports medians and ratios.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
