@@ -454,7 +454,10 @@ const verbs: readonly VerbSpec[] = [
       async () => (await import('./rename-change.ts')).renameApp,
       async (invocation, context) => {
         const { appNameOf } = await import('./find-app.ts');
-        return { name: appNameOf(invocation.argument(0), context), to: appNameOf(invocation.argument(1), context) };
+        return {
+          name: await appNameOf(invocation.argument(0), context),
+          to: await appNameOf(invocation.argument(1), context),
+        };
       },
       { document: 'app-status' },
     ),

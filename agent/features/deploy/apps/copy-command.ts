@@ -102,7 +102,7 @@ async function copyOnNode(
       ? download(transfer, inner, to, isForAll ? node : undefined, context)
       : upload(transfer, from, inner, context));
     // A copy finds a missing source by itself. With --all, it must do so before the node's folder is created.
-    if (isDownload && (isForAll || invocation.flag('dryRun'))) await isFolderArchive(transfer(inner));
+    if (isDownload && isForAll) await isFolderArchive(transfer(inner));
     const destination = isDownload ? target : `${container}:${target}`;
     const copyAndReport = async (): Promise<number> => {
       const skipped = await run();
@@ -112,8 +112,11 @@ async function copyOnNode(
       output.complain(printable(`Skipped links and special files: ${listOf(skipped)}.`));
       return EXIT.partlyFailed;
     };
-    const steps = [`copy ${from} to ${destination}${where}`];
-    return await runLocalChange({ plan: { steps }, run: copyAndReport }, invocation, context);
+    const plan = async (): Promise<{ readonly steps: string[] }> => {
+      if (isDownload) await isFolderArchive(transfer(inner));
+      return { steps: [`copy ${from} to ${destination}${where}`] };
+    };
+    return await runLocalChange({ plan, run: copyAndReport }, invocation, context);
   } catch (error) {
     throw isFault(error)
       ? error

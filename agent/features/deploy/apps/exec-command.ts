@@ -10,8 +10,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { execWithPrefix, onAllNodes } from './all-nodes.ts';
 import { checkContainer, containerNames, findSubject, warnIfUpdating } from './find-app.ts';
-import { inactiveService } from './inactive-service.ts';
-import { type Place, whenRunnable } from './prepare-run.ts';
+import type { Place } from './prepare-run.ts';
 import { replayable } from './replayable.ts';
 
 /** Splits the words after the app's name into a container and its command. `inactive` names further containers. */
@@ -49,7 +48,9 @@ export async function exec(invocation: Invocation, context: VerbContext, oneOff?
     const input = { name: app.name, node: invocation.text('on'), command: [], schedule, input: '' };
     return passOn(client.stream('services.exec', input, { signal: context.signal }), context);
   }
-  const inactive = oneOff && (await inactiveService(client, app, words[0], context));
+  // Only `app run` loads the Compose parser and the schemas.
+  const inactive =
+    oneOff && (await (await import('./inactive-service.ts')).inactiveService(client, app, words[0], context));
   const [container, ...command] = containerAndCommand(app, words, oneOff === true, inactive && [inactive.name]);
   if (inactive === undefined) checkContainer(app, container);
   if (container === undefined || (command.length === 0 && !oneOff))
@@ -60,7 +61,9 @@ export async function exec(invocation: Invocation, context: VerbContext, oneOff?
   warnIfUpdating(app, context);
   const run = (place: Place = {}): Promise<number> =>
     attach(client, app, { container, command, oneOff, ...place }, invocation, context);
-  return oneOff ? whenRunnable(client, { app, container, inactive }, invocation, context, run) : run();
+  if (!oneOff) return run();
+  const { whenRunnable } = await import('./prepare-run.ts');
+  return whenRunnable(client, { app, container, inactive }, invocation, context, run);
 }
 
 async function attach(

@@ -23,7 +23,7 @@ import { escapesFolder } from '#core/node/portable-path.ts';
 
 export async function exportApp(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output, signal } = context;
-  const name = appNameOf(invocation.arguments.at(-2), context);
+  const name = await appNameOf(invocation.arguments.at(-2), context);
   const folder = invocation.arguments.at(-1) || '.';
   if (name === '')
     throw new Fault(

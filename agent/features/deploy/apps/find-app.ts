@@ -6,12 +6,11 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { child, textOf } from '#agent/lib/compose/field.ts';
 import { FILE_NAMES, TEMPLATE_NAME } from '#agent/lib/compose/file-names.ts';
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
-import { readApp } from '#agent/features/deploy/services/public/compose/load.ts';
 import { appName } from '#agent/features/deploy/services/public/compose/translation/app-name.ts';
 import { withReplicas } from '#agent/features/deploy/services/public/stopped-containers.ts';
+import type { LocalProject } from './local-project.ts';
 import { appNamed, isApp } from './named-app.ts';
 
 /** A project's folder has one of these. `.env` can name other Compose files. */
@@ -25,8 +24,8 @@ export async function listApps(client: AgentClient, { signal }: VerbContext): Pr
  * Returns the app name for `given`. If no name is given, returns the name from the current folder's Compose file, or an
  * empty string if there is no valid file.
  */
-export function appNameOf(given: string | undefined, context: VerbContext): string {
-  return given === undefined ? projectHere(context).name : appName(given);
+export async function appNameOf(given: string | undefined, context: VerbContext): Promise<string> {
+  return given === undefined ? (await projectHere(context)).name : appName(given);
 }
 
 export async function findApp(
@@ -35,14 +34,14 @@ export async function findApp(
   context: VerbContext,
 ): Promise<ServiceView> {
   const apps = await listApps(client, context);
-  const name = appNameOf(given, context);
-  if (given !== undefined && !apps.some((app) => app.name === name)) refuseContainer(given, context);
+  const name = await appNameOf(given, context);
+  if (given !== undefined && !apps.some((app) => app.name === name)) await refuseContainer(given, context);
   return appNamed(apps, name);
 }
 
 /** Throws if the name is a service of this folder's project, for a command that applies only to whole apps. */
-function refuseContainer(given: string, context: VerbContext): void {
-  const { name, services } = projectHere(context);
+async function refuseContainer(given: string, context: VerbContext): Promise<void> {
+  const { name, services } = await projectHere(context);
   if (services.includes(given) && appName(given) !== name)
     throw new Fault(
       ERROR_CODE.invalidCommandLine,
@@ -53,12 +52,11 @@ function refuseContainer(given: string, context: VerbContext): void {
     );
 }
 
-function projectHere({ env }: VerbContext): { readonly name: string; readonly services: readonly string[] } {
+async function projectHere(context: VerbContext): Promise<LocalProject> {
   // Loading the Compose parser takes longer than the rest of most commands.
-  const mayBeProject = env['COMPOSE_FILE'] !== undefined || PROJECT_SIGNS.some((name) => existsSync(name));
+  const mayBeProject = context.env['COMPOSE_FILE'] !== undefined || PROJECT_SIGNS.some((name) => existsSync(name));
   if (!mayBeProject) return { name: '', services: [] };
-  const { project } = readApp({ workingDirectory: process.cwd(), files: [], environment: env });
-  return { name: appName(textOf(child(project?.model, 'name'))), services: project?.declaredServices ?? [] };
+  return (await import('./local-project.ts')).readLocalProject(context);
 }
 
 export const containerNames = ({ spec }: ServiceView): readonly string[] => Object.keys(spec.containers ?? {});
@@ -75,15 +73,11 @@ export async function findSubject(
   given: readonly string[],
   context: VerbContext,
 ): Promise<Subject> {
-  return subjectAmong(await listApps(client, context), given, projectHere(context));
+  return subjectAmong(await listApps(client, context), given, await projectHere(context));
 }
 
 /** An app's name comes first, also if one of the app's own containers has the same name. */
-export function subjectAmong(
-  apps: readonly ServiceView[],
-  given: readonly string[],
-  here: { readonly name: string; readonly services: readonly string[] },
-): Subject {
+export function subjectAmong(apps: readonly ServiceView[], given: readonly string[], here: LocalProject): Subject {
   const [first, ...words] = given;
   if (first === undefined) return { app: appNamed(apps, here.name), words };
   const named = apps.find(({ name }) => name === appName(first));

@@ -52,7 +52,7 @@ export async function inactiveService(
   if (deployed === undefined) return undefined;
   const { composeFiles: files = [], envFiles = [] } = deployed;
   const options = { workingDirectory: process.cwd(), environment: context.env, files, envFiles };
-  const local = appNameOf(undefined, context) === app.name ? options : undefined;
+  const local = (await appNameOf(undefined, context)) === app.name ? options : undefined;
   const declared = (local ? readApp(local).project?.declaredServices : declaredIn(deployed)) ?? [];
   if (!declared.includes(word)) return undefined;
   return { name: word, services: declared.filter((each) => each === word || running.includes(each)), local };

@@ -24,7 +24,7 @@ interface Listing {
 
 /** Lists the containers that the arguments name. Without arguments and outside a project, those of all apps. */
 async function listingOf(client: AgentClient, invocation: Invocation, context: VerbContext): Promise<Listing> {
-  const isForAll = invocation.arguments.length === 0 && appNameOf(undefined, context) === '';
+  const isForAll = invocation.arguments.length === 0 && (await appNameOf(undefined, context)) === '';
   const named = isForAll ? undefined : await findContainers(client, invocation, context);
   const apps = named === undefined ? await listApps(client, context) : [named.app];
   const all = apps.flatMap(containerRows).map(({ container }) => container);

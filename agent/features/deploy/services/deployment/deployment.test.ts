@@ -801,21 +801,22 @@ test('an app that was stored with its password is named, and its next deployment
 
 const SHOWING_VARIABLES = ['services', 'workflows', 'approvals', 'status', 'logs', 'operations', 'sentinel', 'tasks'];
 
+// The words are long, so that none occurs by chance in an encoded answer.
 test("a viewer sees no variable's value or argument in a definition, and nor does a user", async () => {
-  const environment = { DB_PASSWORD: 'plain-quince1', TZ: 'Europe/Oslo' };
+  const environment = { DB_PASSWORD: 'plain-quince1', TZ: 'Atlantic/Longyearbyen' };
   const containers = {
     web: {
       image: 'localhost/web:1',
       environment,
-      command: ['serve', '-pplain-quince1', 'Oslo'],
-      entrypoint: ['redis-cli', '-a', 'other-quince1', 'Oslo'],
-      healthCheck: { command: ['check', 'Oslo'] },
+      command: ['serve', '-pplain-quince1', 'Longyearbyen'],
+      entrypoint: ['redis-cli', '-a', 'other-quince1', 'Longyearbyen'],
+      healthCheck: { command: ['check', 'Longyearbyen'] },
     },
   };
   await deploy('older', { kind: 'spec', spec: { containers, replicas: 0 } });
   const platform = a.platform('apps');
   const platformAs = (role) => platform.as({ kind: 'key', name: 'kim', node: platform.members.self().aid, role });
-  const changed = { web: { ...containers.web, environment: { ...environment, TZ: 'Arctic/Oslo' } } };
+  const changed = { web: { ...containers.web, environment: { ...environment, TZ: 'Arctic/Longyearbyen' } } };
   await deploy('older', { kind: 'spec', spec: { containers: changed, replicas: 0 } });
   const steps = { dump: { run: ['true'], env: environment } };
   await client.call('workflows.apply', { definition: { name: 'older', steps } });
@@ -834,10 +835,10 @@ test("a viewer sees no variable's value or argument in a definition, and nor doe
       }
     return shown;
   };
-  expect(await methodsShowing('viewer', /quince1|Oslo/)).toEqual([]);
+  expect(await methodsShowing('viewer', /quince1|Longyearbyen/)).toEqual([]);
   expect((await methodsShowing('user', /quince1/)).filter((name) => !name.startsWith('workflows.'))).toEqual([]);
-  expect((await methodsShowing('user', /Oslo/)).filter((name) => name.startsWith('services.'))).toEqual([]);
-  expect(await methodsShowing('admin', /Oslo/)).toContain('services.list');
+  expect((await methodsShowing('user', /Longyearbyen/)).filter((name) => name.startsWith('services.'))).toEqual([]);
+  expect(await methodsShowing('admin', /Longyearbyen/)).toContain('services.list');
 
   const planWith = (DB_PASSWORD) => {
     const spec = { containers: { web: { ...containers.web, environment: { DB_PASSWORD } } }, replicas: 0 };
@@ -847,12 +848,14 @@ test("a viewer sees no variable's value or argument in a definition, and nor doe
   const spec = { containers: { web: { ...containers.web, privileged: true } }, replicas: 0 };
   const started = await b.client.call('services.deploy', { name: 'asked', target: { kind: 'spec', spec } });
   const { request } = await reaches(started, 'approval');
-  await eventually(async () => expect((await client.call('request', { request })).what).toContain('Oslo'));
+  await eventually(async () => expect((await client.call('request', { request })).what).toContain('Longyearbyen'));
   const { api } = platformAs('viewer');
-  expect(JSON.stringify([await api.call('request', { request }), await api.call('status', {})])).not.toContain('Oslo');
+  expect(JSON.stringify([await api.call('request', { request }), await api.call('status', {})])).not.toContain(
+    'Longyearbyen',
+  );
   for (const role of ['viewer', 'user']) {
     await expect(platformAs(role).api.call('approvals.entry', { request })).rejects.toThrow('admin');
-    expect(JSON.stringify(await platformAs(role).api.call('operations.list', {}))).not.toMatch(/Oslo|quince1/);
+    expect(JSON.stringify(await platformAs(role).api.call('operations.list', {}))).not.toMatch(/Longyearbyen|quince1/);
   }
   expect(JSON.stringify(await platformAs('user').api.call('request', { request }))).not.toContain('quince1');
   await b.client.call('approvals.cancel', { request });
@@ -865,7 +868,7 @@ test("a viewer sees no variable's value or argument in a definition, and nor doe
     expect(audit.kind).toBe('holds');
     return JSON.stringify(audit.commands);
   };
-  expect(await auditAs('user')).not.toMatch(/quince1|Oslo/);
+  expect(await auditAs('user')).not.toMatch(/quince1|Longyearbyen/);
   const again = await b.client.call('services.deploy', {
     name: 'asked',
     target: { kind: 'spec', spec },
