@@ -12,12 +12,8 @@ export function scheduleProblems(app: string, status: ScheduleStatus, here: stri
   const problems: Problem[] = [];
   const former = last?.node === undefined || last.node === here ? undefined : last.node;
   const node = former ?? here;
-  const logs = remedy(
-    'reads',
-    `app logs ${app} ${container} --on ${node}`,
-    ['services.logs', { name: app, container, node }],
-    { role: 'user' },
-  );
+  const logCall = ['services.logs', { name: app, container, node }] as const;
+  const logs = remedy('reads', `app logs ${app} ${container} --on ${node}`, logCall, { role: 'user' });
   const run = remedy('repairs', `app run ${app} --schedule ${name}`, [
     'services.exec',
     { name: app, command: [], schedule: name },
