@@ -132,9 +132,9 @@ export interface ServiceNetwork {
 
 /** A container that Docker runs on this node. */
 export interface DockerNeighbour {
-  /** Its Compose project, or the empty string. */
+  /** The container's Compose project, or the empty string. */
   readonly project: string;
-  /** Its Compose service, or else its name. */
+  /** The container's Compose service, or else the container's name. */
   readonly container: string;
   readonly names: readonly string[];
   readonly networks: readonly string[];

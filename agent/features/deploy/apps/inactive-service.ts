@@ -31,7 +31,7 @@ import { appNameOf, containerNames } from './find-app.ts';
 
 export interface InactiveService {
   readonly name: string;
-  /** It, and the services that the app runs. They decide which folders are volumes. */
+  /** The inactive service and those that the app runs. Together they decide which folders are volumes. */
   readonly services: readonly string[];
   /** How to read the Compose files, if the current folder has them. Otherwise the mesh's copy is used. */
   readonly local: ProjectOptions | undefined;

@@ -26,7 +26,7 @@ export interface Succession {
   readonly previous: ServiceSpec | null;
   /** The checks and writes that end the earlier app. */
   readonly own: Transaction<unknown>;
-  /** Those of other features, with full keys. */
+  /** The checks and writes of other features, with full keys. */
   readonly others: Transaction;
 }
 

@@ -29,7 +29,7 @@ export interface RelayRequest {
 
 interface Listener {
   readonly server: Promise<Server>;
-  /** It is random, so that the node's own programs cannot use the listener before the firewall closes it to them. */
+  /** A random source, so that the node's programs cannot use the listener before the firewall closes it to them. */
   readonly source: RelayAddress['source'];
   peers: readonly RoutedPeer[];
 }

@@ -36,9 +36,13 @@ const local = {
 };
 const data = { service: 'rover', name: 'data' };
 let beforeDeletion;
+const reads = [];
 const agent = await startFakeAgent({
   'volumes.files': (input) => listFiles(local, { ...data, ...input }),
-  'volumes.read-file': (input) => readFile(local, { ...data, ...input }),
+  'volumes.read-file': (input) => {
+    reads.push(input.path);
+    return readFile(local, { ...data, ...input });
+  },
   'volumes.delete-copied': async (input) => {
     beforeDeletion?.(input.path);
     await deleteCopied(local, { ...data, ...input });
@@ -51,6 +55,7 @@ afterAll(async () => {
 });
 beforeEach(() => {
   beforeDeletion = undefined;
+  reads.length = 0;
   for (const folder of [volume, target]) fs.rmSync(folder, { recursive: true, force: true });
 });
 
@@ -128,4 +133,12 @@ test("a numbered copy does not take the name of another file's copy", async () =
   record({ 'run.log': 'later', 'run.1.log': 'other' });
   expect(await fetch('*.log', '--remove-source-files')).toMatchObject({ code: 0 });
   expect(contentsOf(target)).toEqual({ 'run.log': 'first', 'run.1.log': 'other', 'run.2.log': 'later' });
+});
+
+test('names that some file systems take for the same are copied one after another', async () => {
+  record({ 'RUN.log': 'upper', 'run.log': 'lower' });
+  const readsAtDeletion = [];
+  beforeDeletion = () => readsAtDeletion.push([...reads]);
+  await fetch('*.log', '--remove-source-files');
+  expect(readsAtDeletion).toEqual([['RUN.log'], ['RUN.log', 'run.log']]);
 });

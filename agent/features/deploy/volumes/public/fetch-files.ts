@@ -188,7 +188,9 @@ async function copyAll(
     ];
     output.line(printable(`${volume}: ${counts.join(', ')}.`));
   }
+  // The copies end in any order.
   for (const paths of Object.values(result)) paths.sort();
+  left.sort((a, b) => (a.path < b.path ? -1 : 1));
   output.document('volume-fetch', { volume, target, ...result, left });
   for (const [why, files] of Map.groupBy(left, (each) => each.why))
     output.complain(printable(`${listOf(files.map((each) => each.path))}: ${why}.`));
