@@ -26,6 +26,8 @@ export class FakeServiceManager<Running extends Program> {
   readonly images = new Set<string>();
   /** The services whose containers a stop has kept. They outlive a boot. */
   readonly kept = new Set<string>();
+  /** How long an inspection takes. */
+  inspectMs = 1;
   /** Every job that was started, and how the next ones go. */
   readonly jobs: Job[] = [];
   jobOutcome = { durationMs: 1_000, code: 0, output: '' };
@@ -64,7 +66,7 @@ export class FakeServiceManager<Running extends Program> {
       homeOf: (name) => `${HOMES}/${name}`,
       isSystemStopping: () => call('isSystemStopping', 5, () => this.isSystemStopping),
       start: (workload) => call('start', 100, () => this.#start(workload)),
-      inspect: (name) => call('inspect', 1, () => this.#inspect(name)),
+      inspect: (name) => call('inspect', this.inspectMs, () => this.#inspect(name)),
       stop: (name, keepsContainers) =>
         call('stop', this.services.has(name) ? 500 : 10, () => {
           if (this.services.has(name)) this.kept[keepsContainers === true ? 'add' : 'delete'](name);

@@ -85,6 +85,32 @@ export const scenarios: Record<string, Scenario> = {
     assert.doesNotMatch(await world.must('volume list'), /cache/);
   },
 
+  async 'a failed update that gave an app its first volume is undone before the earlier version returns'(world) {
+    await Owner.setUp(world, 1, 0);
+    await world.must(`app up ${project('shop')}`);
+    await sleep(20_000);
+    // The leader then reverts the definition before the node's next step.
+    nodeOf(world, 'shop').workloads.manager.inspectMs = 300;
+    const bad = { volumes: ['db:/db'], environment: { BEHAVIOUR: 'exits' } };
+    await refusalOf(world, `app up ${project('shop', bad, {}, { volumes: { db: {} } })} --yes`);
+    assert(await world.until(() => nodeOf(world, 'shop') !== undefined));
+    assert.doesNotMatch(await world.must('volume files shop/db'), /spoilt/);
+  },
+
+  async 'a failed update that gave an app its first volume and may have served waits for the owner'(world) {
+    await Owner.setUp(world, 1, 0);
+    await world.must(`app up ${project('shop', { network_mode: 'host' })} --yes`);
+    await sleep(20_000);
+    nodeOf(world, 'shop').workloads.manager.inspectMs = 300;
+    const bad = { network_mode: 'host', volumes: ['db:/db'], environment: { BEHAVIOUR: 'exits' } };
+    const refusal = await refusalOf(world, `app up ${project('shop', bad, {}, { volumes: { db: {} } })} --yes`);
+    await sleep(20_000);
+    assert.equal(nodeOf(world, 'shop'), undefined);
+    await world.must(`${/robonet (app rollback shop[^`]*--with-data[^`]*)`/.exec(refusal)[1]} --yes`);
+    assert(await world.until(() => nodeOf(world, 'shop') !== undefined));
+    assert.doesNotMatch(await world.must('volume files shop/db'), /spoilt/);
+  },
+
   async 'a missing external volume is refused'(world) {
     await Owner.setUp(world, 1, 0);
     const withVolume = (db) => project('shop', { volumes: ['db:/db'] }, {}, { volumes: { db } });

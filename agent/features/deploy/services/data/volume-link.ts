@@ -55,8 +55,7 @@ export class VolumeLink {
    * definitions that are not stored yet.
    */
   async connect(...planned: readonly ServiceSpec[]): Promise<void> {
-    const exist = this.#platform.store.raw.local.list(VOLUME_RECORDS, { limit: 1 }).entries.length > 0;
-    if (exist || [...planned, ...this.#records.all().map(({ value }) => value.spec)].some(hasVolumes))
+    if (this.#doVolumesExist() || [...planned, ...this.#records.all().map(({ value }) => value.spec)].some(hasVolumes))
       await this.#use();
   }
 
@@ -145,11 +144,22 @@ export class VolumeLink {
   }
 
   /**
-   * Returns the volumes feature if the assigned or the current version of the service has volumes, and otherwise
-   * undefined.
+   * Returns the volumes feature if the assigned or the current version of the service has volumes, or an update of its
+   * data is unsettled. Otherwise returns undefined.
    */
   async featureFor({ name, spec }: Assignment): Promise<Volumes | undefined> {
-    return hasVolumes(this.#withCurrentVolumes(name, spec)) ? this.#use() : undefined;
+    if (hasVolumes(this.#withCurrentVolumes(name, spec))) return this.#use();
+    if (!this.#doVolumesExist()) return undefined;
+    // The leader reverts a failed update that added the first volumes, and need not wait until this node has undone it.
+    const volumes = await this.#use();
+    const set = this.setOf(name, spec);
+    const { onTrial, kept } = volumes.versionsOf(set) ?? {};
+    const isHeldHere = volumes.holderOf(set)?.node === this.#platform.members.self().aid;
+    return isHeldHere && (onTrial ?? kept) !== undefined ? volumes : undefined;
+  }
+
+  #doVolumesExist(): boolean {
+    return this.#platform.store.raw.local.list(VOLUME_RECORDS, { limit: 1 }).entries.length > 0;
   }
 
   /**
