@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import { packSpec } from '#agent/features/deploy/services/public/stored-spec.ts';
 import { perform } from '#agent/features/interfaces/ui/actions.ts';
 import { revokeAction } from '#agent/features/interfaces/ui/device-actions.ts';
@@ -179,6 +180,13 @@ test("a manager's change waits if its node may not start work", async () => {
   });
   await expectToWait(await forge(phone, 'secrets', { kind: 'delete', key: 'approved/app.notes2.0123456789ab' }));
   for (const spy of spies) spy.mockRestore();
+});
+
+test("a manager's Stop button waits for the app, and reports its success", async () => {
+  const action = deployAction(phone.api, 'notes2', { kind: 'stop' }, { label: 'Stop' });
+  const { id } = await action.preview({});
+  const { message } = await perform(phone.session, action, { values: {}, plan: id }, phone.browser);
+  expect(message).toBe('notes2 is stopped.');
 });
 
 test('the sentence box plans what a button would do', async () => {

@@ -21,6 +21,7 @@ const MANAGER_METHODS: readonly (keyof Api)[] = [
   'services.deploy',
   'services.source',
   'services.stop',
+  'services.await-stop',
   'services.restart',
   'services.restart-container',
   'services.rollback',
