@@ -52,6 +52,11 @@ test.each([
   expect(extract(text).variables.size).toBe(0);
 });
 
+test('a comment with a placeholder for a password stays as it is', () => {
+  const { variables } = extract(fileOf('# Put DB_PASSWORD=… and API_TOKEN=... into .env'));
+  expect([...variables]).toEqual([]);
+});
+
 test('a password is found through an alias, and gets a name that is free', () => {
   const { files, variables } = extract(fileOf('environment: {PASSWORD: *word}'), (name) => name === 'PASSWORD');
   expect(files.get('compose.yaml')).toContain('&word "${PASSWORD_2}"');

@@ -7,7 +7,7 @@ const AT_END_OF_NAME =
 /** Matches the names of settings about a password, such as `PASSWORD_MIN_LENGTH`. */
 const SETTING_NAME =
   /(?:[_.-](?:file|path|dir|length|ttl|expiry|expiration|timeout|lifetime|enabled?|method|type|name|user(?:name)?|host|port|endpoint)|token_ur[il]|public_?key)$/i;
-const NO_PASSWORD = /^(?:|true|false|yes|no|on|off|none|null|[01]|\.{0,2}\/[a-z\d._/-]*)$/;
+const NO_PASSWORD = /^(?:|true|false|yes|no|on|off|none|null|[01]|…|\.{3}|\.{0,2}\/[a-z\d._/-]*)$/;
 /** Matches a generated key or the hash of a password, whatever its variable is called. */
 const KEY = /^(?:(?=.*\d)(?=.*[a-z])[a-z\d][a-z\d+=]{31,}|\$\$?(?:2[aby]|argon2\w*|apr1)\$.+)$/i;
 /** Matches how a script or a configuration file refers to a value that is kept elsewhere. */
