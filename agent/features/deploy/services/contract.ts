@@ -59,6 +59,7 @@ const execOptions = {
     .describe('the input is then as for `terminal.open`'),
 };
 const hostPaths = z.array(z.string().startsWith('/').max(500)).max(256).readonly();
+const cursorLine = logLine.extend({ cursor: z.string() });
 const logQuery = {
   name: serviceName,
   container: containerName.optional(),
@@ -593,8 +594,12 @@ export const contract = {
       access: 'work',
       touches: 'unprotected',
       risk: 'read',
-      input: z.object({ ...logQuery, after: z.string().max(300).optional() }),
-      output: logLine.extend({ cursor: z.string() }),
+      input: z.object({
+        ...logQuery,
+        after: z.string().max(300).optional(),
+        takesBatches: z.boolean().optional().describe('a message may then have several lines'),
+      }),
+      output: z.union([cursorLine.array(), cursorLine]),
     },
   },
   errors,

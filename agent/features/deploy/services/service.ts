@@ -20,7 +20,7 @@ import { LocalDevices } from './cluster/local-devices.ts';
 import { LocalFolders } from './replicas/local-folders.ts';
 import { Guests } from './guests/guests.ts';
 import { LocalReplicas } from './replicas/local-replicas.ts';
-import { formerHostsOf, readLogs } from './replicas/logs.ts';
+import { formerHostsOf, inBatches, readLogs } from './replicas/logs.ts';
 import { Nodes } from './cluster/nodes.ts';
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { Obligations } from './replicas/obligations.ts';
@@ -352,8 +352,9 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       async *'services.fill-here'(input, { upload }) {
         yield await fillHostPath(platform, input, upload);
       },
-      async *'services.tail'({ name, ...query }) {
-        yield* await local.logs(name, query);
+      async *'services.tail'({ name, takesBatches, ...query }) {
+        const lines = await local.logs(name, query);
+        yield* takesBatches === true ? inBatches(lines) : lines;
       },
     },
     problems: () => [

@@ -11,6 +11,11 @@ import { isGlobal } from '../public/versions.ts';
 import type { NodeLogLine } from '../public/schemas.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 
+/** The size of a message with several lines. It stays far below a stream's limit, at three bytes for each character. */
+const BATCH_CHARACTERS_MAX = 64_000;
+/** What a line adds to a message besides its text. */
+const CHARACTERS_PER_LINE = 300;
+
 interface Source {
   readonly aid: string;
   readonly name: string;
@@ -25,6 +30,22 @@ export function formerHostsOf({ platform, records }: Parts, name: string): reado
     access?.rights.work !== false &&
     access?.remote !== true;
   return platform.members.online().filter(mayRunApps);
+}
+
+/** Groups lines for a stream, in which a message costs more than a line does. A long line gets a message of its own. */
+export function inBatches<Line extends { readonly text: string }>(lines: readonly Line[]): Line[][] {
+  const batches: Line[][] = [];
+  let characters = Infinity;
+  for (const line of lines) {
+    const added = line.text.length + CHARACTERS_PER_LINE;
+    if (characters + added > BATCH_CHARACTERS_MAX) {
+      batches.push([]);
+      characters = 0;
+    }
+    batches.at(-1)?.push(line);
+    characters += added;
+  }
+  return batches;
 }
 
 /**
@@ -43,17 +64,15 @@ export async function* readLogs(
   const read = async ({ aid, name: node }: Source): Promise<NodeLogLine[]> => {
     const after = cursors.get(aid);
     const range = after === undefined ? { lines, since, until } : { lines: LIMITS.logLinesMax, after };
-    const query = { name, container, ...range };
+    const query = { name, container, ...range, takesBatches: true };
     const found: NodeLogLine[] = [];
     try {
-      for await (const { cursor, ...line } of streams.open(aid, 'services.tail', query, {
-        signal,
-        idleTimeoutMs: 20 * SECOND,
-      })) {
-        cursors.set(aid, cursor);
-        const isInPeriod = line.at >= (since ?? 0) && line.at <= (until ?? Infinity);
-        if (isInPeriod) found.push({ ...line, node, isError: false });
-      }
+      for await (const message of streams.open(aid, 'services.tail', query, { signal, idleTimeoutMs: 20 * SECOND }))
+        for (const { cursor, ...line } of [message].flat()) {
+          cursors.set(aid, cursor);
+          const isInPeriod = line.at >= (since ?? 0) && line.at <= (until ?? Infinity);
+          if (isInPeriod) found.push({ ...line, node, isError: false });
+        }
       failed.delete(aid);
     } catch (error) {
       if (!isFault(error)) throw error;
