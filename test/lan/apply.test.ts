@@ -92,8 +92,8 @@ test('a replacement with the old name gets everything from the same file', async
   const isDown = async () => (await nodesOf(lan.host('laptop'))).some(({ liveness }) => liveness === 'down');
   await waitFor('the old node is down', { withinMs: 90_000, everyMs: 1_000 }, isDown);
   expect(await provision('new', '--replace --dry-run')).toContain('it would replace attic');
-  expect(await provision('new', '--replace')).toMatch(
-    /Not restored: the passwords of notes[^]*it replaced attic[^]*, attic in homelab/,
+  await expect(provision('new', '--replace')).rejects.toThrow(
+    /exit 1[^]*only partly restored[^]*Not restored: the passwords of notes/,
   );
   await waitForMembers(lan.host('laptop'), ['laptop', 'attic']);
   expect(await provision('new', '--replace')).toContain('nothing to do');

@@ -26,7 +26,7 @@ test('app up builds the image without the ignored files, and a second one change
   expect(await app.sh('robonet app up zigbee --dry-run')).toContain('build: localhost/zigbee-hub');
   expect(await app.sh('robonet image list')).not.toContain('zigbee');
   expect(await app.sh('robonet app up zigbee --yes 2>&1')).toMatch(
-    /^hello from the build[^]*Storing 2 of 5 layers[^]*healthy on a/m,
+    /^hello from the build[^]*Storing 3 of 6 layers[^]*healthy on a/m,
   );
   expect(await app.sh('robonet app exec zigbee -- ls -A /www')).toBe('data\nindex.html');
   expect(await app.sh('cat /run/robonet/containers/zigbee/hub.check', 'a')).toContain('/dev/zigbee');
@@ -43,7 +43,7 @@ test.each(['stop', 'rm --force'])(
 );
 
 test('a changed file reaches each node as one layer', async () => {
-  for (const fetched of await app.changeSource('two')) expect(fetched).toMatch(/^1 of 5 layers.*$/);
+  for (const fetched of await app.changeSource('two')) expect(fetched).toMatch(/^1 of 6 layers.*$/);
   expect(await app.sh('curl -fsS 127.0.0.1:8080', 'a')).toBe('two');
 });
 

@@ -129,11 +129,16 @@ describe.each([
       await follow('store rebuild');
       await follow('backup restore[^`]* --missing');
       await follow('(?:app|backup) restore[^`]* notes');
-    } else
+    } else {
       await until('the stopped service has moved without a loss', async () => {
         const { holder, loss } = await volume('idle');
         return holder !== node && loss === null;
       });
+      // The app syncs so often that its standbys are complete only at times. Otherwise it waits for the owner.
+      const hasMoved = async () => (await volume()).holder !== node;
+      await until('the app moves or waits', async () => (await hasMoved()) || /--accept-loss/.test(await status()));
+      if (!(await hasMoved())) await follow('volume move notes --to \\w --accept-loss');
+    }
     const lost = await app.lost();
     expect(lost.filter(({ atMs }) => atMs < safeAt)).toEqual([]);
 

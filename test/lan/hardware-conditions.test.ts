@@ -39,6 +39,7 @@ function stage(changes: FactChanges): void {
 async function placed(): Promise<{ readonly on: string; readonly healthOfPi: number | undefined }> {
   const { node, placement } = await robonetOk<TaskView & { readonly placement: PlacementView }>(lan.host('laptop'), [
     'run',
+    '--',
     'true',
   ]);
   return { on: node.name, healthOfPi: placement.candidates.find(({ name }) => name === 'pi')?.merits['health'] };

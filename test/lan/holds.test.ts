@@ -67,10 +67,10 @@ test('a lock file holds an update until it is deleted, also after a restart of t
 });
 
 test("the hold of a read-only container's flock ends with its process", LONG, async () => {
-  const locking = '/usr/bin/flock /tmp/resin/resin-updates.lock sh -c "until [ -e /tmp/done ]; do sleep 1; done"';
+  const locking = '/usr/bin/flock /tmp/resin/resin-updates.lock sh -c "until [ -e /dev/shm/done ]; do sleep 1; done"';
   await sh(inContainer('sealed', locking).replace('exec', 'exec --detach'));
   await expectUpdateToWait(3, 'container sealed');
-  await sh(inContainer('sealed', ': >/tmp/done'));
+  await sh(inContainer('sealed', ': >/dev/shm/done'));
   await eventually(runs(3));
 });
 

@@ -83,7 +83,8 @@ test('Docker serves until the approval, and the app then has the same address an
 });
 
 test("a backend's floating address leads to its own port, on the node where the proxy has port 80", async () => {
-  const compose = "services: {web: {image: 'localhost/proxy:1', ports: ['8090:8080']}}";
+  await on('laptop', 'robonet image push -', await tinyImage({ name: 'localhost/notes:1', text: 'notes' }));
+  const compose = "services: {web: {image: 'localhost/notes:1', ports: ['8090:8080']}}";
   await on('laptop', 'mkdir notes; cd notes; cat >compose.yaml; robonet app up --on c --yes', compose);
   await on('laptop', 'robonet app address notes 10.77.0.201 --yes');
   await eventually('laptop', 'curl -fsS -m 5 http://10.77.0.201:8090/');

@@ -60,13 +60,14 @@ test('names work for as long as an agent takes to start, and not after its stop'
   expect(await sh('systemctl stop robonet; ss -Hltn sport = 443; systemctl start robonet')).toBe('');
 }, 400_000);
 
-test('a version that fails before any client has used it is undone with its data', async () => {
+test('a version that fails after its trial is undone, and its data returns when the owner asks', async () => {
   const script =
     '[ ! -e /data/half ] || exit 1; page 80 & [ $VERSION = 1 ] && wait; touch /data/half; sleep 20; exit 1';
   const app = { web: container(script, { ...UNCHECKED, ports: ['8002:80'] }) };
   await up('late', app);
   await up('late', app, 2);
   await eventually('robonet status | grep "was undone"');
+  await sh('robonet app rollback late --with-data --yes');
   await eventually(`${through('a', 'https://late.local')} | grep 'version 1, start 2'`);
 }, 400_000);
 
@@ -75,6 +76,6 @@ test('containers reach each other behind a firewall that drops by default, and o
   const others = { db: container('page 80', UNCHECKED), setup: container('true', { ...UNCHECKED, restart: 'no' }) };
   await up('pair', { web: container('page 80', UNCHECKED), others });
   expect(await sh('robonet app exec pair web -- wget -qO- db')).toContain('start 1');
-  expect((await sh('nft list table inet mine')).match(/iifname "podman/g)).toHaveLength(2);
+  expect((await sh('nft list table inet mine')).match(/iifname "podman/g)).toHaveLength(3);
   expect(await sh('! robonet app exec pair setup -- true 2>&1')).toMatch(/setup is not running[^]*app logs pair/);
 }, 400_000);

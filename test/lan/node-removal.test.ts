@@ -73,12 +73,12 @@ async function stageSeenBy(observer: Host, stage: DrainView['stage']): Promise<D
 test('PHYS-10 unplugged too early: every node lists exactly the tasks that were put at risk', async () => {
   const [laptop, pi, shed] = MEMBERS.map((name) => lan.host(name));
   // A result that another node has is not at risk.
-  await robonetOk(shed!, ['run', '--on', 'pi', 'true']);
+  await robonetOk(shed!, ['run', '--on', 'pi', '--', 'true']);
   const task = await begin(laptop!, '/srv/never');
   await robonetOk(laptop!, ['node', 'drain', 'pi', '--no-wait']);
   for (const observer of [laptop!, shed!])
     expect((await stageSeenBy(observer, 'tasks')).account?.running.map(({ id }) => id)).toEqual([task]);
-  expect((await robonetRefused(shed!, ['run', '--on', 'pi', 'true'])).message).toContain('is out of service');
+  expect((await robonetRefused(shed!, ['run', '--on', 'pi', '--', 'true'])).message).toContain('is out of service');
   await pi!.powerCut();
   for (const observer of [laptop!, shed!]) {
     const { account } = await stageSeenBy(observer, 'cut-short');
@@ -97,7 +97,7 @@ test('PHYS-10 tasks come to their end, the vote goes, and only then it is safe t
   // It remembers that it was being taken out of service.
   await robonetOk(pi!, ['node', 'drain', 'pi', '--undo']);
   await waitFor('the pi works again', { withinMs: 20_000, evidence: lan.evidence }, async () =>
-    robonetOk(shed!, ['run', '--on', 'pi', 'true']),
+    robonetOk(shed!, ['run', '--on', 'pi', '--', 'true']),
   );
   const task = await begin(laptop!, '/srv/go');
   const draining = await laptop!.start(['robonet', 'node', 'drain', 'pi']);

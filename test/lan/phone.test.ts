@@ -439,7 +439,7 @@ describe.each([
     });
     await click('Show the plan');
     await confirmPlan('Install', 'grant', { staysOpen: true });
-    await shows("waits for an admin's approval");
+    await shows('The request waits for approval');
     await useDevice(admin, 'approvals');
     await shows('ben');
     await inspect('approvals');
@@ -475,13 +475,13 @@ describe.each([
     await page.keyboard.press('Control+a');
     await page.keyboard.type('recipes');
     await type(/^ADMIN_PASSWORD$/, 'correct horse');
-    await press(/^Show the plan$/, /^Install recipes/);
+    await press(/^Show the plan$/, 'This will deploy recipes');
     await press(/^Install$/, 'recipes is running');
     await shows('Containers');
-    await press(/^Stop$/, /^Stop recipes/);
+    await press(/^Stop$/, 'This will stop recipes');
     await press(/^Stop$/, 'recipes is stopped');
     await shows(/^Start$/);
-    await press(/^Start$/, /^Start recipes/);
+    await press(/^Start$/, 'This will start recipes');
     await press(/^Start$/, 'recipes is running');
     await serves('correct horse', 'recipes.local/password');
     await click('Dismiss', page.locator('.toast'));

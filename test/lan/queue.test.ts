@@ -152,7 +152,7 @@ test('TASK-09 of 500 tasks none is lost, everybody sees its place, an urgent one
   expect(before.length).toBeGreaterThan(TASKS / 4);
   expect(before.map(({ position }) => position)).toEqual(before.map((_, at) => at + 1));
   const askedAt = Date.now(); // the machines of this LAN have one clock
-  const urgent = await robonetOk<TaskView>(lan.host('attic'), ['run', '--priority', 'urgent', 'true'], {
+  const urgent = await robonetOk<TaskView>(lan.host('attic'), ['run', '--priority', 'urgent', '--', 'true'], {
     env: { SUDO_USER: 'ann' },
   });
   // All places of this person are taken by the first tasks, until one of them ends.
@@ -220,7 +220,7 @@ test('TASK-09 a full queue says when to try again, and what waits survives a res
   }
   expect(refusals[0]).toMatch(/retry after \d/);
   const variables = Object.entries(environment).flatMap(([name, value]) => ['--env', `${name}=${value}`]);
-  const refused = await robonetRefused(lan.host('attic'), ['run', '--detach', ...variables, 'true'], {
+  const refused = await robonetRefused(lan.host('attic'), ['run', '--detach', ...variables, '--', 'true'], {
     env: { SUDO_USER: 'ann' },
   });
   expect(refused.code).toBe('RN-TASK-009');

@@ -1,7 +1,7 @@
 /** A lost quorum is repaired by the commands that `robonet status` names, with real processes and disks (C-53 to C-57). */
 import { expect, test } from 'vitest';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
-import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
+import type { RepairPlan } from '#mesh/node/state/repair-views.ts';
 import type { Host } from './lab/host/host.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { robonetOk, robonetRefused, statusOf } from './stage/documents.ts';
@@ -40,8 +40,8 @@ test('the voter is lost: the other machine repairs the quorum, and the voter tha
 
   await one.powerCut();
   await advised(two, 'robonet voters repair');
-  const plan = await eventually('there is a plan', () => robonetOk<RepairPlan>(two, ['voters', 'repair', '--dry-run']));
-  expect(plan).toMatchObject({ heir: 'two', lost: ['one'], repair: null });
+  const plan = await eventually('there is a plan', () => robonetOk(two, ['voters', 'repair', '--dry-run']));
+  expect(plan).toMatchObject({ type: 'dry-run', would: ['make two the only voter'] });
   const { repair } = await robonetOk<RepairPlan>(two, ['voters', 'repair', '--reason', 'flood', '--confirm', plan.id]);
   await robonetOk(two, ['invite']);
 
@@ -51,7 +51,7 @@ test('the voter is lost: the other machine repairs the quorum, and the voter tha
   expect((await statusOf(one)).mesh).toMatchObject({ leader: 'one' });
   // Both dial: the first link may give way to the second.
   await eventually('it follows', async () => {
-    const follow = await robonetOk<FollowPlan>(one, ['voters', 'follow', 'two', '--dry-run']);
+    const follow = await robonetOk(one, ['voters', 'follow', 'two', '--dry-run']);
     return robonetOk(one, ['voters', 'follow', 'two', '--confirm', follow.id]);
   });
 

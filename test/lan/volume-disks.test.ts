@@ -79,9 +79,11 @@ test('a scheduled backup holds the volume, copies only changes, and restores it 
     'mkdir /srv/usb; mount -t tmpfs usb /srv/usb; robonet backup run /srv/usb/backup --on keeper --every 1d; robonet store key >/srv/usb/key',
   );
   await sh(`echo three >${DATA}/note`, holder);
-  expect(await sh('robonet backup run /srv/usb/backup')).toMatch(
-    /1 volume \(1 GiB\); ([\d.]+ KiB|[1-8](\.\d+)? MiB) copied/,
-  );
+  const storedMegabytes = async () => Number(await sh('du -sm /srv/usb/backup | cut -f1'));
+  const before = await storedMegabytes();
+  expect(await sh('robonet backup run /srv/usb/backup')).toContain('is complete: 1 volume (1 GiB in all)');
+  expect(before).toBeGreaterThanOrEqual(12);
+  expect((await storedMegabytes()) - before).toBeLessThan(9);
   expect(await sh('robonet backup list /srv/usb/backup')).toMatch(/^2 .* complete +db\/data$/m);
   expect(await sh('robonet backup restore --yes --from /srv/usb/backup 2>&1')).toContain(
     'volume db/data exists and was not restored',
@@ -91,18 +93,14 @@ test('a scheduled backup holds the volume, copies only changes, and restores it 
 
   await found(lan.host('fresh'), { name: 'new' });
   await lan.host('fresh').copyFolderFrom(lan.host('keeper'), '/srv/usb');
-  // Without --yes, the service itself is left out.
-  expect(
-    await sh('robonet backup restore --yes --from /srv/usb/backup --key-file /srv/usb/key || echo "exit $?"', 'fresh'),
-  ).toMatch(/exit 2$/);
+  expect(await sh('robonet backup restore --yes --from /srv/usb/backup --key-file /srv/usb/key', 'fresh')).toContain(
+    'restored service db',
+  );
   expect(await sh(`cd ${DATA}; cat note; stat -c '%u:%g %a' note; stat -c '%s %b' holes; readlink link`, 'fresh')).toBe(
     'three\n7:8 604\n1073741824 0\nlarge',
   );
   expect(await sh(`sha256sum <${DATA}/large`, 'fresh')).toBe(await sh(`sha256sum <${DATA}/large`, holder));
-  await sh(
-    'robonet service run db --volume data -- sh -c "cat data/note; exec sleep 600"; robonet service logs db | grep three',
-    'fresh',
-  );
+  await eventually("robonet service logs db | grep 'starts with: .*note'", 'fresh');
   await lan.host('fresh').powerCut();
 }, 400_000);
 

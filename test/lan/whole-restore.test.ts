@@ -181,7 +181,7 @@ test(
   'one app returns under another name, beside the original',
   async () => {
     const restore = 'robonet backup restore --from s3://bucket/home --key-file recovery.key --yes feeds';
-    expect(await laptop(`! ${restore}`)).toContain('feeds exists');
+    expect(await laptop(restore)).toContain('its earlier contents are in snapshot');
     await laptop('robonet backup get feeds/database/index.html got.html; robonet backup get /srv/media');
     expect(await laptop('cat got.html media/film')).toBe('Before the fire\nfilm');
     expect(await laptop('robonet backup restore feeds --yes')).not.toContain('from this computer');

@@ -108,6 +108,7 @@ describe('a command', () => {
       'run',
       '--needs',
       'room=cellar,trust=0.6',
+      '--',
       'true',
     ]);
     expect(code).toBe('RN-TASK-001');

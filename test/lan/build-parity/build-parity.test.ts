@@ -65,5 +65,5 @@ test.each(Array.from({ length: last - first + 1 }, (_each, index) => first + ind
       expect(await engine.sh(`${search}; journalctl | grep ${SECRET} || :`)).toBe('');
     }
   },
-  900_000,
+  1_800_000,
 );

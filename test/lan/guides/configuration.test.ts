@@ -21,7 +21,7 @@ const valueOn = (node) => sh(`robonet config get tasks_per_user --node ${node}`,
 
 test('CONF-01 a changed setting shows on all five nodes, with who, when and the difference', async () => {
   const beganAt = performance.now();
-  expect(await sh('robonet config set tasks_per_user 9')).toContain('5 of 5 nodes');
+  expect(await sh('robonet config set tasks_per_user 9')).toContain('Every node has the change');
   record({
     useCase: 'CONF-01',
     what: 'a setting is on five nodes',

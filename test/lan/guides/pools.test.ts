@@ -55,7 +55,8 @@ test('map sends a script, and a resumed run repeats only what failed', async () 
     stdout: 'box first\npi first\n',
     stderr: expect.stringMatching(/'nas' failed on \w+: exited with code 1: down/),
   });
-  expect(await sh(`echo 'echo $1 second' > check.sh; ${command}`)).toBe('box first\nnas second\npi first\n');
+  expect((await run(`echo 'echo $1 second' > check.sh; ${command}`)).stderr).toContain('add --keep-results');
+  expect(await sh(command.replace('map', 'map --keep-results'))).toBe('box first\nnas second\npi first\n');
 });
 
 test('an interrupted map stops its commands', async () => {

@@ -1,6 +1,7 @@
 /** An owner who closes the tab as soon as the mesh has their confirmation, and at most one signature. */
 import type { Page } from 'playwright-core';
 import { hrefOf } from '#agent/features/interfaces/ui/page/route.ts';
+import { waitFor } from '../lab/wait-for.ts';
 
 const isJobCall = (url: string): boolean => /\/api\/(?:action|job)$/.test(url);
 
@@ -29,9 +30,12 @@ export function closeAfterConfirmation(page: Page): Promise<string | undefined> 
     await page.goto(new URL('hello', response.url()).href);
     const outcome = await outcomeOf(page, job, authorization);
     if (outcome.link !== undefined) address.hash = hrefOf(outcome.link);
-    await page.goto(address.href);
+    // After a takeover, the browser may still have the address of the dead node for the mesh's name.
+    await waitFor('the page opens', { withinMs: 90_000, everyMs: 1_000 }, () =>
+      page.goto(address.href).then(() => true),
+    );
     await page.locator('.blocks').waitFor({ state: 'attached' });
-    return outcome.error?.message ?? outcome.message;
+    return outcome.error === undefined ? outcome.message : `${outcome.error.message} ${outcome.error.effect ?? ''}`;
   });
 }
 

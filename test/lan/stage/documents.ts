@@ -41,13 +41,19 @@ export function allowOlderDocuments(): void {
   isCurrentRelease = false;
 }
 
+/** The words after `--` belong to another program, so `--json` goes before them. */
+const withJson = (args: readonly string[]): string[] => [
+  'robonet',
+  ...args.toSpliced(args.includes('--') ? args.indexOf('--') : args.length, 0, '--json'),
+];
+
 /** Runs `robonet …ARGS --json` on a host and reads its document, whatever the exit code. */
 export async function robonet<T = Readonly<Record<string, unknown>>>(
   host: Host,
   args: readonly string[],
   options: HostCommandOptions = {},
 ): Promise<Answer<T>> {
-  const result = await host.run(['robonet', ...args, '--json'], options);
+  const result = await host.run(withJson(args), options);
   return { document: documented<T>(result), result };
 }
 
@@ -57,7 +63,7 @@ export async function robonetOk<T = Readonly<Record<string, unknown>>>(
   args: readonly string[],
   options: HostCommandOptions = {},
 ): Promise<T> {
-  const result = await host.run(['robonet', ...args, '--json'], options);
+  const result = await host.run(withJson(args), options);
   if (result.code !== 0) throw new Error(`on ${host.name}: ${describeResult(result)}`);
   return documented<T>(result);
 }
@@ -68,7 +74,7 @@ export async function robonetRefused(
   args: readonly string[],
   options: HostCommandOptions = {},
 ): Promise<ErrorDocument> {
-  const result = await host.run(['robonet', ...args, '--json'], options);
+  const result = await host.run(withJson(args), options);
   if (result.code === 0) throw new Error(`on ${host.name} this should have been refused: ${describeResult(result)}`);
   const document = documented<{ readonly error: ErrorDocument }>(result);
   if (document.error === undefined) throw new Error(`on ${host.name} no error document: ${describeResult(result)}`);

@@ -217,6 +217,8 @@ export function upkeepSteps({ lan, nodes, site, folder, phone }) {
     // The lab's cards are veths, and have an address already.
     const wired = WIRED.replace('Kind=!*', 'Name=eth0').replace('[Network]', '[Network]\nKeepConfiguration=static');
     await sh(host, 'cat >/etc/systemd/network/20-wired.network; systemctl enable --now systemd-networkd', wired);
+    // A request that is under way while networkd configures the card can break off.
+    await eventually('the card has its lease', async () => (await sh(host, 'ip -4 address show')).includes('dynamic'));
     await open('network');
     await inspect('network');
     await click('Add a Wi-Fi network');
