@@ -111,6 +111,7 @@ const ROUTES = {
     ['volumes.export', { volume }, 'refused'],
     ['volumes.files', { volume }, 'refused'],
     ['volumes.read-file', { volume, path: 'a' }, 'refused'],
+    ['volumes.read-files', { volume, names: ['a'] }, 'refused'],
     ['volumes.delete-copied', { volume, path: 'a', sha256: '0'.repeat(64) }, 'refused'],
     ['volumes.checkpoint', { volume }, 'refused'],
     ['volumes.import', { volume }, 'refused'],

@@ -111,6 +111,7 @@ export const api: Examples = {
   'volumes.export': onApps(ofVolume),
   'volumes.files': onApps(ofVolume),
   'volumes.read-file': onApps(async (scene, app) => ({ volume: `${app}/data`, path: await spareFile(scene, app) })),
+  'volumes.read-files': onApps(async (scene, app) => ({ volume: `${app}/data`, names: [await spareFile(scene, app)] })),
   'volumes.delete-copied': onApps(async (scene, app) => ({ volume: `${app}/data`, ...(await copiedFile(scene, app)) })),
   'volumes.inventory': {},
   'volumes.checkpoint': onApps(ofApp),
@@ -130,6 +131,10 @@ export const peer: Examples = {
   'volumes.files-here': onApps((_scene, app) => ({ service: app, name: 'data' }), { to: holder }),
   'volumes.read-here': onApps(
     async (scene, app) => ({ service: app, name: 'data', path: await spareFile(scene, app) }),
+    { to: holder },
+  ),
+  'volumes.read-files-here': onApps(
+    async (scene, app) => ({ service: app, name: 'data', names: [await spareFile(scene, app)] }),
     { to: holder },
   ),
   'volumes.delete-copied-here': onApps(

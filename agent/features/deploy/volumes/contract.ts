@@ -53,6 +53,13 @@ const reading = {
   path: entryPath,
   after: fileStart.optional().describe('leave out this start; fails if the file has another'),
 };
+const readingSeveral = {
+  folder: entryPath.optional().describe('default: the top'),
+  names: z
+    .array(entryPath.refine((name) => !name.includes('/'), { error: 'expected a name without a slash' }))
+    .min(1)
+    .max(LIMITS.filesReadAtOnceMax),
+};
 const deletion = { path: entryPath, sha256: fileStart.shape.sha256.describe('of the copy') };
 const measuringMs = z.int().min(100).max(LIMITS.usageMsMax).default(LIMITS.usageMs);
 const pending = z.string().nullable().describe('the request that awaits approval');
@@ -314,6 +321,18 @@ export const contract = {
       risk: 'read',
       touches: 'computed',
       input: z.strictObject({ volume: reference, ...reading }),
+      output: z.custom<Uint8Array>(),
+      streams: 'bytes',
+    },
+    'volumes.read-files': {
+      summary:
+        'Several files of one folder of a volume, as a tar archive. Fails if one is missing or changes meanwhile.',
+      timeline: 'copy files from a volume',
+      isFrequent: true,
+      role: 'admin',
+      risk: 'read',
+      touches: 'computed',
+      input: z.strictObject({ volume: reference, ...readingSeveral }),
       output: z.custom<Uint8Array>(),
       streams: 'bytes',
     },
@@ -610,6 +629,14 @@ export const contract = {
       touches: 'computed',
       risk: 'read',
       input: ofVolume.extend(reading),
+      output: 'bytes',
+    },
+    'volumes.read-files-here': {
+      summary: 'Several files of a volume that this node holds, as a tar archive.',
+      access: 'work',
+      touches: 'computed',
+      risk: 'read',
+      input: ofVolume.extend(readingSeveral),
       output: 'bytes',
     },
     'volumes.pack': {

@@ -40,8 +40,10 @@ export function touchesOf(parts: Parts): Touches<'volumes'> {
     'volumes.export': named('export'),
     'volumes.files': named('export'),
     'volumes.read-file': named('export'),
+    'volumes.read-files': named('export'),
     'volumes.files-here': ({ service }) => [volumesOf(service, 'export')],
     'volumes.read-here': ({ service }) => [volumesOf(service, 'export')],
+    'volumes.read-files-here': ({ service }) => [volumesOf(service, 'export')],
     'volumes.move': named('move'),
     'volumes.restore': named('replace'),
     'volumes.import': (input, { principal }) =>

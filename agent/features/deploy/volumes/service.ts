@@ -14,7 +14,7 @@ import { acceptSetAside, SetAsideCopies, uncopiedSetAside } from './replication/
 import { Integrity } from './replication/integrity.ts';
 import { VOLUME_LIMITS as LIMITS } from './public/limits.ts';
 import { type LocalSet, retentionOf } from './sets/local-set.ts';
-import { deleteCopied, listFiles, readFile } from './node/files.ts';
+import { deleteCopied, listFiles, readFile, readFiles } from './node/files.ts';
 import { LocalVolumes } from './node/local-volumes.ts';
 import { nameOf, type Parts } from './sets/parts.ts';
 import { sealLastChanges } from './holder/last-changes.ts';
@@ -194,6 +194,7 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       'volumes.export': (input, context) => new Requests(parts, context).export(input),
       'volumes.files': (input, context) => new Requests(parts, context).files(input),
       'volumes.read-file': (input, context) => new Requests(parts, context).readFile(input),
+      'volumes.read-files': (input, context) => new Requests(parts, context).readFiles(input),
       'volumes.delete-copied': (input, context) => new Requests(parts, context).deleteCopied(input),
       'volumes.remove': (input) => removals.remove(input),
       'volumes.remove-snapshot': (input) => removals.removeSnapshot(input),
@@ -315,6 +316,10 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       'volumes.read-here': (input, { from, principal }) => {
         platform.activity.record(from, 'files', accountedTo(principal));
         return readFile(local, input);
+      },
+      'volumes.read-files-here': (input, { from, principal }) => {
+        platform.activity.record(from, 'files', accountedTo(principal));
+        return readFiles(local, input);
       },
       async *'volumes.pack'({ service, name, snapshot, path, isScheduledBackup }, { from, principal }) {
         const isApproved = isScheduledBackup === true && (await runsBackups(platform, from));

@@ -483,6 +483,12 @@ export class FakeVolumeDisk {
           throw new Error(FILE_FAILURES.differs);
         yield new Uint8Array(content.subarray(after?.bytes));
       },
+      async *readFiles(path, folder, names) {
+        const files = await medium.read('readFiles', 10, () => medium.volume(path));
+        const named = new Map(names.map((name) => [name, files?.get([folder, name].filter(Boolean).join('/'))]));
+        if (named.values().some((text) => text === undefined)) throw new Error(FILE_FAILURES.missing);
+        yield new Uint8Array(await archiveOf(named));
+      },
       deleteCopied: (path, entry, sha256) =>
         medium.write('deleteCopied', path, () => {
           const files = new Map(medium.volume(path));

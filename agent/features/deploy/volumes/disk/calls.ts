@@ -165,11 +165,13 @@ export interface FolderCalls {
   hasEntry: (path: string, entry: string) => Promise<boolean>;
   pack: (path: string, entry?: string) => AsyncIterable<Uint8Array>;
   /**
-   * Lists `entry`, or the volume's top, and `depth` levels below it. This call and the next two follow no symbolic link,
+   * Lists `entry`, or the volume's top, and `depth` levels below it. This call and the next three follow no symbolic link,
    * even while the app changes the volume. They throw with one of `FILE_FAILURES` where that applies.
    */
   listFiles: (path: string, entry: string | undefined, depth: number) => AsyncIterable<FileEntry>;
   readFile: (path: string, entry: string, after?: FileStart) => AsyncIterable<Uint8Array>;
+  /** Yields a tar archive of the named entries of one folder. Throws if one is missing, or changes while it is read. */
+  readFiles: (path: string, folder: string | undefined, names: readonly string[]) => AsyncIterable<Uint8Array>;
   deleteCopied: (path: string, entry: string, sha256: string) => Promise<void>;
   /** Reads all files below the folder, and returns the unreadable ones. Paths begin with `./`. */
   unreadableIn: (folder: string) => Promise<readonly string[]>;

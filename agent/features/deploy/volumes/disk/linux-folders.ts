@@ -53,6 +53,8 @@ export const linuxFolders: FolderCalls = {
   listFiles,
   readFile: (path, entry, after) =>
     streamAsRoot({ script: scripts.READ_FILE, words: [path, entry, String(after?.bytes ?? ''), after?.sha256 ?? ''] }),
+  readFiles: (path, folder, names) =>
+    streamAsRoot({ script: scripts.READ_FILES, words: [path, folder ?? '', ...names] }),
   deleteCopied: (path, entry, sha256) => run(scripts.DELETE_COPIED, path, entry, sha256),
   fingerprint: async (path) => (await outputOf(scripts.FINGERPRINT, path)).trim(),
   size: async (path) => {

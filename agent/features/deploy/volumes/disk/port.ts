@@ -55,6 +55,7 @@ export const volumeDisk: Port<VolumeDisk> = {
     pack: SYNC_MS,
     listFiles: SYNC_MS,
     readFile: HOUR,
+    readFiles: HOUR,
     deleteCopied: HOUR,
     fingerprint: WALK_MS,
     size: LOOKUP_MS,

@@ -1,7 +1,7 @@
 /** Lists, reads and deletes single files of the volumes that this node holds, whether or not their service runs. */
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { FILE_FAILURES } from '../disk/calls.ts';
+import { FILE_FAILURES, type FolderCalls } from '../disk/calls.ts';
 import { errors, notFound, refused } from '../public/errors.ts';
 import type { FileEntry, FileStart } from '../public/schemas.ts';
 import type { LocalVolumes } from './local-volumes.ts';
@@ -28,16 +28,32 @@ export async function* listFiles(
   }
 }
 
-export async function* readFile(
+export function readFile(
   local: LocalVolumes,
   target: Target & { readonly path: string; readonly after?: FileStart | undefined },
 ): AsyncGenerator<Uint8Array> {
-  const { service, name, path, after } = target;
+  return readLive(local, target, (disk, volume) => disk.readFile(volume, target.path, target.after));
+}
+
+export function readFiles(
+  local: LocalVolumes,
+  target: Target & { readonly folder?: string | undefined; readonly names: readonly string[] },
+): AsyncGenerator<Uint8Array> {
+  const { folder, names } = target;
+  return readLive(local, { ...target, path: folder }, (disk, volume) => disk.readFiles(volume, folder, names));
+}
+
+async function* readLive(
+  local: LocalVolumes,
+  target: Target,
+  read: (disk: FolderCalls, volume: string) => AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  const { service, name } = target;
   const folder = await local.holder(service).folderOf(name);
   const { pool } = local.get(service).set.parts;
   const release = pool.beginRead();
   try {
-    yield* pool.disk.readFile(folder, path, after);
+    yield* read(pool.disk, folder);
   } catch (error) {
     throw faultOf(target, error);
   } finally {

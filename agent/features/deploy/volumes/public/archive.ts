@@ -56,7 +56,7 @@ async function* archiveWithOwners(folder: string, file: string | undefined): Asy
 }
 
 export async function* withProgress(
-  source: AsyncIterable<Uint8Array>,
+  source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   { output }: WorkContext,
   total: { bytes: number },
 ): AsyncGenerator<Uint8Array> {

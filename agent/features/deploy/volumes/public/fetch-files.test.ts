@@ -7,7 +7,8 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeEach, expect, test, vi } from 'vitest';
 import { startFakeAgent } from '#test/kit/fake-agent.ts';
 import { linuxFolders } from '../disk/linux-folders.ts';
-import { deleteCopied, listFiles, readFile } from '../node/files.ts';
+import { deleteCopied, listFiles, readFile, readFiles } from '../node/files.ts';
+import { refused } from './errors.ts';
 
 vi.mock('#agent/platform/workloads/root-script.ts', () => {
   const runAsRoot = async ({ script, words }) => {
@@ -36,12 +37,19 @@ const local = {
 };
 const data = { service: 'rover', name: 'data' };
 let beforeDeletion;
+let beforeBatch;
+let afterBatch;
 const reads = [];
 const agent = await startFakeAgent({
   'volumes.files': (input) => listFiles(local, { ...data, ...input }),
   'volumes.read-file': (input) => {
     reads.push(input.path);
     return readFile(local, { ...data, ...input });
+  },
+  async *'volumes.read-files'(input) {
+    beforeBatch?.();
+    yield* readFiles(local, { ...data, ...input });
+    afterBatch?.();
   },
   'volumes.delete-copied': async (input) => {
     beforeDeletion?.(input.path);
@@ -55,6 +63,8 @@ afterAll(async () => {
 });
 beforeEach(() => {
   beforeDeletion = undefined;
+  beforeBatch = undefined;
+  afterBatch = undefined;
   reads.length = 0;
   for (const folder of [volume, target]) fs.rmSync(folder, { recursive: true, force: true });
 });
@@ -113,6 +123,7 @@ test('no link leads out of the volume', async () => {
     await expect(Array.fromAsync(readFile(local, { ...data, path }))).rejects.toThrow();
     await expect(deleteCopied(local, { ...data, path, sha256: hash('sha256', 'key') })).rejects.toThrow();
   }
+  await expect(Array.fromAsync(readFiles(local, { ...data, folder: 'folder', names: ['secret'] }))).rejects.toThrow();
   expect((await agent.robonet(['volume', 'files', 'rover/data', '-R'])).out).not.toContain('secret');
   expect((await agent.robonet(['volume', 'files', 'rover/data', 'folder/secret'])).code).not.toBe(0);
 });
@@ -141,4 +152,52 @@ test('names that some file systems take for the same are copied one after anothe
   beforeDeletion = () => readsAtDeletion.push([...reads]);
   await fetch('*.log', '--remove-source-files');
   expect(readsAtDeletion).toEqual([['RUN.log'], ['RUN.log', 'run.log']]);
+});
+
+const manyFiles = (count, folder = '') =>
+  Object.fromEntries(Array.from({ length: count }, (_, index) => [`${folder}${index}.log`, `line ${index}`]));
+
+test('many small files are read together, whatever their names', async () => {
+  const odd = {
+    '--help.log': 'a',
+    'back\\n.log': 'b',
+    'größe.log': '',
+    [`${'long'.repeat(50)}.log`]: 'c',
+    '@x.log': 'd',
+  };
+  const files = { ...manyFiles(10), ...manyFiles(300, 'deep/er/'), ...odd, 'large.log': 'x'.repeat(200_000) };
+  record(files);
+  fs.linkSync(join(volume, '1.log'), join(volume, 'twin.log'));
+  expect(await fetch('**/*.log')).toMatchObject({ code: 0 });
+  expect(contentsOf(target)).toEqual({ ...files, 'twin.log': 'line 1' });
+  expect(reads).toEqual(['large.log']);
+});
+
+test('a file that has vanished since the listing is reported, and the others are copied', async () => {
+  record(manyFiles(10));
+  beforeBatch = () => fs.rmSync(join(volume, '9.log'));
+  const { code, err } = await fetch('*.log');
+  expect([code, contentsOf(target)]).toEqual([2, manyFiles(9)]);
+  expect(err).toContain('9.log: it is no longer there');
+});
+
+test('a file that has become a link since the listing gives no copy', async () => {
+  record(manyFiles(10));
+  fs.writeFileSync(join(root, 'secret'), 'key');
+  beforeBatch = () => {
+    fs.rmSync(join(volume, '9.log'));
+    fs.symlinkSync(join(root, 'secret'), join(volume, '9.log'));
+  };
+  expect((await fetch('*.log')).code).not.toBe(0);
+  expect(contentsOf(target)).not.toHaveProperty(['9.log']);
+});
+
+test('an archive is not used if its node reports a failure after its last byte', async () => {
+  record(manyFiles(10));
+  afterBatch = () => {
+    fs.writeFileSync(join(volume, '0.log'), 'whole');
+    throw refused('0.log: file changed as we read it', 'Try again.');
+  };
+  expect(await fetch('*.log')).toMatchObject({ code: 0 });
+  expect(contentsOf(target)['0.log']).toBe('whole');
 });

@@ -21,6 +21,7 @@ import { withProgress } from './archive.ts';
 import { notFound, refused } from './errors.ts';
 import { download, looksSame, type ReadFile, setTime, startOf, update } from './local-copy.ts';
 import type { FileEntry } from './schemas.ts';
+import { isSmall, readBatch, readBatchesOf } from './small-files.ts';
 
 /** The most levels of folders that a listing may have. */
 export const ALL_LEVELS = 1_000;
@@ -133,10 +134,13 @@ async function copyAll(
   const total = { bytes: 0 };
   const result = { copied: [] as string[], present: [] as string[], deleted: [] as string[] };
   const left: { readonly path: string; readonly why: string }[] = [];
-  const copy = async (entry: FileEntry, to: string): Promise<void> => {
+  const copy = async ({ entry, to }: FileCopy, content: Uint8Array | undefined): Promise<void> => {
     const file = { volume, path: entry.path };
-    const read: ReadFile = (after) =>
-      withProgress(client.stream('volumes.read-file', { ...file, after }, { signal }), context, total);
+    const read: ReadFile = (after) => {
+      const isRead = content !== undefined && after === undefined;
+      const pieces = isRead ? [content] : client.stream('volumes.read-file', { ...file, after }, { signal });
+      return withProgress(pieces, context, total);
+    };
     const local = await (isIncremental(path, invocation)
       ? update(read, entry, to, removes)
       : download(read, entry, to));
@@ -163,14 +167,23 @@ async function copyAll(
       else if (entry.type !== 'file') left.push({ path: entry.path, why: 'it is a link or a special file' });
       else files.push({ entry, to });
     }
-    const attempt = ({ entry, to }: FileCopy): Promise<void> =>
-      copy(entry, to).catch((error: unknown) => {
+    const attempt = ({ entry, to }: FileCopy, content?: Uint8Array): Promise<void> =>
+      copy({ entry, to }, content).catch((error: unknown) => {
         if (isFault(error, ERROR_CODE.volumeNotFound)) left.push({ path: entry.path, why: 'it is no longer there' });
         else if (!isFault(error, ERROR_CODE.volumeFileDiffers)) throw error;
         else left.push({ path: entry.path, why: `copied but not deleted, because ${error.message}` });
       });
     const { independent = [], dependent = [] } = byIndependence(files);
-    await forEachLimited(independent, COPIES_AT_ONCE, attempt);
+    const smallFiles = independent.filter(({ entry }) => isSmall(entry));
+    const batches = readBatchesOf(smallFiles).filter(({ length }) => length > COPIES_AT_ONCE);
+    for (const batch of batches) {
+      const paths = batch.map(({ entry }) => entry.path);
+      const contents = await readBatch(client, volume, paths, signal);
+      await forEachLimited(batch, COPIES_AT_ONCE, (file) => attempt(file, contents.get(file.entry.path)));
+    }
+    const batched = new Set(batches.flat());
+    const others = independent.filter((file) => !batched.has(file));
+    await forEachLimited(others, COPIES_AT_ONCE, attempt);
     for (const file of dependent) await attempt(file);
   } catch (error) {
     throw isFault(error) || signal.aborted

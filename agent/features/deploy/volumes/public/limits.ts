@@ -185,4 +185,6 @@ export const VOLUME_LIMITS = {
   usageMs: 5 * SECOND,
   /** Longest time for measuring the space of snapshots. */
   usageMsMax: 10 * MINUTE,
+  /** The most files that one call of `volumes.read-files` reads. */
+  filesReadAtOnceMax: 200,
 } as const;

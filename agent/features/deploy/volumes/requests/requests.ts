@@ -212,6 +212,13 @@ export class Requests {
     yield* this.#peers.streams.open(this.#holderOf(found), 'volumes.read-here', input, { signal: this.#signal });
   }
 
+  async *readFiles({ volume, ...reading }: Input<'volumes.read-files'>): AsyncGenerator<Uint8Array> {
+    const found = find(this.#parts, volume);
+    const [service, name] = this.#single(found);
+    const input = { service, name, ...reading };
+    yield* this.#peers.streams.open(this.#holderOf(found), 'volumes.read-files-here', input, { signal: this.#signal });
+  }
+
   deleteCopied({ volume, ...deletion }: Input<'volumes.delete-copied'>): Output<'volumes.delete-copied'> {
     const found = find(this.#parts, volume);
     const [service, name] = this.#single(found);

@@ -46,6 +46,7 @@ export const UNPACK = script('unpack.sh');
 export const HAS_ENTRY = script('has-entry.sh');
 export const LIST_FILES = script('file-functions.sh', 'list-files.sh');
 export const READ_FILE = script('file-functions.sh', 'read-file.sh');
+export const READ_FILES = script('file-functions.sh', 'read-files.sh');
 export const DELETE_COPIED = script('file-functions.sh', 'delete-copied.sh');
 export const PACK = script('pack.sh');
 export const FINGERPRINT = script('fingerprint.sh');
