@@ -39,6 +39,7 @@ const data = { service: 'rover', name: 'data' };
 let beforeDeletion;
 let beforeBatch;
 let afterBatch;
+let batchBreaksAt;
 const reads = [];
 const agent = await startFakeAgent({
   'volumes.files': (input) => listFiles(local, { ...data, ...input }),
@@ -48,7 +49,8 @@ const agent = await startFakeAgent({
   },
   async *'volumes.read-files'(input) {
     beforeBatch?.();
-    yield* readFiles(local, { ...data, ...input });
+    const archive = Buffer.concat(await Array.fromAsync(readFiles(local, { ...data, ...input })));
+    yield archive.subarray(0, batchBreaksAt);
     afterBatch?.();
   },
   'volumes.delete-copied': async (input) => {
@@ -65,6 +67,7 @@ beforeEach(() => {
   beforeDeletion = undefined;
   beforeBatch = undefined;
   afterBatch = undefined;
+  batchBreaksAt = undefined;
   reads.length = 0;
   for (const folder of [volume, target]) fs.rmSync(folder, { recursive: true, force: true });
 });
@@ -192,8 +195,13 @@ test('a file that has become a link since the listing gives no copy', async () =
   expect(contentsOf(target)).not.toHaveProperty(['9.log']);
 });
 
-test('an archive is not used if its node reports a failure after its last byte', async () => {
+test.each([
+  ['inside a header', 100],
+  ['inside a file', 515],
+  ['after its last byte', undefined],
+])('an archive is not used if its node reports a failure %s', async (_, position) => {
   record(manyFiles(10));
+  batchBreaksAt = position;
   afterBatch = () => {
     fs.writeFileSync(join(volume, '0.log'), 'whole');
     throw refused('0.log: file changed as we read it', 'Try again.');
