@@ -111,7 +111,9 @@ test('each method needs its role', async () => {
   await enroll('user', 'user');
   await ok(as('user', ['kv', 'put', 'door', 'open']));
   expect(await ok(as('viewer', ['kv', 'get', 'door']))).toContain('open');
-  for (const command of ['app down shop', 'secret revoke db', 'store rm photo'])
+  const removal = { change: 'apps.down', input: { name: 'shop' } };
+  await expect(clientOf('viewer').call('changes.plan', removal)).rejects.toThrow('needs the role');
+  for (const command of ['secret revoke db', 'store rm photo'])
     expect(await as('viewer', [...command.split(' '), '--dry-run'])).toMatchObject({
       code: 77,
       err: expect.stringContaining('needs the role'),

@@ -35,7 +35,7 @@ test('CONF-01 a setting changed on any node shows on all five, with who, when an
   const began = Date.now();
   expect(await d.robonet(['config', 'set', 'tasks_per_user', '8'])).toMatchObject({
     code: 0,
-    out: expect.stringContaining('5 of 5 nodes'),
+    out: expect.stringContaining('Every node has the change'),
   });
   expect(everywhere('tasks_per_user')).toEqual([8, 8, 8, 8, 8]);
   expect((await json('config get tasks_per_user')).nodes.map(({ settings: [{ value }] }) => value)).toEqual([
