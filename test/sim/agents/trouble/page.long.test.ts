@@ -43,7 +43,7 @@ test.each([
   ['one of three nodes is dead', /^a is offline, so app1 moved to another node\.\s+.*up to \d+ seconds/, /Dismiss/],
   ['two of three nodes are dead', /^c reaches no other node, so app1 is out of reach\./, /Go on without a/],
   ['a disk is full', /^The data disk of a .*, so app1 cannot save data/, /Open Disks/],
-  ['a disk hangs', /^The data disk of a .*, so app1 moved to another node[^]*may be lost/, /Dismiss/],
+  ['a disk hangs', /^The data disk of a .*, so app1 cannot save data[^]*b has the data[^]*may lack/, /Use the copy/],
   ['the data disk is unplugged', /^a cannot find its data disk, so app1 is down[^]*out of reach/, /system disk/],
   ['a backup fails', /^The backup to [^/]+ on a has failed\.\s+Changes since .* \d\d:\d\d/, /Back up now/],
   ['an update fails', /^The update of app1 failed, and was undone/, /Keep this version/],
