@@ -174,6 +174,7 @@ export const spreading: OperationKind<{ moves: PlannedMove[] }> = {
   input: z.object({ moves: z.array(move) }),
   needsAdmin: false,
   patienceMs: 30 * 60_000,
+  settleMs: SETTLE_MS,
   title: () => 'spreading the apps',
   locks: ({ moves }) => moves.map(({ name }) => appLock(name)),
   permits: ({ moves }, { method, input }) =>

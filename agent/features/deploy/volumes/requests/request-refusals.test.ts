@@ -17,13 +17,20 @@ const LOCAL = { volumes: { data: 'local' }, standbys: [] };
 const TWO = { volumes: { data: 'replicated', logs: 'replicated' } };
 
 /** Each of `sets` is held by `a`, with the standby `b`. `sent` has the requests that change data. */
-function partsWith({ sets = { db: {} }, offline = [], plain = [], plan = {}, snapshots = ['1-1-10'] } = {}) {
+function partsWith({
+  sets = { db: {} },
+  offline = [],
+  plain = [],
+  unknown = [],
+  plan = {},
+  snapshots = ['1-1-10'],
+} = {}) {
   const sent = [];
   const entries = Object.entries(sets).map(([key, fields]) => ({ key, value: { ...RECORD, ...fields }, revision: 1 }));
   const get = (name) => entries.find(({ key }) => key === name);
   const nodes = ['a', 'b', 'c'].map((aid) => ({
     ...{ aid, name: aid, address: null, voter: true, liveness: offline.includes(aid) ? 'stopped' : 'up' },
-    capabilities: { skills: plain.includes(aid) ? [] : [REPLICATION_SKILL] },
+    capabilities: unknown.includes(aid) ? null : { skills: plain.includes(aid) ? [] : [REPLICATION_SKILL] },
   }));
   const send = (node, method) => [sent.push(`${method} ${node}`)];
   const platform = stub({
@@ -59,6 +66,7 @@ const move = { volume: 'db', to: 'b' };
 test.each([
   ['move', "a node's own volumes", { volume: 'db@a', to: 'b' }, { sets: { 'db@a': {} } }, 'belongs to a'],
   ['move', 'to an offline node', move, { offline: ['b'] }, 'b is offline'],
+  ['move', 'to a node that has just connected', move, { unknown: ['b'] }, 'b has not reported'],
   ['move', 'to a node without btrfs', move, { plain: ['b'] }, 'b lacks btrfs-progs'],
   ['move', 'to a node that cannot run it', move, { plan: { candidates: ['a'] } }, 'b cannot run db'],
   ['move', 'to a node without its device', move, { plan: { awaitingDevice: ['b'] } }, 'b lacks a device'],

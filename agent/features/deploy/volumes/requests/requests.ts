@@ -47,12 +47,13 @@ export class Requests {
   }: Input<'volumes.move'>): Output<'volumes.move'> {
     const parts = this.#parts;
     const { service, record } = await this.#current(volume);
-    const { aid: to, name } = parts.platform.members.find(reference);
+    const { aid: to, name, capabilities } = parts.platform.members.find(reference);
     const result = { service, from: nameOf(parts, record.holder), to: name, lostSince: null };
     if (to === record.holder) return result;
     const warnings = servicePlanOf(parts, service)?.moveWarnings;
     if (isNodeSet(service)) throw refused(`${service} belongs to ${result.from}`, 'Export its data, and import it.');
     if (!isOnline(parts, to)) throw refused(`${name} is offline`);
+    if (capabilities === null) throw refused(`${name} has not reported what it can run yet`, 'Try again in a minute.');
     if (!canReplicate(parts, to))
       throw refused(`${name} lacks btrfs-progs or systemd`, `Install btrfs-progs on ${name}.`);
     if (servicePlanOf(parts, service)?.candidates.includes(to) === false)
