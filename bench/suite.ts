@@ -18,7 +18,7 @@ export interface SuiteOptions {
   readonly moves: number | undefined;
   readonly megabytes: number | undefined;
   readonly parts: readonly string[] | undefined;
-  /** The path of a built checkout of another version, to compare with instead of the other programs. */
+  /** The path of a built checkout of another version, to compare with. */
   readonly beside: string | undefined;
   /** Reports progress. */
   readonly say: (line: string) => void;

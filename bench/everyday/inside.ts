@@ -1,4 +1,7 @@
-/** `inside.ts ROUNDS everyday|builds`, in the lab: each system has its shipped settings, and its commands run on the app's own host. */
+/**
+ * `inside.ts ROUNDS everyday|builds [AGENT]`, in the lab: each system has its shipped settings, and its commands run on
+ * the app's own host. AGENT is the executable of another version, which takes its turns as a third system.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
 import { inTurns } from '#bench/turns.ts';
@@ -40,8 +43,8 @@ function record(system: SystemName, what: string, ms: number): void {
   process.stderr.write(`${system}: ${what}: ${ms.toFixed(0)} ms\n`);
 }
 
-async function startRobonet(lab: Lab): Promise<System> {
-  const host = await lab.addHost({ name: 'node', kind: 'full', programs: { robonet: robonetProgram() } });
+async function startRobonet(lab: Lab, name: SystemName, robonet: string): Promise<System> {
+  const host = await lab.addHost({ name: name === 'roboNet' ? 'node' : 'other', kind: 'full', programs: { robonet } });
   await found(host);
   await host.check(['robonet', 'image', 'push', '-'], { stdin: image });
   const commandsFor: System['commandsFor'] = (app) => ({
@@ -51,7 +54,7 @@ async function startRobonet(lab: Lab): Promise<System> {
     exec: `robonet app exec ${app} web -- true`,
     down: `robonet app down ${app} --yes`,
   });
-  return { name: 'roboNet', host, commandsFor, buildAndUp: 'robonet app up --yes' };
+  return { name, host, commandsFor, buildAndUp: 'robonet app up --yes' };
 }
 
 async function startDocker(lab: Lab): Promise<System> {
@@ -137,12 +140,14 @@ async function measureLargeContext({ name: system, host, buildAndUp }: System, t
   }
 }
 
-const measure = process.argv[3] === 'builds' ? measureLargeContext : measureTurn;
+const [rounds, suite, otherAgent] = process.argv.slice(2);
+const measure = suite === 'builds' ? measureLargeContext : measureTurn;
 const lab = await Lab.up();
 try {
   await runChecked(['ip', 'address', 'add', '10.77.0.2/24', 'dev', lab.bridge]);
-  const systems = await Promise.all([startDocker(lab), startRobonet(lab)]);
-  for (const [turn, system] of inTurns(systems, Number(process.argv[2])).entries()) await measure(system, turn);
+  const systems: System[] = await Promise.all([startDocker(lab), startRobonet(lab, 'roboNet', robonetProgram())]);
+  if (otherAgent !== undefined) systems.push(await startRobonet(lab, 'other version', otherAgent));
+  for (const [turn, system] of inTurns(systems, Number(rounds)).entries()) await measure(system, turn);
 } catch (error) {
   console.error(error, await lab.evidence());
   process.exitCode = 1;

@@ -1,4 +1,5 @@
 /** How long everyday commands take on one node, beside Docker Compose. */
+import { resolve } from 'node:path';
 import { measuredInLab } from '#bench/in-lab.ts';
 import { median } from '#bench/statistics.ts';
 import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
@@ -9,13 +10,15 @@ export const run = (options: SuiteOptions): Promise<SuiteResult> => compare('eve
 /** A one-line edit in a build context of 20,000 files. */
 export const runBuilds = (options: SuiteOptions): Promise<SuiteResult> => compare('builds', options);
 
-async function compare(suite: string, { brief, rounds, say }: SuiteOptions): Promise<SuiteResult> {
+async function compare(suite: string, { beside, brief, rounds, say }: SuiteOptions): Promise<SuiteResult> {
   say(`${suite}: one host with roboNet, and one with Docker Compose`);
   await dockerTree();
+  const otherAgent = beside === undefined ? [] : [resolve(beside, `dist/robonet-linux-${process.arch}`)];
   const samples = (await measuredInLab(
     'bench/everyday/inside.ts',
     String(brief ? 1 : rounds),
     suite,
+    ...otherAgent,
   )) as readonly Sample[];
   const rows = Array.from(
     Map.groupBy(samples, ({ what }) => what),
@@ -23,11 +26,14 @@ async function compare(suite: string, { brief, rounds, say }: SuiteOptions): Pro
       const timesOf = (name: SystemName): number[] => ofRow.flatMap(({ system, ms }) => (system === name ? ms : []));
       const ours = timesOf('roboNet');
       const theirs = timesOf('Docker Compose');
-      return `| ${what} | ${summaryOf(ours)} | ${summaryOf(theirs)} | ${(median(ours) / median(theirs)).toFixed(2)} |`;
+      const ratio = (median(ours) / median(theirs)).toFixed(2);
+      const other = beside === undefined ? [] : [summaryOf(timesOf('other version'))];
+      return [what, summaryOf(ours), summaryOf(theirs), ratio, ...other];
     },
   );
-  const heading = ['| Median and range, ms | roboNet | Docker Compose | Ratio |', '|---|---:|---:|---:|'];
-  return { figures: samples, table: [...heading, ...rows].join('\n') };
+  const columns = ['roboNet', 'Docker Compose', 'Ratio', ...(beside === undefined ? [] : ['Other version'])];
+  const lines = [['Median and range, ms', ...columns], ['---', ...columns.map(() => '---:')], ...rows];
+  return { figures: samples, table: lines.map((cells) => `| ${cells.join(' | ')} |`).join('\n') };
 }
 
 const summaryOf = (times: readonly number[]): string =>

@@ -1,4 +1,4 @@
-export type SystemName = 'roboNet' | 'Docker Compose';
+export type SystemName = 'roboNet' | 'other version' | 'Docker Compose';
 
 /** One measured time. */
 export interface Sample {
