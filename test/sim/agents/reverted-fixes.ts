@@ -99,7 +99,13 @@ export const REVERTED_FIXES: readonly RevertedFix[] = [
     fix: '`app stop` waits for the containers',
     seeds: [63],
     suits: (plan) => beginsWith(plan, ['stop']),
-    changes: [change('services/public/deploy-change.ts', "request.target.kind === 'stop' && !isDetached", 'false')],
+    changes: [
+      change(
+        'services/public/deploy-change.ts',
+        "request.target.kind === 'stop' && !stopsSome && !isDetached",
+        'false',
+      ),
+    ],
   },
   {
     commit: 'cefb92ab',
