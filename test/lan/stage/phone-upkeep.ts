@@ -96,7 +96,8 @@ export function upkeepSteps({ lan, nodes, site, folder, phone }) {
     await inspect('hold');
     await click('Cancel the shutdown');
     await click('Cancel the shutdown', dialog());
-    await page().getByText('The shutdown waits for').waitFor({ state: 'detached' });
+    // The list of new problems for screen readers may have the sentence too. This waits until no element has it.
+    await page().getByText('The shutdown waits for').first().waitFor({ state: 'detached' });
     await sh(lan.host(last), 'systemctl stop survey');
   });
 
