@@ -48,10 +48,13 @@ const lan = { experimental, globalSetup: ['test/lan/global-setup.ts'], testTimeo
 const unitFiles = ['{core,mesh,provisioner,agent,scripts,bench}/**/*.test.ts', 'test/*.test.ts'];
 const simulatorFiles = ['test/sim/**/*.test.ts'];
 const CHANGES_PROCESS = /\bvi\.(?:mock|doMock)\(|process\.env\S+ = |new Coverage\(|heap-care\.ts/;
+/** In a shared process, a measured time would include collecting the heap that other test files left. */
+const MEASURES_PROCESSOR_TIME = /\bthreadCpuUsage\(/;
 /** These get a process each. The other unit files share processes, so that modules are loaded and optimised once. */
-const isolated = globSync([...unitFiles, ...simulatorFiles], { cwd: import.meta.dirname }).filter((path) =>
-  CHANGES_PROCESS.test(readFileSync(new URL(path, import.meta.url), 'utf8')),
-);
+const isolated = globSync([...unitFiles, ...simulatorFiles], { cwd: import.meta.dirname }).filter((path) => {
+  const text = readFileSync(new URL(path, import.meta.url), 'utf8');
+  return CHANGES_PROCESS.test(text) || MEASURES_PROCESSOR_TIME.test(text);
+});
 /** A project with its own `exclude` ignores the option `--exclude`, so `scripts/quality/stages.ts` sets this. */
 const skipped = process.env['ROBONET_SKIP_LONG_TESTS'] === '1' ? ['**/*.long.test.ts'] : [];
 const unit = {

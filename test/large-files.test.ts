@@ -254,7 +254,7 @@ function processorMsOf(read, text) {
 describe.each(Object.entries(READERS))('%s', (_name, { size, read, files }) => {
   test.each(Object.entries(files))('with %s', { timeout: 120_000 }, (_shape, file) => {
     const first = processorMsOf(read, file(size));
-    // The process is shared, so one reading can include a collection of other test files' garbage.
+    // The first reading can include compiling the reader, or collecting the garbage of an earlier test.
     const large = first < NEGLIGIBLE_MS ? first : Math.min(first, processorMsOf(read, file(size)));
     const allowed = large < NEGLIGIBLE_MS ? NEGLIGIBLE_MS : GROWTH_MAX * processorMsOf(read, file(size / 8));
     expect(large).toBeLessThan(allowed);

@@ -4,7 +4,12 @@ import { HeldSyncs } from './held-syncs.ts';
 /** Whether a gate that holds still does after the holder `a` of epoch 2 has applied its list to it. */
 function holdsAfter({ listed, change = {} }) {
   const gate = { isHolding: true };
-  const gates = { state: () => gate, open: () => (gate.isHolding = false) };
+  const gates = {
+    state: () => gate,
+    open: () => {
+      gate.isHolding = false;
+    },
+  };
   const set = { self: 'a', record: { holder: 'a', epoch: 2 }, lease: { completeStandbys: listed }, parts: { gates } };
   const syncs = new HeldSyncs(set, {}, {});
   Object.assign(set.record, change);
