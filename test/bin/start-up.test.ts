@@ -14,6 +14,8 @@ const DEBUG = { NODE_DEBUG: 'robonet' };
 const DECLARATION_BYTES_MAX = 200_000;
 /** The code that a command which only asks the agent may load in all. The schema library alone would exceed it. */
 const READER_BYTES_MAX = 240_000;
+/** The same in a project's folder, where the command also parses the Compose file to find the app's name. */
+const PROJECT_READER_BYTES_MAX = 420_000;
 
 function piecesIn(log) {
   const lines = [...log.matchAll(/^ROBONET \d+: \S+: (\d+) bytes, code cache (\w+)(?: under flags (\w+))?$/gm)];
@@ -41,6 +43,18 @@ test('a command that only asks the agent loads no schemas and no file readers', 
     expect(verdictsIn(stderr), line).toEqual(['accepted']);
     expect(bytesIn(stderr), line).toBeLessThan(READER_BYTES_MAX);
   }
+});
+
+test("a command that needs only the names in a Compose file does not load the file's translation", async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'robonet-project-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const file = join(folder, 'compose.yaml');
+  await writeFile(file, 'name: wiki\nservices:\n  web: {image: localhost/web}\n');
+  const running = await startAgent([agent]);
+  onTestFinished(running.stop);
+  const { stderr } = await run([agent, '--socket', running.socket, 'app', 'logs'], { ...DEBUG, COMPOSE_FILE: file });
+  expect(stderr).toContain('no app is called wiki');
+  expect(bytesIn(stderr)).toBeLessThan(PROJECT_READER_BYTES_MAX);
 });
 
 test("the executable's own V8 flags leave the code cache of Node's modules valid", async () => {

@@ -15,6 +15,7 @@ import { appNamed, isApp } from './named-app.ts';
 
 /** A project's folder has one of these. `.env` can name other Compose files. */
 const PROJECT_SIGNS = [...FILE_NAMES, TEMPLATE_NAME, '.env'];
+const NO_PROJECT: LocalProject = { name: '', services: [] };
 
 export async function listApps(client: AgentClient, { signal }: VerbContext): Promise<readonly ServiceView[]> {
   return (await client.call('services.list', {}, { signal })).filter(isApp);
@@ -55,7 +56,7 @@ async function refuseContainer(given: string, context: VerbContext): Promise<voi
 async function projectHere(context: VerbContext): Promise<LocalProject> {
   // Loading the Compose parser takes longer than the rest of most commands.
   const mayBeProject = context.env['COMPOSE_FILE'] !== undefined || PROJECT_SIGNS.some((name) => existsSync(name));
-  if (!mayBeProject) return { name: '', services: [] };
+  if (!mayBeProject) return NO_PROJECT;
   return (await import('./local-project.ts')).readLocalProject(context);
 }
 
@@ -73,7 +74,15 @@ export async function findSubject(
   given: readonly string[],
   context: VerbContext,
 ): Promise<Subject> {
-  return subjectAmong(await listApps(client, context), given, await projectHere(context));
+  const apps = await listApps(client, context);
+  const here = namesAppAndContainer(apps, given) ? NO_PROJECT : await projectHere(context);
+  return subjectAmong(apps, given, here);
+}
+
+/** Such arguments mean the same in every folder. */
+function namesAppAndContainer(apps: readonly ServiceView[], [first, second]: readonly string[]): boolean {
+  if (first === undefined || second === undefined) return false;
+  return apps.some((app) => app.name === appName(first) && containerNames(app).includes(second));
 }
 
 /** An app's name comes first, also if one of the app's own containers has the same name. */
@@ -85,7 +94,7 @@ export function subjectAmong(apps: readonly ServiceView[], given: readonly strin
   const isContainer = here.services.includes(first) || (local !== undefined && containerNames(local).includes(first));
   if (named === undefined && isContainer) return { app: appNamed(apps, here.name), words: given };
   const isAmbiguous = isContainer && local !== undefined && named !== undefined && named !== local;
-  if (isAmbiguous && !containerNames(named).includes(words[0] ?? ''))
+  if (isAmbiguous && !namesAppAndContainer(apps, given))
     throw new Fault(ERROR_CODE.invalidCommandLine, `${first} is both an app and a container of ${local.name}`, {
       next: `For the container, write \`${local.name} ${first}\`. For the app, run the command in another folder.`,
     });

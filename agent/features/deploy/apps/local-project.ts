@@ -1,5 +1,5 @@
 /** The Compose project in the current folder. */
-import { readApp } from '#agent/features/deploy/services/public/compose/load.ts';
+import { readProject } from '#agent/features/deploy/services/public/compose/read-project.ts';
 import { appName } from '#agent/features/deploy/services/public/compose/translation/app-name.ts';
 import { child, textOf } from '#agent/lib/compose/field.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -11,6 +11,6 @@ export interface LocalProject {
 }
 
 export function readLocalProject({ env }: VerbContext): LocalProject {
-  const { project } = readApp({ workingDirectory: process.cwd(), files: [], environment: env });
+  const { project } = readProject({ workingDirectory: process.cwd(), files: [], environment: env });
   return { name: appName(textOf(child(project?.model, 'name'))), services: project?.declaredServices ?? [] };
 }

@@ -1,6 +1,6 @@
 /** Reads an app from this computer's files, and collects its source. */
 import { existsSync, statSync } from 'node:fs';
-import { homedir, hostname } from 'node:os';
+import { hostname } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path/posix';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { CommandRequest } from '#agent/features/deploy/services/public/deploy.ts';
@@ -12,38 +12,23 @@ import { printable } from '#core/terminal/table.ts';
 import { portablePath } from '#core/node/portable-path.ts';
 import { APP_LIMITS as LIMITS } from '#agent/lib/compose/limits.ts';
 import { buildImages, hasSource } from './build-images.ts';
-import { LocalFiles } from './local-files.ts';
-import { child, Findings, textOf } from '#agent/lib/compose/field.ts';
-import { SINGLE_CONTAINER } from '#agent/lib/compose/balena-project.ts';
+import { child, textOf } from '#agent/lib/compose/field.ts';
 import { FILE_NAMES, TEMPLATE_NAME } from '#agent/lib/compose/file-names.ts';
-import { loadProject, type ProjectOptions } from '#agent/lib/compose/project.ts';
+import type { ProjectOptions } from '#agent/lib/compose/project.ts';
 import { isRepeated } from '#agent/lib/compose/warnings.ts';
+import { type ProjectReading, readProject } from './read-project.ts';
 import { locate, type Reading, refusal, sizeProblems } from './read-source.ts';
 import { refuseStaleData } from './renamed-project.ts';
 import { syncBuildsOf, type WatchSession } from './synced-files.ts';
 import { appOf } from './translation/app.ts';
 import { appName } from './translation/app-name.ts';
 
-export interface LocalReading extends Reading {
-  readonly options: ProjectOptions;
-  readonly local: LocalFiles;
-}
+export interface LocalReading extends Reading, ProjectReading {}
 
 export function readApp(given: ProjectOptions): LocalReading {
-  const options = {
-    ...given,
-    workingDirectory: portablePath(given.workingDirectory),
-    files: given.files.map(portablePath),
-    envFiles: given.envFiles?.map(portablePath) ?? [],
-    environment: { PWD: given.workingDirectory, ...given.environment },
-  };
-  const local = new LocalFiles(portablePath(given.environment['HOME'] ?? homedir()));
-  const folder = resolve(options.workingDirectory, options.files[0] ?? '.');
-  const has = (name: string): boolean => local.kindOf(resolve(folder, name)) === 'file';
-  if (has(TEMPLATE_NAME) && !FILE_NAMES.some(has)) local.implied.set(resolve(folder, 'compose.yaml'), SINGLE_CONTAINER);
-  const findings = new Findings();
-  const project = loadProject(local, options, findings);
-  return { options, local, findings, project, app: project && appOf(project, local, findings) };
+  const reading = readProject(given);
+  const { project, local, findings } = reading;
+  return { ...reading, app: project && appOf(project, local, findings) };
 }
 
 /**

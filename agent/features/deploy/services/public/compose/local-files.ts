@@ -21,8 +21,7 @@ import { nativePath, portableMode, portablePath } from '#core/node/portable-path
 import { APP_LIMITS as LIMITS } from '#agent/lib/compose/limits.ts';
 import { FieldError } from '#agent/lib/compose/field.ts';
 import type { Host } from '#agent/lib/compose/sources.ts';
-import { tooLargeToCopy } from './read-source.ts';
-import { isWithin } from './source-tree.ts';
+import { isWithin, tooLargeToCopy } from './source-tree.ts';
 import type { LocalPath } from './translation/mounts.ts';
 
 /** The bytes of JSON that surround each file's path and content in a source. */

@@ -14,7 +14,7 @@ import { errors } from './errors.ts';
 import { APP_LIMITS as LIMITS } from '#agent/lib/compose/limits.ts';
 import { Findings } from '#agent/lib/compose/field.ts';
 import { loadProject, type Project } from '#agent/lib/compose/project.ts';
-import { isWithin, SourceTree } from './source-tree.ts';
+import { isWithin, SourceTree, tooLargeToCopy } from './source-tree.ts';
 import { type App, appOf } from './translation/app.ts';
 import { appName } from './translation/app-name.ts';
 import type { PortsInUse } from './translation/publish.ts';
@@ -59,9 +59,6 @@ export const readStoredSource = (
 
 export const privateText = ({ privateValues }: App): string =>
   JSON.stringify(Object.fromEntries([...privateValues].sort(([a], [b]) => (a < b ? -1 : 1))));
-
-export const tooLargeToCopy = (path: string): string =>
-  `${path} is larger than ${formatBytes(IMAGE_LIMITS.bundleBytesMax * 0.75)}; mount a folder without :ro to make it a volume, or an absolute path on a node`;
 
 const jsonBytes = (value: unknown): number => Buffer.byteLength(JSON.stringify(value));
 

@@ -1,6 +1,7 @@
 /** A source as the only file system and environment that the parser sees. Pure. */
 import { isUtf8 } from 'node:buffer';
 import { dirname, relative, resolve } from 'node:path/posix';
+import { IMAGE_LIMITS } from '#agent/features/deploy/images/public/limits.ts';
 import type { AppSource, SourceFile } from '#agent/features/deploy/services/public/source.ts';
 import type { BundledFile } from '#agent/platform/workloads/containers.ts';
 import { type TextFile, textFileOf } from '#core/node/read-text-file.ts';
@@ -121,3 +122,6 @@ export class SourceTree implements Host {
       .sort((a, b) => (a.path < b.path ? -1 : 1));
   }
 }
+
+export const tooLargeToCopy = (path: string): string =>
+  `${path} is larger than ${formatBytes(IMAGE_LIMITS.bundleBytesMax * 0.75)}; mount a folder without :ro to make it a volume, or an absolute path on a node`;
