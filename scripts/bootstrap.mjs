@@ -1,6 +1,6 @@
 /**
  * The first step of every npm verb: make the machine ready, then hand over to `scripts/<verb>.ts` under the Node that the project pins. It runs on
- * whatever Node the machine has (20 or newer), needs no package, asks nothing, and changes nothing when everything is there.
+ * whatever Node the machine has (26 or newer), needs no package, asks nothing, and changes nothing when everything is there.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';

@@ -1,5 +1,5 @@
 /**
- * `node check-trust.mjs FILE`: checks a trust export written by `robonet trust PEER --export FILE`. Copy this one file to any machine with Node 20
+ * `node check-trust.mjs FILE`: checks a trust export written by `robonet trust PEER --export FILE`. Copy this one file to any machine with Node 26
  * or newer; it needs no agent, no network and no package. It is written from docs/internals/protocols/trust.md and hcth.md alone and shares no code with
  * the agent, so that the two can be held against each other. Exit 0: everything holds; 65: the first item that does not is named; 64: usage.
  */

@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import { checkTrustExport } from '#mesh/trust/export/check-export.ts';
@@ -96,7 +96,7 @@ describe('the checker for third parties', () => {
       });
   });
 
-  test('T-26: for any history both compute the same number and level', () => {
+  test('T-26: for any history both compute the same number and level', async () => {
     const line = fc.oneof(
       fc
         .tuple(fc.integer({ min: 1, max: 5_000 }), fc.nat({ max: 8 }), fc.constantFrom('', ' 75000'))
@@ -108,7 +108,7 @@ describe('the checker for third parties', () => {
         .map((breakClass) => `b ${breakClass} 17 weil – so`),
       fc.constant('s 18'),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(line, { maxLength: 40 }),
         fc.constantFrom('lab' as const, 'home' as const, 'fleet' as const),

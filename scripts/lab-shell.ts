@@ -9,10 +9,11 @@ import { debianImages, networkImages } from '#test/lan/lab/debian-images.ts';
 import { runOuterNamespace } from '#test/lan/lab/outer-namespace.ts';
 import { realProgramImages } from '#test/lan/real-programs/images.ts';
 import { networkManagerPackages, podmanPackages } from '#test/lan/stage/podman-packages.ts';
+import { buildReleases } from '#test/lan/stage/released.ts';
 import { windowsNode } from '#test/lan/stage/windows-node.ts';
 
 /** The downloads that the use-case tests need. They run first, because the virtual LAN has no package mirror. */
-const DOWNLOADS = [
+const DOWNLOADS: readonly (() => Promise<unknown> | void)[] = [
   cloudInitTree,
   piOsTree,
   speechTree,
@@ -24,6 +25,7 @@ const DOWNLOADS = [
   wineTree,
   windowsNode,
   realProgramImages,
+  buildReleases,
 ];
 
 const argv = process.argv.slice(process.argv[2] === '--' ? 3 : 2);

@@ -14,7 +14,7 @@ jobs:
     environment: release
     # The scripts install Debian packages, and need root to make namespaces and mounts.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5

@@ -16,7 +16,7 @@ jobs:
     timeout-minutes: 120
     # The scripts install Debian packages, and need root to make namespaces and mounts.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5

@@ -14,8 +14,12 @@ export async function attachTerminal(open: Open, isPiped = false): Promise<numbe
   const size = (): TerminalSize => ({ rows: stdout.rows || 24, columns: stdout.columns || 80 });
   const body = new PassThrough();
   const send = (input: TerminalInput): boolean => body.write(`${JSON.stringify(input)}\n`);
-  const onKeys = (bytes: Buffer): void => void (send({ data: bytes.toString('base64') }) || stdin.pause());
-  const onResize = (): void => void (body.writable && send(size()));
+  const onKeys = (bytes: Buffer): void => {
+    if (!send({ data: bytes.toString('base64') })) stdin.pause();
+  };
+  const onResize = (): void => {
+    if (body.writable) send(size());
+  };
   body.on('drain', () => stdin.resume());
   stdin.on('data', onKeys).once('end', () => body.end());
   stdout.on('resize', onResize);

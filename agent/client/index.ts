@@ -1,4 +1,4 @@
-/** What the npm package exports (docs/guides/api.md). It runs on the user's own Node, version 20.15 or newer. */
+/** What the npm package exports (docs/guides/api.md). It runs on the user's own Node, version 26 or newer. */
 import { PassThrough, pipeline, Readable } from 'node:stream';
 import type { AgentClient, ClientOptions } from '#agent/api/client.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';

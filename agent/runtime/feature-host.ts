@@ -155,8 +155,9 @@ export class FeatureHost {
       async (name) => (await findDeclaration(features, 'topics', name))?.spec,
       environment.log,
     );
-    node.streams.onUnknown = async (name) =>
-      void (await Promise.all([this.#streams.load(name), this.#topics.load(name)]));
+    node.streams.onUnknown = async (name) => {
+      await Promise.all([this.#streams.load(name), this.#topics.load(name)]);
+    };
     this.#highRiskCommands = new HighRiskCommands(
       node,
       (name) => this.#routeHighRiskCommand(name),

@@ -3,14 +3,13 @@ import { collectAll, HeapCare, type HeapReading } from '#agent/runtime/heap-care
 
 /** Objects that live long enough to be moved to the old space, and are then dropped. */
 function waste(megabytes: number): void {
-  let held: unknown[] = Array.from({ length: megabytes * 10_000 }, (_, index) => ({
+  const held: unknown[] = Array.from({ length: megabytes * 10_000 }, (_, index) => ({
     index,
     text: `${index}`,
     list: [index],
   }));
   collectAll();
-  held = [];
-  void held;
+  held.length = 0;
 }
 
 beforeEach(() => void vi.useFakeTimers());

@@ -34,7 +34,9 @@ const sh = (host: Host, script: string, stdin: Uint8Array | string = ''): Promis
   host.check(['sh', '-ec', script], { stdin, timeoutMs: 180_000 });
 try {
   const image = await tinyImage({ name: IMAGE, text: 'hello' });
-  const [robonet, swarm] = await Promise.all([measure(await startRobonet(image)), measure(await startSwarm(image))]);
+  const measuringRobonet = measure(await startRobonet(image));
+  const measuringSwarm = measure(await startSwarm(image));
+  const [robonet, swarm] = await Promise.all([measuringRobonet, measuringSwarm]);
   process.stdout.write(`${JSON.stringify({ robonet, swarm })}\n`);
 } finally {
   await lab.down();
@@ -86,7 +88,9 @@ async function startRobonet(image: Buffer): Promise<System> {
   return {
     hosts,
     version: (await sh(server, 'podman --version')).trim(),
-    prepare: async () => void (await sh(server, 'robonet image push -', image)),
+    prepare: async () => {
+      await sh(server, 'robonet image push -', image);
+    },
     start: (port, on) =>
       [
         'robonet service run',

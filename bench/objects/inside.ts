@@ -61,11 +61,9 @@ async function throughput(): Promise<unknown> {
     extraMb = Math.max(extraMb, ...resident().map((mb, node) => mb - (idle[node] ?? 0)));
   }, 50);
   for (let round = 0; sizes.includes('large') && round < Number(rounds); round += 1) {
-    await measure(
-      'large put',
-      async (cluster) =>
-        void (await send(cluster, 'PUT', `large${round}`, { length: LARGE_BYTES, pieces: distinctBlocks() })),
-    );
+    await measure('large put', async (cluster) => {
+      await send(cluster, 'PUT', `large${round}`, { length: LARGE_BYTES, pieces: distinctBlocks() });
+    });
     await measure('large get', (cluster) => get(cluster, `large${round}`, LARGE_BYTES));
   }
   clearInterval(sampling);

@@ -57,8 +57,9 @@ async function measure(laptop: Host, boards: readonly Host[], rounds: number): P
   if (first === undefined) throw new Error('there are no boards');
   const ssh = ['ssh', '-o', 'StrictHostKeyChecking=accept-new', '-o', 'BatchMode=yes', '-q'];
   const addresses = boards.map(({ address }) => `admin@${address}`);
-  const onLaptop = async (argv: readonly string[]): Promise<void> =>
-    void (await laptop.check(argv, { timeoutMs: 600_000 }));
+  const onLaptop = async (argv: readonly string[]): Promise<void> => {
+    await laptop.check(argv, { timeoutMs: 600_000 });
+  };
   const ansible = await ansibleOf(laptop, boards);
   const loop = (command: string): readonly string[] => [
     'sh',

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { concat, hex } from '#core/bytes/bytes.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
@@ -15,8 +15,8 @@ const journalOf = (records: readonly Uint8Array[]): Uint8Array =>
 const text = (records: readonly Uint8Array[]): string[] => records.map(hex);
 
 describe('recovery of a journal', () => {
-  test('a whole journal comes back as it was', () => {
-    fc.assert(
+  test('a whole journal comes back as it was', async () => {
+    await fc.assert(
       fc.property(payloads, (records) => {
         const bytes = journalOf(records);
         const recovery = recoverJournal(crypto, bytes);
@@ -29,8 +29,8 @@ describe('recovery of a journal', () => {
     );
   });
 
-  test('a batch comes back as it was, is there as a whole or not at all, and whatever part of it is missing it is a torn tail', () => {
-    fc.assert(
+  test('a batch comes back as it was, is there as a whole or not at all, and whatever part of it is missing it is a torn tail', async () => {
+    await fc.assert(
       fc.property(payloads, payloads, (before, batch) => {
         const kept = journalOf(before);
         const bytes = concat(kept, ...encodeBatches(crypto, batch));
@@ -58,8 +58,8 @@ describe('recovery of a journal', () => {
     );
   });
 
-  test('cut at any byte, the whole records before the cut survive and the rest is a torn tail', () => {
-    fc.assert(
+  test('cut at any byte, the whole records before the cut survive and the rest is a torn tail', async () => {
+    await fc.assert(
       fc.property(payloads, (records) => {
         const bytes = journalOf(records);
         for (let length = 0; length < bytes.length; length += 1) {
@@ -87,8 +87,8 @@ describe('recovery of a journal', () => {
     }
   });
 
-  test('P-16: what lies whole behind a damage can be salvaged, record by record', () => {
-    fc.assert(
+  test('P-16: what lies whole behind a damage can be salvaged, record by record', async () => {
+    await fc.assert(
       fc.property(fc.array(payload, { minLength: 2, maxLength: 8 }), fc.nat(), fc.nat(), (records, which, bit) => {
         const bytes = journalOf(records);
         const index = which % (records.length - 1);
@@ -104,8 +104,8 @@ describe('recovery of a journal', () => {
     expect(salvageRecords(crypto, new Uint8Array(100), 0)).toEqual([]);
   });
 
-  test('zeros behind the records, as a file system leaves them after a power cut, are a torn tail', () => {
-    fc.assert(
+  test('zeros behind the records, as a file system leaves them after a power cut, are a torn tail', async () => {
+    await fc.assert(
       fc.property(payloads, fc.integer({ min: 1, max: 5_000 }), (records, zeros) => {
         const recovery = recoverJournal(crypto, concat(journalOf(records), new Uint8Array(zeros)));
         expect([text(recovery.records), recovery.state]).toEqual([text(records), 'torn']);
@@ -119,8 +119,8 @@ describe('recovery of a journal', () => {
     expect(recoverJournal(crypto, bytes)).toMatchObject({ state: 'corrupt', validBytes: 9 });
   });
 
-  test('noise is never taken for records beyond chance, and never throws', () => {
-    fc.assert(
+  test('noise is never taken for records beyond chance, and never throws', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 300 }),
         (noise) => recoverJournal(crypto, noise).validBytes <= noise.length,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { compareBytes, hex, textOf, utf8 } from '#core/bytes/bytes.ts';
 import { decodeRmp } from './decode.ts';
@@ -30,8 +30,8 @@ const value: fc.Arbitrary<RmpInput> = fc.letrec<{ node: RmpInput }>((tie) => ({
 })).node;
 
 describe('encoding and decoding', () => {
-  test('W-1 whatever is encoded passes the scanner and comes back, and encodes to the same bytes again', () => {
-    fc.assert(
+  test('W-1 whatever is encoded passes the scanner and comes back, and encodes to the same bytes again', async () => {
+    await fc.assert(
       fc.property(value, (input) => {
         const bytes = encodeRmp(input);
         const outcome = decodeRmp(bytes);
@@ -66,8 +66,8 @@ describe('encoding and decoding', () => {
 });
 
 describe('the scanner', () => {
-  test('W-2 never throws and never accepts what cannot be decoded and re-encoded to itself', () => {
-    fc.assert(
+  test('W-2 never throws and never accepts what cannot be decoded and re-encoded to itself', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         const outcome = scanRmp(bytes);
         if (outcome.kind === 'refused') return outcome.offset >= 0 && outcome.offset <= bytes.length;
@@ -78,8 +78,8 @@ describe('the scanner', () => {
     );
   });
 
-  test('W-2 every single-byte change of a valid document is judged without throwing, and what is accepted is canonical', () => {
-    fc.assert(
+  test('W-2 every single-byte change of a valid document is judged without throwing, and what is accepted is canonical', async () => {
+    await fc.assert(
       fc.property(value, fc.nat(), fc.nat(255), (input, at, byte) => {
         const bytes = encodeRmp(input);
         bytes[at % bytes.length] = byte;
@@ -90,8 +90,8 @@ describe('the scanner', () => {
     );
   });
 
-  test('W-2 does not look outside the view it was given', () => {
-    fc.assert(
+  test('W-2 does not look outside the view it was given', async () => {
+    await fc.assert(
       fc.property(value, (input) => {
         const bytes = encodeRmp(input);
         const larger = new Uint8Array(bytes.length + 64).fill(0xc0);
@@ -104,8 +104,8 @@ describe('the scanner', () => {
     );
   });
 
-  test('W-2 agrees with the platform about UTF-8', () => {
-    fc.assert(
+  test('W-2 agrees with the platform about UTF-8', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 8 }),
         (bytes) => (malformedUtf8At(bytes, 0, bytes.length) === -1) === (textOf(bytes) !== undefined),
@@ -116,8 +116,8 @@ describe('the scanner', () => {
 });
 
 describe('reading and writing by position', () => {
-  test('W-1 integers, texts and bytes written by position are read back, and pass the scanner', () => {
-    fc.assert(
+  test('W-1 integers, texts and bytes written by position are read back, and pass the scanner', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(Number.MAX_SAFE_INTEGER),
         fc.string({ unit: 'binary', maxLength: 100 }),
@@ -141,8 +141,8 @@ describe('reading and writing by position', () => {
     );
   });
 
-  test('W-2 the reader accepts an integer, text or bin exactly where the scanner does', () => {
-    fc.assert(
+  test('W-2 the reader accepts an integer, text or bin exactly where the scanner does', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 12 }), (bytes) => {
         const scanned = decodeRmp(bytes, 'signed');
         const accepted = [

@@ -1,6 +1,6 @@
 /**
  * `CryptoPort` on `node:crypto` and `node:zlib`. Raw keys go through JWK, which is several times cheaper than SPKI DER,
- * and every prepared key is kept as a `KeyObject`: on Node 24 a raw key costs about 20 µs a call.
+ * and every prepared key is kept as a `KeyObject`, so that no call imports it again.
  */
 import {
   createCipheriv,

@@ -3,6 +3,5 @@
  * buffer become empty. Does nothing if the array covers only a part of its buffer.
  */
 export function freeBuffer({ buffer, length }: Uint8Array): void {
-  // The npm client also runs on Node 20, which lacks `transfer`.
-  if (buffer instanceof ArrayBuffer && buffer.byteLength === length && 'transfer' in buffer) buffer.transfer(0);
+  if (buffer instanceof ArrayBuffer && buffer.byteLength === length) buffer.transfer(0);
 }

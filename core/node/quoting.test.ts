@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { quoteArgv, quoteWord } from '#core/terminal/quoting.ts';
 
 describe('quoting', () => {
-  it('a real shell splits a quoted line into exactly the arguments given', () => {
+  it('a real shell splits a quoted line into exactly the arguments given', async () => {
     const word = fc.oneof(
       fc.string({ unit: 'binary' }).map((text) => text.replaceAll('\0', '')),
       fc.constantFrom(
@@ -25,7 +25,7 @@ describe('quoting', () => {
       ),
     );
     let seen = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(word, { minLength: 1, maxLength: 5 }), (words) => {
         // Lone surrogates cannot be passed to any process; they become U+FFFD on the way.
         const clean = words.map((text) => Buffer.from(text, 'utf8').toString('utf8'));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { retryAfterMsOf } from './retry-after.ts';
 
@@ -16,9 +16,9 @@ test.each([
   ['', undefined],
 ])('"%s" is %s', (text, ms) => expect(retryAfterMsOf({ 'retry-after': text }, WALL)).toBe(ms));
 
-test("a date is relative to the server's clock", () => {
+test("a date is relative to the server's clock", async () => {
   const dateAt = (seconds) => new Date(WALL + seconds * 1000).toUTCString();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(1e8), fc.nat(1e6), (skew, seconds) => {
       expect(retryAfterMsOf({ date: dateAt(skew), 'retry-after': dateAt(skew + seconds) }, WALL)).toBe(seconds * 1000);
     }),
@@ -26,8 +26,8 @@ test("a date is relative to the server's clock", () => {
   );
 });
 
-test('any text gives a usable delay or none', () => {
-  fc.assert(
+test('any text gives a usable delay or none', async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), fc.stringMatching(/^\d+$/)), (text) => {
       const ms = retryAfterMsOf({ 'retry-after': text }, WALL) ?? 0;
       expect(Number.isSafeInteger(ms) && ms >= 0).toBe(true);

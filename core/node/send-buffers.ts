@@ -23,5 +23,7 @@ export function takeSendBuffer(length: number): Buffer {
  */
 export function returnOnceSent(bytes: Uint8Array): (() => void) | undefined {
   if (bytes.length < POOLED_BYTES_MIN || !lent.delete(bytes)) return undefined;
-  return () => void (spare.length < SPARE_MAX && spare.push(bytes.buffer as ArrayBuffer));
+  return () => {
+    if (spare.length < SPARE_MAX) spare.push(bytes.buffer as ArrayBuffer);
+  };
 }

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { bytesFor, crypto, identityOf } from '#test/kit/identities.ts';
 import { aidOf, meshOf, TestMesh, WALL } from '#test/kit/meshes.ts';
@@ -86,9 +86,9 @@ function fold(entries: readonly CommittedEntry[]) {
 }
 
 describe('the ledger folded into the registry', () => {
-  test('A-23: the same entries give the same registry, in one go, one by one, or with repetitions', () => {
+  test('A-23: the same entries give the same registry, in one go, one by one, or with repetitions', async () => {
     let effects = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 30 }), fc.nat(30), (changes, again) => {
         const entries = committed(changes);
         const folded = fold(entries);
@@ -106,9 +106,9 @@ describe('the ledger folded into the registry', () => {
     expect(effects).toBeGreaterThan(0);
   });
 
-  test('A-23: whatever is committed, nobody is both member and removed, names are unique, and uses do not exceed what was allowed', () => {
+  test('A-23: whatever is committed, nobody is both member and removed, names are unique, and uses do not exceed what was allowed', async () => {
     let removals = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 40 }), (changes) => {
         const joined = ['bob', 'cy'].map((name) => ({ kind: 'admit' as const, record: record(name) }));
         const { members, removed, tokens } = fold(committed([...joined, ...changes])).registry;
@@ -180,14 +180,14 @@ describe('the ledger folded into the registry', () => {
     expect(foldEntries(crypto, committed([]), meshOf(['bob']).id).kind).toBe('bad');
   });
 
-  test('A-23: bodies read back as what was written, and no bytes upset the decoder', () => {
-    fc.assert(
+  test('A-23: bodies read back as what was written, and no bytes upset the decoder', async () => {
+    await fc.assert(
       fc.property(change, (one) => {
         const { kind, body } = encodeChange(one);
         expect(decodeChange(kind, body)).toEqual(one);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom('token', 'token-revoke', 'admit', 'suspend', 'confirm', 'remove', 'rename', 'setting', 'x'),
         fc.uint8Array({ maxLength: 200 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { encodeFields, readFields } from '#mesh/hcth/fields.ts';
@@ -30,8 +30,8 @@ describe('the genesis', () => {
     });
   });
 
-  test('A-1: one flipped bit anywhere makes a genesis invalid, or that of another mesh', () => {
-    fc.assert(
+  test('A-1: one flipped bit anywhere makes a genesis invalid, or that of another mesh', async () => {
+    await fc.assert(
       fc.property(fc.nat(mesh.bytes.length - 1), fc.nat(7), (at, bit) => {
         const damaged = mesh.bytes.slice();
         damaged[at]! ^= 1 << bit;

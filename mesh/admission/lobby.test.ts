@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { fingerprintOf } from '#mesh/hcth/identity-text.ts';
 import { bytesFor } from '#test/kit/identities.ts';
@@ -102,13 +102,13 @@ describe('the lobby', () => {
     expect(lobby.entries).toHaveLength(1);
   });
 
-  test('A-15: whatever happens, the lobby stays within its bounds', () => {
+  test('A-15: whatever happens, the lobby stays within its bounds', async () => {
     const step = fc.record({
       who: fc.nat(90),
       what: fc.constantFrom('enter', 'deny', 'approve', 'renew', 'remove', 'expire'),
       wait: fc.nat(120_000),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         const lobby = new Lobby();
         let mono = 0;

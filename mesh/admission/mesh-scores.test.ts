@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { bytesFor, crypto, identityOf } from '#test/kit/identities.ts';
 import { aidOf, meshOf, WALL } from '#test/kit/meshes.ts';
@@ -93,9 +93,9 @@ describe('T-29: the mesh score', () => {
     ).toBe(2_000);
   });
 
-  test('fewer than half of the voters cannot move it out of what the honest ones say', () => {
+  test('fewer than half of the voters cannot move it out of what the honest ones say', async () => {
     const score = fc.integer({ min: 0, max: 10_000 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.tuple(score, score, score), score, (honest, lie) => {
         const { registry } = after(
           foundRegistry(mesh),

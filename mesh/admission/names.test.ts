@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { fingerprintOf, aidText, parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import { aidOf } from '#test/kit/meshes.ts';
@@ -23,8 +23,8 @@ describe('names', () => {
     expect(uniqueNodeName('Kitchen', aidOf('bob'), (key) => key === 'kitchen')).toMatch(/^Kitchen-[a-z2-7]{4}$/);
   });
 
-  test('A-22: whatever a host is called, its name is proper, unique and no fingerprint or identity', () => {
-    fc.assert(
+  test('A-22: whatever a host is called, its name is proper, unique and no fingerprint or identity', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 80 }), fc.nat(3), (wanted, takenCount) => {
         const aid = aidOf('bob');
         const taken = new Set<string>();

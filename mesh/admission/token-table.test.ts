@@ -1,13 +1,13 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { TokenTable } from './token-table.ts';
 
 // Some begin alike, so that their marks are the same.
 const NUMBERS = ['0000000a', '0000000b', '0000000c', 'fffffff0', 'fffffff1', '12345678'];
 
-test('a table holds what a Map would, in its order, and those before it stay as they were', () => {
+test('a table holds what a Map would, in its order, and those before it stay as they were', async () => {
   const step = fc.record({ text: fc.constantFrom(...NUMBERS), isOver: fc.boolean(), countMax: fc.nat(NUMBERS.length) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const map = new Map<string, (typeof steps)[number]>();
       let newest = new TokenTable<(typeof steps)[number]>();

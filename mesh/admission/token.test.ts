@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { base64url } from '#core/bytes/bytes.ts';
 import { encodeFields } from '#mesh/hcth/fields.ts';
@@ -22,8 +22,8 @@ const token: Token = {
 const text = encodeToken(token);
 
 describe('the token text', () => {
-  test('A-5: reads back as what was written, wrapped lines and surrounding space included', () => {
-    fc.assert(
+  test('A-5: reads back as what was written, wrapped lines and surrounding space included', async () => {
+    await fc.assert(
       fc.property(
         fc.record({
           expiresAt: fc.maxSafeNat(),
@@ -102,8 +102,8 @@ describe('the token text', () => {
       expect(parse(more), JSON.stringify(more)).toMatchObject({ fault: 'damaged' });
   });
 
-  test('A-5: nothing of a secret is repeated in what is said about a damaged token', () => {
-    fc.assert(
+  test('A-5: nothing of a secret is repeated in what is said about a damaged token', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 5, max: text.length - 1 }), fc.constantFrom('%', 'A', '_', ''), (at, put) => {
         const outcome = parseToken(text.slice(0, at) + put + text.slice(at + 1));
         if (outcome.kind !== 'malformed') return;
@@ -113,8 +113,8 @@ describe('the token text', () => {
     );
   });
 
-  test('A-5: whatever is pasted, the answer is an outcome', () => {
-    fc.assert(
+  test('A-5: whatever is pasted, the answer is an outcome', async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.string(),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { hex, utf8 } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -97,8 +97,8 @@ describe('a handshake', () => {
     });
   });
 
-  test('W-20 any change of any handshake message is noticed before the handshake is complete', () => {
-    fc.assert(
+  test('W-20 any change of any handshake message is noticed before the handshake is complete', async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom<PatternName>('XX', 'XXpsk0'),
         fc.nat(2),
@@ -124,8 +124,8 @@ describe('a handshake', () => {
     );
   });
 
-  test('W-2 noise instead of a message fails and never throws; afterwards nothing is accepted', () => {
-    fc.assert(
+  test('W-2 noise instead of a message fails and never throws; afterwards nothing is accepted', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (noise) => {
         const [initiator, responder] = pair('XX');
         responder.read(initiator.write());

@@ -15,12 +15,10 @@ export function ownAddresses(
   if (listenHosts !== undefined && explicit.length === listenHosts.length)
     return explicit.map((host) => ({ host, port }));
   const rank = (host: string): number => (host.includes(':') ? 2 - Number(isLocalAddress(host)) : 0);
-  return (
-    Object.entries(interfaces)
-      .flatMap(([name, infos]) => (isContainerInterface(name) ? [] : infos))
-      // A link-local IPv6 address means nothing without its interface.
-      .filter(({ internal, address }) => !internal && !address.startsWith('fe80'))
-      .map(({ address }) => ({ host: address, port }))
-      .sort((a, b) => rank(a.host) - rank(b.host))
-  );
+  return Object.entries(interfaces)
+    .flatMap(([name, infos]) => (isContainerInterface(name) ? [] : infos))
+    // A link-local IPv6 address means nothing without its interface.
+    .filter(({ internal, address }) => !internal && !address.startsWith('fe80'))
+    .map(({ address }) => ({ host: address, port }))
+    .sort((a, b) => rank(a.host) - rank(b.host));
 }

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { binding, bootOf, bytesFor, chainOf, crypto, identityOf } from '#test/kit/identities.ts';
 import { decodeBoot } from './boot-event.ts';
@@ -33,7 +33,7 @@ const decoders: Readonly<Record<string, (bytes: Uint8Array) => unknown>> = {
 const samples = [ada.established.events[0]!.body, bootOf(ada, 1).object.body, checkpoint.body];
 
 describe('decoders of foreign bytes', () => {
-  test.each(Object.keys(decoders))('H-2: the decoder of %s answers anything, and never throws', (name) => {
+  test.each(Object.keys(decoders))('H-2: the decoder of %s answers anything, and never throws', async (name) => {
     const decode = decoders[name]!;
     const mutated = fc
       .tuple(
@@ -46,7 +46,7 @@ describe('decoders of foreign bytes', () => {
         return bytes;
       });
     let looked = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 300 }), mutated), (bytes) => {
         looked += 1;
         decode(bytes);

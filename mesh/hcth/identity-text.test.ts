@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { crypto, identityOf } from '#test/kit/identities.ts';
@@ -15,8 +15,8 @@ describe('identities as people see them', () => {
     expect(aidText(ada.aid)).toMatch(/^rn1[a-z2-7]{52}$/);
   });
 
-  test('H-3: the text form reads back to the same identity, and nothing else does', () => {
-    fc.assert(
+  test('H-3: the text form reads back to the same identity, and nothing else does', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), (aid) => {
         expect(parseAid(aidText(aid))).toEqual(aid);
       }),
@@ -34,8 +34,8 @@ describe('identities as people see them', () => {
       expect(parseAid(wrong)).toBeUndefined();
   });
 
-  test('H-4: a fingerprint may be typed in either case, with any separators, and with look-alike digits', () => {
-    fc.assert(
+  test('H-4: a fingerprint may be typed in either case, with any separators, and with look-alike digits', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ minLength: 32, maxLength: 32 }),
         fc.constantFrom('-', ' ', '', ':', '–'),

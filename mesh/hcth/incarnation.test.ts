@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { bytesFor } from '#test/kit/identities.ts';
 import {
@@ -28,7 +28,7 @@ describe('incarnations', () => {
     });
   });
 
-  test('H-8: every start is larger than everything stored and everything proved by others', () => {
+  test('H-8: every start is larger than everything stored and everything proved by others', async () => {
     const slots = fc.array(
       fc.oneof(fc.integer({ min: 1, max: 1_000_000 }).map(slot), fc.constant(absent), fc.constant(unreadable)),
       {
@@ -36,7 +36,7 @@ describe('incarnations', () => {
         maxLength: 2,
       },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         slots,
         fc.boolean(),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { fromHex, hex, utf8 } from '#core/bytes/bytes.ts';
 import { bytesFor, chainOf, crypto, exchange, identityOf } from '#test/kit/identities.ts';
@@ -43,8 +43,8 @@ describe('the link chain', () => {
     expect(hex(crypto.sign(key, labelled(LABELS.checkpoint), head))).toBe(signature.signature);
   });
 
-  test('H-17: sender and receiver of the same frames have the same head, and any difference shows', () => {
-    fc.assert(
+  test('H-17: sender and receiver of the same frames have the same head, and any difference shows', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 20 }),
         fc.nat(),

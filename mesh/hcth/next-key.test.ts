@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { binding, bytesFor, crypto, identityOf } from '#test/kit/identities.ts';
 import { verifyEstablishment } from './establishment.ts';
@@ -46,8 +46,8 @@ describe('the next key as text', () => {
       expect(parseNextKey(crypto, part).kind).toBe('bad');
   });
 
-  test('H-64: whatever is pasted, the answer is an outcome that repeats nothing of it', () => {
-    fc.assert(
+  test('H-64: whatever is pasted, the answer is an outcome that repeats nothing of it', async () => {
+    await fc.assert(
       fc.property(fc.string({ maxLength: 300 }), (pasted) => {
         const outcome = parseNextKey(crypto, `rnk1.${pasted}`);
         expect(outcome.kind === 'key' || !/[A-Z2-7]{8}/.test(outcome.why)).toBe(true);

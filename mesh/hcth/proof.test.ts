@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fromHex, hex, utf8 } from '#core/bytes/bytes.ts';
 import { checkpointAt, proofCases, rotated, rotationOf } from '#test/kit/proofs.ts';
 import { bootOf, bytesFor, chainOf, crypto, exchange, identityOf } from '#test/kit/identities.ts';
@@ -87,9 +87,9 @@ describe('H-37: a proof is judged by itself alone', () => {
     expect(flipped).toBeGreaterThan(4_000);
   });
 
-  test('whatever an honest node signs while it loses frames, none of it makes a proof', () => {
+  test('whatever an honest node signs while it loses frames, none of it makes a proof', async () => {
     let voids = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 5 }), { minLength: 5, maxLength: 30 }), (steps) => {
         const sending = chainOf(ada, bob, 3, bootOf(ada, 3).nonce);
         let received = { sequence: 0, head: sending.head };

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Position, ResumeBlock } from '#mesh/wire/message.ts';
 import { bootOf, bytesFor, chainOf, crypto, exchange, identityOf } from '#test/kit/identities.ts';
@@ -352,7 +352,7 @@ describe('the resume table', () => {
     ).toMatchObject({ kind: 'mismatch' });
   });
 
-  test('H-33: both ends arrive at the same two chains after any sequence of drops, restarts and lost records', () => {
+  test('H-33: both ends arrive at the same two chains after any sequence of drops, restarts and lost records', async () => {
     const steps = fc.array(
       fc.record({
         sent: fc.nat({ max: 5 }),
@@ -365,7 +365,7 @@ describe('the resume table', () => {
       { minLength: 1, maxLength: 12 },
     );
     const seen = { drop: 0, restart: 0, void: 0, forgotten: 0, forward: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (plan) => {
         let adaIncarnation = 1;
         let sending: LinkChain | null = null;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { hex } from '#core/bytes/bytes.ts';
 import { binding, bootOf, bytesFor, crypto, identityOf } from '#test/kit/identities.ts';
@@ -44,11 +44,11 @@ describe('the identity file', () => {
     });
   });
 
-  test('H-35: a file cut short or with one bit flipped is corrupt, never half opened and never taken for one of other hardware', () => {
+  test('H-35: a file cut short or with one bit flipped is corrupt, never half opened and never taken for one of other hardware', async () => {
     const file = seal(board);
     for (let length = 0; length < file.length; length += 1)
       expect(openIdentity(crypto, file.subarray(0, length), board).kind).toBe('corrupt');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat({ max: file.length * 8 - 1 }), (bit) => {
         const damaged = new Uint8Array(file);
         damaged[bit >> 3]! ^= 1 << (bit & 7);

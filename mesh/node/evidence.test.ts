@@ -338,7 +338,7 @@ describe('bars', () => {
 
   it('H-46: with a machine whose hardware keeps a secret the machine is barred, under whatever new identity it comes', () => {
     const stage = three({ binding: BOARD });
-    const { world, founder, kitchen } = stage;
+    const { world, founder } = stage;
     reply(founder, world.command(founder, { kind: 'bar', who: 'kitchen', reason: 'it is not ours' }));
     world.run(1_000);
     expect(founder.swarm!.status().barred[0]?.hardware).toBe('otp');
@@ -359,7 +359,6 @@ describe('bars', () => {
         ({ code, text }) => code === 'IDENTITY_BARRED' && text.includes('runs on the machine of kitchen'),
       ),
     ).toBe(true);
-    void kitchen;
   });
 });
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fromHex } from '#core/bytes/bytes.ts';
 import { encodeRmp } from '#core/msgpack/encode.ts';
@@ -259,11 +259,11 @@ describe('frames of an authenticated peer, spoiled in every way', () => {
     ['a member', 0],
     ['a machine in the lobby', 2],
   ] as const) {
-    it(`from ${who} never harm the node or its other links`, () => {
+    it(`from ${who} never harm the node or its other links`, async () => {
       const { world, founder, honest, call } = stage(mode);
       let outlaw = call();
       let opened = 0;
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(attack, { minLength: 1, maxLength: 6 }), (attacks) => {
           if (outlaw.isClosed || !outlaw.isOpen) outlaw = call();
           if (outlaw.isOpen) opened += 1;

@@ -86,8 +86,8 @@ export class NodeHost implements SessionHost {
     return this.#deps.rotations.onOldKey(session, aid, why);
   }
 
-  onEquivocation(session: Session, aid: Aid, proof: readonly SignedObject[], why: string): void {
-    return this.#deps.evidence.onEquivocation(session, aid, proof, why);
+  onEquivocation(aid: Aid, proof: readonly SignedObject[], why: string): void {
+    return this.#deps.evidence.onEquivocation(aid, proof, why);
   }
 
   retryAfterMs({ remote }: Session): Millis {

@@ -1,5 +1,5 @@
 /** The queue in a small world of nodes with room for a few tasks, which lose power, fall silent and come back, as does the node that has the queue. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Entry, Job, Priority } from './job.ts';
 import { QUEUE_LIMITS as LIMITS } from './limits.ts';
@@ -287,9 +287,9 @@ class World {
 }
 
 describe('in a world where things fail', () => {
-  it('no task is lost, none is done twice that may not be, and none has two ends (K-18, K-19)', () => {
+  it('no task is lost, none is done twice that may not be, and none has two ends (K-18, K-19)', async () => {
     const seen = { times: 0, again: 0, refused: 0, crashes: 0, unknown: 0, cancelled: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(happening, { minLength: 30, maxLength: 120 }), (happenings) => {
         const world = new World();
         for (const each of happenings) {

@@ -173,7 +173,7 @@ export interface SessionHost {
   /** Called when a peer is refused because it authenticated with a key that a rotation has replaced. */
   onOldKey(session: SessionHandle, aid: Aid, why: string): void;
   /** Called when an identity's own signatures prove that it has equivocated. */
-  onEquivocation(session: SessionHandle, aid: Aid, proof: readonly SignedObject[], why: string): void;
+  onEquivocation(aid: Aid, proof: readonly SignedObject[], why: string): void;
   /** Returns this node's term and commit index, for the handshake payload. */
   ledgerPosition(): { readonly term: number; readonly commit: number };
   /** Returns this node's membership record, with which a member whose log is behind can still verify this node. */

@@ -3,7 +3,6 @@
  * before mutual authentication affects trust.
  */
 import { concat } from '#core/bytes/bytes.ts';
-import type { Millis } from '#core/time/time.ts';
 import { createHandshake, type Handshake } from '#mesh/channel/handshake.ts';
 import {
   establishmentPart,
@@ -132,8 +131,7 @@ export class Opening {
   }
 
   /** Handles a frame that arrives before the session is open. */
-  onFrame(frame: Frame, now: Millis): void {
-    void now;
+  onFrame(frame: Frame): void {
     const plaintext = this.#openFrame(frame);
     if (plaintext === undefined) return;
     if (frame.type === MESSAGE_TYPE.REJECT) return this.#onReject(plaintext, (frame.flags & FLAG.ENC) !== 0);
@@ -452,7 +450,7 @@ export class Opening {
       }
       case 'refused': {
         const { aid, code, why, evidence } = proof;
-        if (aid !== null && code === 'EQUIVOCATION') this.#host.onEquivocation(this.#session, aid, evidence, why);
+        if (aid !== null && code === 'EQUIVOCATION') this.#host.onEquivocation(aid, evidence, why);
         if (aid !== null && code === 'IDENTITY_STALE') this.#host.onOldKey(this.#session, aid, why);
         return this.#refuse({ kind: 'refuse', code, why, evidence });
       }

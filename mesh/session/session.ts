@@ -170,7 +170,7 @@ export class Session implements SessionHandle, OpeningPort {
         return;
       }
       if (this.#channel !== null && this.#link !== null) this.#onChained(frame);
-      else this.#opening.onFrame(frame, now);
+      else this.#opening.onFrame(frame);
       if (this.#isClosed()) return;
       isFresh = true;
     }

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 import { bareLevel, nextLevel, TRUST_LEVELS, type TrustLevel } from './levels.ts';
@@ -22,8 +22,8 @@ describe('trust levels', () => {
     expect(nextLevel(1, 249, 'clear')).toBe(0);
   });
 
-  test('T-14: a score that wanders by less than 0.05 around a threshold changes level at most once', () => {
-    fc.assert(
+  test('T-14: a score that wanders by less than 0.05 around a threshold changes level at most once', async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom(2 as TrustLevel, 3 as TrustLevel, 4 as TrustLevel),
         fc.array(fc.integer({ min: -499, max: 499 }), { minLength: 2, maxLength: 50 }),
@@ -87,11 +87,11 @@ describe('trust levels', () => {
     ]).toEqual([0, 1, 1, 2, 2, 2, 2, 3, 3, 4]);
   });
 
-  test('T-16: the approval threshold grows with a young mesh up to 0.60, always below a founder that was there from the start', () => {
+  test('T-16: the approval threshold grows with a young mesh up to 0.60, always below a founder that was there from the start', async () => {
     const { home } = TRUST_PROFILES;
     expect(thetaEffective(0, home)).toBe(0);
     expect(thetaEffective(30 * DAY, home)).toBe(6_000);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat({ max: 30 * DAY }), fc.nat({ max: 30 * DAY }), (a, b) => {
         expect(thetaEffective(Math.min(a, b), home)).toBeLessThanOrEqual(thetaEffective(Math.max(a, b), home));
       }),

@@ -2,7 +2,7 @@
  * "Properties a test can check", each by its name. Properties of links and slots are checked on the
  * meter that turns a link into events; the rest on the fold of events.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { DAY, MINUTE } from '#core/time/time.ts';
 import { BREAK_RULES, type BreakClass } from '#mesh/hcth/breaks.ts';
@@ -66,9 +66,9 @@ describe('properties of trust', () => {
     expect(Math.round(flooder.score / 10) / 1_000).toBe(0.012);
   });
 
-  test('T-3: a grinder gains nothing by any choice of volumes: no day is better than one of eight frames a slot', () => {
+  test('T-3: a grinder gains nothing by any choice of volumes: no day is better than one of eight frames a slot', async () => {
     const best = after([slots(1_440)]).score;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.nat({ max: 1_000_000 }), { minLength: 48, maxLength: 48 }), (volumes) => {
         const grinder = linked(1_440, (meter, minute) => {
           meter.onFrames(volumes[minute % volumes.length]!);
@@ -93,8 +93,8 @@ describe('properties of trust', () => {
     expect(linked(1_440, (meter) => meter.onFrames(8)).score).toBe(0);
   });
 
-  test('T-12: equal after a restart of the observer, at any place of any history, for ever after', () => {
-    fc.assert(
+  test('T-12: equal after a restart of the observer, at any place of any history, for ever after', async () => {
+    await fc.assert(
       fc.property(anyPast, anyPast, (past, future) => {
         const running = after([...past, ...future]);
         const stored = decodeHistory(encodeHistory(after(past).history));
@@ -105,8 +105,8 @@ describe('properties of trust', () => {
     );
   });
 
-  test('T-7: absence never raises it, costs nothing for seven days, then only falls, halving the credits in 30 days', () => {
-    fc.assert(
+  test('T-7: absence never raises it, costs nothing for seven days, then only falls, halving the credits in 30 days', async () => {
+    await fc.assert(
       fc.property(anyPast, fc.nat({ max: 400 * DAY }), fc.nat({ max: 400 * DAY }), (past, short, more) => {
         const [here, away, longer] = [[], [short], [short, more]].map((spans) =>
           after([...past, ...spans.map((ms): TrustEvent => ({ kind: 'absent', ms }))]),
@@ -122,8 +122,8 @@ describe('properties of trust', () => {
     expect(days(67 * DAY).timeCreditMs).toBe(DAY / 4);
   });
 
-  test('T-11: contested it is never above 0.29, whatever came before and comes while it is', () => {
-    fc.assert(
+  test('T-11: contested it is never above 0.29, whatever came before and comes while it is', async () => {
+    await fc.assert(
       fc.property(anyPast, fc.array(anySlots, { maxLength: 10 }), (past, meanwhile) => {
         expect(after([...past, broken('B4'), ...meanwhile]).score).toBeLessThanOrEqual(SCORE_CONTESTED_MAX);
       }),
@@ -131,8 +131,8 @@ describe('properties of trust', () => {
     expect(after([slots(10_080), broken('B4')]).score).toBe(SCORE_CONTESTED_MAX);
   });
 
-  test('T-11: convicted it is 0 at T0 for ever, and nothing settles that', () => {
-    fc.assert(
+  test('T-11: convicted it is 0 at T0 for ever, and nothing settles that', async () => {
+    await fc.assert(
       fc.property(anyPast, anyPast, (past, future) => {
         const convicted = after([...past, broken('B5'), ...future, settled]);
         expect([convicted.score, convicted.level, convicted.standing]).toEqual([0, 0, 'convicted']);
@@ -140,8 +140,8 @@ describe('properties of trust', () => {
     );
   });
 
-  test('T-10: every break costs or is free, none gives; the rest of the record decides how much', () => {
-    fc.assert(
+  test('T-10: every break costs or is free, none gives; the rest of the record decides how much', async () => {
+    await fc.assert(
       fc.property(anyPast, fc.constantFrom(...Object.keys(BREAK_RULES)), (past, breakClass) => {
         expect(after([...past, broken(breakClass as BreakClass)]).score).toBeLessThanOrEqual(after(past).score);
       }),
@@ -157,13 +157,13 @@ describe('properties of trust', () => {
     }
   });
 
-  test('T-20: there is no way up but credited slots: a history without them never rises', () => {
+  test('T-20: there is no way up but credited slots: a history without them never rises', async () => {
     const idle = fc.oneof(
       anyBreak,
       fc.nat({ max: 30 * DAY }).map((ms): TrustEvent => ({ kind: 'absent', ms })),
       fc.nat({ max: 30 * DAY }).map((ms): TrustEvent => ({ kind: 'connected', ms })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(anyPast, fc.array(idle, { maxLength: 15 }), (past, idling) => {
         // What a contest hides may come back when it is settled; what was earned is then what it was.
         const before = after([...past, settled]);

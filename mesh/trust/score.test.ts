@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 import vectors from '#test/vectors/trust/scores.json' with { type: 'json' };
@@ -53,9 +53,9 @@ const anyEvent: fc.Arbitrary<TrustEvent> = fc.oneof(
 );
 
 describe('the trust score', () => {
-  test('T-1: it starts at exactly 0 and stays within 0 and 1, whatever happens', () => {
+  test('T-1: it starts at exactly 0 and stays within 0 and 1, whatever happens', async () => {
     expect(new PeerTrust(home).score).toBe(0);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(anyEvent, { maxLength: 40 }),
         fc.constantFrom(home, lab, TRUST_PROFILES.fleet),
@@ -172,8 +172,8 @@ describe('the trust score', () => {
     expect(scored(base, broken('B5'), { kind: 'settled', at: 0 }, slots(10_000))).toBe(0);
   });
 
-  test('T-19: it never falls while the peer is connected and keeps the protocol', () => {
-    fc.assert(
+  test('T-19: it never falls while the peer is connected and keeps the protocol', async () => {
+    await fc.assert(
       fc.property(
         fc.array(anyEvent, { maxLength: 20 }),
         fc.array(fc.tuple(fc.nat({ max: 200 }), fc.nat({ max: 8 })), { minLength: 1, maxLength: 20 }),
@@ -190,8 +190,8 @@ describe('the trust score', () => {
     );
   });
 
-  test('T-10: it is strictly lower after every class from B2 on', () => {
-    fc.assert(
+  test('T-10: it is strictly lower after every class from B2 on', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 30, max: 20_000 }),
         fc.constantFrom('B2' as const, 'B3' as const, 'SELF' as const, 'SENT' as const, 'B5' as const),
@@ -203,8 +203,8 @@ describe('the trust score', () => {
     expect(scored(slots(24 * 60), broken('B4'))).toBeLessThan(scored(slots(24 * 60)));
   });
 
-  test('T-20: restarting, reconnecting or staying away never raises it', () => {
-    fc.assert(
+  test('T-20: restarting, reconnecting or staying away never raises it', async () => {
+    await fc.assert(
       fc.property(
         fc.array(anyEvent, { maxLength: 20 }),
         fc.constantFrom('B0' as const, 'B1' as const),
@@ -217,8 +217,8 @@ describe('the trust score', () => {
     );
   });
 
-  test('T-12: it is a pure function of the history: however runs are cut, after storing, and after folding away the past', () => {
-    fc.assert(
+  test('T-12: it is a pure function of the history: however runs are cut, after storing, and after folding away the past', async () => {
+    await fc.assert(
       fc.property(fc.array(anyEvent, { maxLength: 25 }), (events) => {
         const whole = new PeerTrust(home);
         const single = new PeerTrust(home);
@@ -259,7 +259,7 @@ describe('the trust score', () => {
     expect(foldHistory(decodeHistory(encodeHistory(history))!, home)).toEqual(state);
   });
 
-  test('T-12: lines that are no events are refused', () => {
+  test('T-12: lines that are no events are refused', async () => {
     for (const line of [
       '',
       'x 1',
@@ -279,7 +279,7 @@ describe('the trust score', () => {
       `b PV 1 ${'x'.repeat(600)}`,
     ])
       expect(parseEventLine(line), line).toBeUndefined();
-    fc.assert(
+    await fc.assert(
       fc.property(anyEvent, (event) => {
         expect(parseEventLine(eventLine(event))).toEqual(event);
       }),
@@ -300,13 +300,13 @@ describe('the trust score', () => {
     }
   });
 
-  test('T-13: the exact functions agree with the real ones to far below a ten-thousandth', () => {
-    fc.assert(
+  test('T-13: the exact functions agree with the real ones to far below a ten-thousandth', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 0, max: 45, noNaN: true }), (x) => {
         expect(Math.abs(expNegative(x) - Math.exp(-x))).toBeLessThan(1e-12);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat({ max: 100_000_000 }), (value) => {
         const root = integerSquareRoot(value);
         expect(root * root <= value && (root + 1) * (root + 1) > value).toBe(true);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { concat, fromHex, hex } from '#core/bytes/bytes.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
@@ -47,7 +47,7 @@ describe('the reader', () => {
     },
   );
 
-  test('W-3 any stream of frames, cut anywhere, gives the same frames', () => {
+  test('W-3 any stream of frames, cut anywhere, gives the same frames', async () => {
     const frame = fc.record({
       type: fc.nat(255),
       flags: fc.nat(3),
@@ -55,7 +55,7 @@ describe('the reader', () => {
       sequence: fc.nat(2 ** 40),
       payload: fc.uint8Array({ maxLength: 80 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(frame, { maxLength: 12 }),
         fc.array(fc.integer({ min: 1, max: 120 }), { minLength: 1, maxLength: 5 }),
@@ -114,8 +114,8 @@ describe('the reader', () => {
     }
   });
 
-  test('W-4 noise never makes it throw, and a refusal is final', () => {
-    fc.assert(
+  test('W-4 noise never makes it throw, and a refusal is final', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), fc.boolean(), (noise, plausible) => {
         const stream = plausible ? concat(bytes('524e01'), noise) : noise;
         const reader = new FrameReader(checksum, LIMIT);

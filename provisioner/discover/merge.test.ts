@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bannerIn, osOfBanner } from './banner.ts';
 import { makerOf } from './maker.ts';
@@ -40,7 +40,7 @@ describe('merging sightings', () => {
     { kind: 'no-ssh', address: '10.0.0.7', why: 'refused' },
   ];
 
-  it('makes one row per machine whatever the order of its sightings', () => {
+  it('makes one row per machine whatever the order of its sightings', async () => {
     const rows = merged(pi);
     expect(rows).toHaveLength(2);
     expect(rows[0]).toMatchObject({
@@ -56,7 +56,7 @@ describe('merging sightings', () => {
       standing: 'unreachable',
       because: 'no SSH server on port 22',
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.shuffledSubarray([...pi], { minLength: pi.length }), (shuffled) => {
         expect(merged(shuffled)).toEqual(rows);
       }),

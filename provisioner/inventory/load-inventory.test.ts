@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { isThere } from '#scripts/toolchain/needs.mjs';
 import { loadInventory } from './load-inventory.ts';
@@ -101,9 +101,9 @@ it('every example of the guide names the same hosts', () => {
     ]);
 });
 
-it('a list gives its hosts in any encoding and with any line ends', () => {
+it('a list gives its hosts in any encoding and with any line ends', async () => {
   const names = fc.uniqueArray(fc.stringMatching(/^[a-z0-9][a-z0-9.]{0,6}$/), { minLength: 1, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       names,
       fc.constantFrom('', '  ', '- '),

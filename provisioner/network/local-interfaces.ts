@@ -21,7 +21,7 @@ const descriptionWaitMs = 5_000;
 /** Returns each network interface of this machine, with whether it faces the LAN. */
 export async function localInterfaces(): Promise<readonly InterfaceVerdict[]> {
   if (localSystem.sysfs) return judgeInterfaces(readInterfaceFacts());
-  const { networkInterfaces: describe } = await import('systeminformation');
+  const { networkInterfaces: describe } = await import('systeminformation/network-interfaces');
   return judgeInterfaces(
     portableFacts(networkInterfaces(), await Promise.race([describe(), wait(descriptionWaitMs, [], { ref: false })])),
   );

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -88,7 +88,7 @@ describe('the ssh client configuration', () => {
     expect(() => route('a', Buffer.from('Host a\n HostName b', 'utf16le').toString())).toThrow(/not UTF-8/);
   });
 
-  it('agrees with ssh -G on generated configurations', () => {
+  it('agrees with ssh -G on generated configurations', async () => {
     const included = join(home, '.ssh', 'with space');
     const headers = [
       'Host a',
@@ -111,7 +111,7 @@ describe('the ssh client configuration', () => {
       '',
     ];
     const file = (more: string[]) => fc.array(fc.constantFrom(...lines, ...more), { minLength: 4, maxLength: 10 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         file(Array<string>(4).fill(`Include "${included}"`)),
         file([]),
@@ -147,8 +147,8 @@ describe('host names', () => {
     },
   );
 
-  it('whatever passes contains nothing a shell would notice', () => {
-    fc.assert(
+  it('whatever passes contains nothing a shell would notice', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         if (nameProblem(text) === null) expect(text).toMatch(/^[A-Za-z0-9_.:%][A-Za-z0-9_.:%-]*$/);
       }),

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { AfterMark, beginMark, remoteLine } from './remote-line.ts';
 
@@ -7,7 +7,7 @@ describe('the line that SSH carries', () => {
   it(
     'arrives as exactly the arguments given, whatever they contain, in every shell of this machine',
     { timeout: 180_000 },
-    () => {
+    async () => {
       const word = fc.oneof(
         fc.string({ unit: 'binary' }).map((text) => text.replaceAll('\0', '')),
         fc.constantFrom(
@@ -32,7 +32,7 @@ describe('the line that SSH carries', () => {
       );
       const shells = ['/bin/sh', '/bin/bash', '/bin/dash'];
       let seen = 0;
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(word, { minLength: 1, maxLength: 5 }), fc.constantFrom(...shells), (words, shell) => {
           // Lone surrogates cannot be passed to any process; they become U+FFFD on the way.
           const clean = words.map((text) => Buffer.from(text, 'utf8').toString('utf8'));
@@ -55,9 +55,9 @@ describe('the line that SSH carries', () => {
 });
 
 describe('what comes back over SSH', () => {
-  it('is the command’s output from the mark on, however it is cut into pieces; the login’s noise is kept apart', () => {
+  it('is the command’s output from the mark on, however it is cut into pieces; the login’s noise is kept apart', async () => {
     let withNoise = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.string({ maxLength: 60 }),
         fc.string({ maxLength: 60 }),

@@ -46,7 +46,7 @@ const settings = {
   write: false,
   metafile: true,
   platform: 'node',
-  target: 'node24',
+  target: 'node26',
   minify: true,
   legalComments: 'none',
   logLevel: 'warning',

@@ -1,8 +1,7 @@
 /**
- * Removes an unused range of bytes from an ELF executable with fixed addresses. Everything else keeps its address: the
+ * Removes an unused range of bytes from an ELF executable. Everything else keeps its address: the
  * segment that held the range is split in two, and later data moves up in the file. The program header table, which
- * gains an entry, moves to the start of the range. This must run after injection, because the injector rewrites that
- * table.
+ * gains entries, moves to the start of the range.
  */
 
 /** The alignment of a cut. It is the largest page size of Linux on arm64, so that the result loads on every kernel. */
@@ -10,19 +9,18 @@ const PAGE_BYTES = 65_536;
 const ENTRY_BYTES = 56;
 const TYPE_LOAD = 1;
 const TYPE_TABLE = 6;
-const FIXED_ADDRESSES = 2;
 const SECTION_WITHOUT_BYTES = 8;
 
 /**
  * Returns the executable without the whole pages between the file offsets `from` and `to`, which must lie in one loaded
- * segment.
+ * segment. The program header table ends with `spare` unused entries.
  */
-export function cutElf(elf: Buffer, from: number, to: number): Buffer {
-  if (elf.length < 64 || elf.readUInt32BE(0) !== 0x7f454c46 || elf[4] !== 2 || elf.readUInt16LE(16) !== FIXED_ADDRESSES)
-    throw new Error('the input is not a 64-bit ELF executable with fixed addresses');
+export function cutElf(elf: Buffer, from: number, to: number, spare = 0): Buffer {
+  if (elf.length < 64 || elf.readUInt32BE(0) !== 0x7f454c46 || elf[4] !== 2)
+    throw new Error('the input is not a 64-bit ELF executable');
   const old = entriesOf(elf, { at: number(elf, 32), bytes: ENTRY_BYTES, count: elf.readUInt16LE(56) });
   const tableAt = Math.ceil(from / 8) * 8;
-  const tableBytes = (old.length + 1) * ENTRY_BYTES;
+  const tableBytes = (old.length + 1 + spare) * ENTRY_BYTES;
   const begin = Math.ceil((tableAt + tableBytes) / PAGE_BYTES) * PAGE_BYTES;
   const end = Math.floor(to / PAGE_BYTES) * PAGE_BYTES;
   const gap = end - begin;
@@ -49,9 +47,9 @@ export function cutElf(elf: Buffer, from: number, to: number): Buffer {
     return [entry];
   });
   const result = Buffer.concat([elf.subarray(0, begin), elf.subarray(end)]);
-  result.set(Buffer.concat(table), tableAt);
+  result.set(Buffer.concat(table, tableBytes), tableAt);
   write(result, 32, tableAt);
-  result.writeUInt16LE(table.length, 56);
+  result.writeUInt16LE(table.length + spare, 56);
   moveSections(result, { begin, end, moved });
   return result;
 }

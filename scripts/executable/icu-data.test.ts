@@ -72,5 +72,5 @@ test('what belongs to no language is kept, and English', () => {
 test('a range that the loader needs elsewhere is not cut', () => {
   const { start } = findDataPackage(node);
   expect(() => cutElf(node, 0, start)).toThrow('the range');
-  expect(() => cutElf(Buffer.alloc(64), 0, 1)).toThrow('not a 64-bit ELF executable with fixed addresses');
+  expect(() => cutElf(Buffer.alloc(64), 0, 1)).toThrow('not a 64-bit ELF executable');
 });

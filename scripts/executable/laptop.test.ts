@@ -56,10 +56,10 @@ describe('what goes into an executable', () => {
 describe('builds for laptops', () => {
   test('a file of another system is refused', () => {
     expect(() => {
-      checkFormat(Buffer.from('\x7fELF'), 'node24.21.0-win-x64', 'provision.exe');
+      checkFormat(Buffer.from('\x7fELF'), 'node26.15.0-win-x64', 'provision.exe');
     }).toThrow('provision.exe is not a PE file');
-    checkFormat(Buffer.from('MZ..'), 'node24.21.0-win-x64', 'provision.exe');
-    checkFormat(Buffer.from([0xcf, 0xfa, 0xed, 0xfe]), 'node26.10.0-macos-arm64', 'provision');
+    checkFormat(Buffer.from('MZ..'), 'node26.15.0-win-x64', 'provision.exe');
+    checkFormat(Buffer.from([0xcf, 0xfa, 0xed, 0xfe]), 'node26.15.0-macos-arm64', 'provision');
   });
 
   test('every target of the pkg section is pinned by name, version and hash', () => {

@@ -11,7 +11,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { z } from 'zod';
 import { bundle } from '#scripts/executable/bundle.ts';
-import { type NodePackage, cacheFolder, nodeBase, pinnedNodePackage } from '#scripts/executable/node-base.ts';
+import { type NodePackage, cacheFolder, nodeBase } from '#scripts/executable/node-base.ts';
 import { type Made, inputKey, madeFrom } from '#scripts/executable/stamp.ts';
 
 const run = promisify(execFile);
@@ -24,7 +24,7 @@ const nodePackage = z.strictObject({
 });
 const laptopBases = z.record(
   z.string(),
-  z.strictObject({ output: z.string(), base: nodePackage, generator: z.union([z.literal('pinned'), nodePackage]) }),
+  z.strictObject({ output: z.string(), base: nodePackage, generator: nodePackage }),
 );
 const manifestWithTargets = z.looseObject({ pkg: z.strictObject({ targets: z.array(z.string()).min(1) }) });
 
@@ -62,7 +62,7 @@ export async function buildLaptop(options: {
       throw new Error(
         `package.json names the pkg target ${target}, which laptop-bases.json does not pin; nothing was built for it`,
       );
-    const generator = laptop.generator === 'pinned' ? await pinnedNodePackage(root, 'x64') : laptop.generator;
+    const { generator } = laptop;
     for (const [command, program] of programs) {
       const name = laptop.output.replace('provision', command);
       const path = join(output, name);
@@ -89,7 +89,7 @@ export function checkFormat(file: Buffer, target: string, name: string): void {
     throw new Error(`${name} is not a ${format.name} file: it starts with 0x${file.readUInt16BE(0).toString(16)}`);
 }
 
-// Fills pkg's cache in the layout of pkg 6.23: an empty archive, the extracted program, and ".ok" files that mark both
+// Fills pkg's cache in the layout of pkg 6.27: an empty archive, the extracted program, and ".ok" files that mark both
 // as verified. npm's hash has verified the program.
 async function seedCache(target: string, base: NodePackage, progress: (line: string) => void): Promise<void> {
   const [range = '', system = '', processor = ''] = target.split('-');

@@ -1,7 +1,7 @@
 /** Converts an ES module that the bundler has split off into the body of a function for linker.ts. */
 import { transform } from 'esbuild';
 
-const settings = { format: 'cjs', platform: 'node', target: 'node24' } as const;
+const settings = { format: 'cjs', platform: 'node', target: 'node26' } as const;
 
 /**
  * The forms in which esbuild writes imports and exports as CommonJS, with their replacements. A form that no longer

@@ -9,7 +9,7 @@ export async function scriptText(file: string, define: Readonly<Record<string, s
     write: false,
     format: 'cjs',
     platform: 'node',
-    target: 'node24',
+    target: 'node26',
     minify: true,
     define: Object.fromEntries(Object.entries(define).map(([name, value]) => [name, JSON.stringify(value)])),
   });

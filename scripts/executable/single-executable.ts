@@ -9,11 +9,12 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { appendBlob, BLOB_SEGMENTS } from '#scripts/executable/append-blob.ts';
 import { cutElf } from '#scripts/executable/cut-elf.ts';
+import { dropLibatomic } from '#scripts/executable/drop-libatomic.ts';
 import { findDataPackage, isNeeded, slimDataPackage } from '#scripts/executable/icu-data.ts';
 import { cacheFolder, nodeBase, type NodePackage } from '#scripts/executable/node-base.ts';
 import { archivePieces, type PieceIndex } from '#scripts/executable/piece-archive.ts';
-import { PLACEHOLDER_BLOB, replaceBlob } from '#scripts/executable/replace-blob.ts';
 import { scriptText } from '#scripts/executable/script-text.ts';
 import { inputKey, madeFrom } from '#scripts/executable/stamp.ts';
 import { stripElf } from '#scripts/executable/strip-elf.ts';
@@ -21,7 +22,6 @@ import { seaBlob, type SeaSettings } from '#scripts/executable/sea-blob.ts';
 import { ENGINE_FLAGS } from './engine-flags.ts';
 
 const run = promisify(execFile);
-const fuse = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
 
 /** A bundled program, ready to be put into a Node binary of any 64-bit architecture. */
 export interface Program {
@@ -94,14 +94,14 @@ export function withoutLanguages(executable: Buffer): Buffer {
   const result = Buffer.from(executable);
   result.fill(0, all.start, all.end);
   result.set(needed, all.start);
-  return cutElf(result, all.start + needed.length, all.end);
+  return cutElf(result, all.start + needed.length, all.end, BLOB_SEGMENTS);
 }
 
 /** Writes the executable from a template and a payload, atomically. */
 export async function writeExecutable(template: string, { blob, archive }: Payload, output: string): Promise<void> {
   const part = `${output}.part-${process.pid}`;
   try {
-    await writeFile(part, [...replaceBlob(readFileSync(template), blob), archive]);
+    await writeFile(part, [...appendBlob(readFileSync(template), blob), archive]);
     await chmod(part, 0o755);
     await rename(part, output);
   } finally {
@@ -109,15 +109,15 @@ export async function writeExecutable(template: string, { blob, archive }: Paylo
   }
 }
 
-/** The path of a cached Node base that is stripped, has English only, and holds a placeholder blob injected by postject. */
+/** The path of a cached Node base that is stripped, has English only, needs no libatomic, and has program headers for a blob. */
 export async function executableTemplate(base: NodePackage, progress: (line: string) => void): Promise<string> {
   const sources = [
     './single-executable.ts',
-    './replace-blob.ts',
+    './append-blob.ts',
     './strip-elf.ts',
     './cut-elf.ts',
+    './drop-libatomic.ts',
     './icu-data.ts',
-    'postject/package.json',
   ];
   const { resolve } = createRequire(import.meta.url);
   const key = inputKey({
@@ -128,21 +128,11 @@ export async function executableTemplate(base: NodePackage, progress: (line: str
   await madeFrom(path, key, async () => {
     const part = `${path}.part-${process.pid}`;
     try {
-      await writeFile(part, stripElf(await readFile(await nodeBase(base, progress))));
-      await writeFile(`${part}.blob`, PLACEHOLDER_BLOB);
-      // postject's warnings "Can't find string offset" are harmless, and the tests in test/bin run its output.
-      await run(process.execPath, [
-        resolve('postject/dist/cli.js'),
-        part,
-        'NODE_SEA_BLOB',
-        `${part}.blob`,
-        '--sentinel-fuse',
-        fuse,
-      ]);
-      await writeFile(part, withoutLanguages(await readFile(part)));
+      const node = await readFile(await nodeBase(base, progress));
+      await writeFile(part, withoutLanguages(dropLibatomic(stripElf(node))));
       await rename(part, path);
     } finally {
-      for (const file of [part, `${part}.blob`]) await rm(file, { force: true });
+      await rm(part, { force: true });
     }
   });
   return path;

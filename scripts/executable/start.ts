@@ -24,10 +24,11 @@ const index = JSON.parse(PIECE_INDEX) as PieceIndex;
 function compile(name: string): PieceFunction {
   const entry = index[name];
   if (entry === undefined) throw new Error(`there is no ${name} in this executable`);
-  const [distanceFromEnd, textBytes, cacheBytes] = entry;
-  const bytes = Buffer.allocUnsafeSlow(textBytes + cacheBytes);
-  if (readSync(executable, bytes, 0, bytes.length, executableBytes - distanceFromEnd) !== bytes.length)
+  const [distanceFromEnd, storedBytes, textBytes, cacheBytes] = entry;
+  const stored = Buffer.allocUnsafeSlow(storedBytes);
+  if (readSync(executable, stored, 0, storedBytes, executableBytes - distanceFromEnd) !== storedBytes)
     throw new Error(`${process.execPath} is damaged: ${name} cannot be read from it. Install it again.`);
+  const bytes = storedBytes < textBytes + cacheBytes ? decompressed(stored, textBytes + cacheBytes) : stored;
   const cachedData = cacheBytes === 0 ? undefined : forCurrentFlags(bytes.subarray(textBytes));
   const run = compileFunction(bytes.toString('utf8', 0, textBytes), PIECE_PARAMETERS, { filename: name, cachedData });
   if (debug.enabled) {
@@ -36,6 +37,11 @@ function compile(name: string): PieceFunction {
     debug('%s: %d bytes, code cache %s', name, textBytes, cache ?? 'absent');
   }
   return run as PieceFunction;
+}
+
+function decompressed(stored: Buffer, bytes: number): Buffer {
+  // Short commands run no compressed piece, and so do not load this module. One chunk avoids a copy.
+  return process.getBuiltinModule('node:zlib').zstdDecompressSync(stored, { chunkSize: bytes + 1 });
 }
 
 /**

@@ -1,7 +1,6 @@
 /**
  * Drops symbol tables and debug sections from a 64-bit little-endian ELF executable of any architecture, so that no cross-binutils are needed.
- * It keeps every byte that a loader maps, at the same offset, and rewrites only the section table behind them. It must run before injection:
- * stripping afterwards would drop what was injected.
+ * It keeps every byte that a loader maps, at the same offset, and rewrites only the section table behind them.
  */
 
 const headerBytes = 64;

@@ -5,17 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Plugin } from 'esbuild';
 
-/**
- * The functions of systeminformation that are bundled, each with its source file. The rest, which runs other programs,
- * is left out.
- */
-const systeminformationFunctions: Readonly<Record<string, string>> = {
-  cpu: './cpu.js',
-  system: './system.js',
-  networkInterfaces: './network.js',
-};
-
-/** The esbuild plugin that removes the unused parts of zod, commander and systeminformation. */
+/** The esbuild plugin that removes the unused parts of zod and commander. */
 export const trim: Plugin = {
   name: 'trim',
   setup(build) {
@@ -32,11 +22,5 @@ export const trim: Plugin = {
       if (!text.includes(line)) throw new Error(`${path} no longer has the line ${line}`);
       return { contents: text.replace(line, 'const childProcess = undefined;\n'), loader: 'js' };
     });
-    build.onLoad({ filter: /[\\/]systeminformation[\\/]lib[\\/]index\.js$/ }, () => ({
-      contents: Object.entries(systeminformationFunctions)
-        .map(([name, file]) => `exports.${name} = (...values) => require('${file}').${name}(...values);\n`)
-        .join(''),
-      loader: 'js',
-    }));
   },
 };

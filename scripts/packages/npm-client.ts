@@ -24,7 +24,7 @@ export async function writeClient(root: string, folder: string): Promise<readonl
     bundle: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     legalComments: 'none',
     logLevel: 'warning',
     external: ['cpu-features', '*.node'],
@@ -49,7 +49,7 @@ export async function packClient(root: string, output: string): Promise<string> 
     description: 'The typed client of the roboNet API.',
     license: 'UNLICENSED',
     type: 'module',
-    engines: { node: '>=20.15' },
+    engines: { node: '>=26' },
     main: 'client.js',
     types: 'client.d.ts',
   };

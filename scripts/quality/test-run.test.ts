@@ -104,7 +104,14 @@ describe('a run of tests', () => {
       isRecorded: true,
     });
     let runs = 0;
-    const again = () => small.start().step('check', async () => void runs++, { isRecorded: true });
+    const again = () =>
+      small.start().step(
+        'check',
+        async () => {
+          runs++;
+        },
+        { isRecorded: true },
+      );
     await later().then(again);
     await again();
     expect(runs).toBe(1);

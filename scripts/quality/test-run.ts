@@ -179,7 +179,9 @@ export class TestRun {
       // The time limit ends a whole process group. Without a limit, the program stays in this session, where its nice value counts.
       detached: this.#options.timeLimitMs !== undefined,
     });
-    const stop = (): void => void (child.pid !== undefined && process.kill(-child.pid, 'SIGTERM'));
+    const stop = (): void => {
+      if (child.pid !== undefined) process.kill(-child.pid, 'SIGTERM');
+    };
     this.timeLimit.addEventListener('abort', stop);
     child.on('exit', () => this.timeLimit.removeEventListener('abort', stop));
     const tail: string[] = [];

@@ -1,8 +1,10 @@
 /**
- * What a verb needs of the machine, and what of that is missing. Plain JavaScript: it runs before anything is installed, on any Node from 20.
+ * What a verb needs of the machine, and what of that is missing. Plain JavaScript: it runs before anything is installed, also on a Node that is too old.
  * It only looks; installing is `install.mjs`.
  */
 import { accessSync, constants } from 'node:fs';
+
+const nodeMajorMin = 26;
 
 /** Folders that hold system commands even when the PATH of an ordinary user leaves them out. */
 const commandFolders = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin'];
@@ -10,16 +12,12 @@ const commandFolders = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/
 /** Why this machine cannot run the project at all; undefined when it can. */
 export function unfitMachine({ verb, platform, architecture, nodeVersion, glibc }) {
   const major = Number(nodeVersion.split('.')[0]);
-  if (platform !== 'linux' && verb === 'prepare')
-    return major >= 24
-      ? undefined
-      : `Node ${nodeVersion} runs this script; on ${platform}, version 24 or newer is needed`;
+  if (!(major >= nodeMajorMin)) return `Node ${nodeVersion} runs this script; install version ${nodeMajorMin} or newer`;
+  if (platform !== 'linux' && verb === 'prepare') return undefined;
   if (platform !== 'linux')
     return `this system is ${platform}; the agent, its tests and the demo need Linux (a virtual machine will do). \`npm pack\` builds the commands here`;
   if (architecture !== 'x64' && architecture !== 'arm64')
     return `this processor is ${architecture}; robonet is built on x64 and arm64`;
-  if (!(major >= 20))
-    return `Node ${nodeVersion} runs this script; version 20 or newer is needed (for this first step only: the project brings its own Node)`;
   if (!glibc)
     return 'this system has no GNU C library (Alpine and other musl systems); the Node that the project brings needs glibc 2.28 or newer';
   return undefined;

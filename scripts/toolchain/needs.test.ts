@@ -6,26 +6,26 @@ import { absentOptionalPackages, foreignEntry } from '#scripts/toolchain/complet
 import { missingPackages, needsRoot, staleModules, unfitMachine } from '#scripts/toolchain/needs.mjs';
 
 const needs = JSON.parse(readFileSync(join(import.meta.dirname, 'debian-packages.json'), 'utf8')) as object;
-const fit = { platform: 'linux', architecture: 'x64', nodeVersion: '20.0.0', glibc: '2.36' };
+const fit = { platform: 'linux', architecture: 'x64', nodeVersion: '26.0.0', glibc: '2.36' };
 const missing = (verb: string, words: string[] = [], architecture = 'x64', there: string[] = []): string[] =>
   missingPackages({ needs, verb, words, architecture, isThere: (proof) => there.includes(proof) }).map(
     (entry) => entry.package,
   );
 
 describe('what a verb needs of the machine', () => {
-  test('a Linux with glibc, Node 20 and a supported processor is fit', () => {
+  test('a Linux with glibc, Node 26 and a supported processor is fit', () => {
     expect(unfitMachine(fit)).toBeUndefined();
   });
 
-  test('a Mac with Node 24 can build the npm package', () => {
-    expect(unfitMachine({ ...fit, platform: 'darwin', verb: 'prepare', nodeVersion: '24.0.0' })).toBeUndefined();
+  test('a Mac with Node 26 can build the npm package', () => {
+    expect(unfitMachine({ ...fit, platform: 'darwin', verb: 'prepare' })).toBeUndefined();
   });
 
   test.each([
     [{ platform: 'darwin' }, /needs? Linux/],
-    [{ platform: 'win32', verb: 'prepare' }, /24 or newer/],
+    [{ platform: 'win32', verb: 'prepare', nodeVersion: '24.0.0' }, /26 or newer/],
     [{ architecture: 'arm' }, /processor is arm/],
-    [{ nodeVersion: '18.19.1' }, /Node 18\.19\.1/],
+    [{ nodeVersion: '24.21.0' }, /Node 24\.21\.0/],
     [{ glibc: undefined }, /musl/],
   ])('%o is not, and the message says why', (change, message) => {
     expect(unfitMachine({ ...fit, ...change })).toMatch(message);

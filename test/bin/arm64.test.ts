@@ -5,8 +5,9 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { nodeBase, pinnedNodePackage } from '#scripts/executable/node-base.ts';
 import { pageLayouts } from '#scripts/executable/page-layout.ts';
-import { agent, dist, native, run, startAgent } from '#test/bin/executables.ts';
+import { agent, dist, native, root, run, startAgent } from '#test/bin/executables.ts';
 
 const arm64 = join(dist, 'robonet-linux-arm64');
 const emulator = ['/usr/bin/qemu-aarch64-static', '/usr/bin/qemu-aarch64'].find((path) => existsSync(path));
@@ -32,6 +33,19 @@ describe('the arm64 agent', () => {
     } finally {
       await running.stop();
     }
+  });
+
+  test("keeps Node's addresses, so that V8's data stays aligned to pages of every size", async () => {
+    const base = await nodeBase(await pinnedNodePackage(root, 'arm64'), () => undefined);
+    const entryPointOf = async (path) => (await readFile(path)).readBigUInt64LE(24);
+    expect(await entryPointOf(arm64)).toBe(await entryPointOf(base));
+  });
+
+  test('starts on a machine without libatomic', async () => {
+    const { code, stderr } = await run([...prefix, arm64, 'version'], { LD_DEBUG: 'libs' });
+    expect(code).toBe(0);
+    expect(stderr).toContain('libstdc++.so.6');
+    expect(stderr).not.toContain('libatomic');
   });
 
   test.each(['robonet-linux-arm64', 'provision-linux-arm64'])(

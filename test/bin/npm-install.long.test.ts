@@ -14,7 +14,7 @@ const env = {
   ...Object.fromEntries(
     Object.entries(process.env).filter(([name]) => !/^npm_(?!config_(registry|cache|userconfig))/.test(name)),
   ),
-  // The machine's own Node (20 or newer) comes before the project's.
+  // The machine's own Node (26 or newer) comes before the project's.
   PATH: `/usr/local/bin:/usr/bin:${process.env['PATH']}`,
   // Keeps node-gyp from downloading headers for the optional native parts of ssh2.
   npm_package_config_node_gyp_nodedir: '/nonexistent',

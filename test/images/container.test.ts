@@ -97,8 +97,9 @@ test.each(CONTAINER_ARCHITECTURES)(
     expect(whole - base - (await stat(robonetProgram(arch))).size).toBeLessThan(1_000_000);
     const { name, fingerprint } = (await start()).self;
     expect(await podman('exec', 'robonet', 'cat', '/proc/1/status')).toMatch(/^Uid:\t7411\t[^]*^CapEff:\t0+$/m);
+    const asking = await documented('exec');
     await Promise.all([
-      podman('exec', ...(await documented('exec'))),
+      podman('exec', ...asking),
       waitFor('it asks, and is approved', { withinMs: WITHIN_MS, everyMs: 1_000 }, () =>
         robonetOk(laptop, ['approve', fingerprint]),
       ),

@@ -55,7 +55,9 @@ async function publishSecond(version) {
 test('kind release: a host without Node installs roboNet, and provisions another', { timeout: STEP_MS }, async () => {
   const laptop = await lan.lab.addHost({ name: 'laptop', ownsKey: true, programs: { wget: '/usr/bin/busybox' } });
   const blank = await lan.lab.addHost({ name: 'blank', kind: 'booted' });
-  onTestFinished(async () => void (await Promise.all([laptop.powerCut(), blank.powerCut()])));
+  onTestFinished(async () => {
+    await Promise.all([laptop.powerCut(), blank.powerCut()]);
+  });
   expect((await laptop.run(['bash', '-c', 'command -v node robonet provision'])).stdout).toBe('');
   const script = `wget -qO- ${RELEASE_URL}install.sh | sh
     provision --found office admin@${blank.address} --accept-new --yes`;

@@ -67,7 +67,7 @@ export async function followApiGuide(
   { local, operator }: Awaited<ReturnType<typeof startOperatedAgent>>,
   name = 'robonet',
 ): Promise<void> {
-  // The machine's own Node (20 or newer) comes before the project's.
+  // The machine's own Node (26 or newer) comes before the project's.
   const PATH = `/usr/local/bin:/usr/bin:${process.env['PATH']}`;
   const run = (env: object, program: string, ...words: string[]) =>
     promisify(execFile)(program, words, { cwd: project, env: { PATH, ...env } }).then(

@@ -54,10 +54,9 @@ export async function openPage(
   const faults: string[] = [];
   page.setDefaultTimeout(30_000);
   page.on('pageerror', (error) => faults.push(error.message));
-  page.on(
-    'console',
-    (message) => void (/Content Security Policy|Trusted/.test(message.text()) && faults.push(message.text())),
-  );
+  page.on('console', (message) => {
+    if (/Content Security Policy|Trusted/.test(message.text())) faults.push(message.text());
+  });
   page.on('request', (request) => {
     const isOwn = new URL(request.url()).origin === new URL(url).origin || OTHER_NODE.test(request.url());
     if (!isOwn) faults.push(request.url());

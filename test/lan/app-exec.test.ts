@@ -70,7 +70,9 @@ const lan = useLan(
       base,
       programs: { robonet: robonetProgram() },
     })),
-  async () => void (await Promise.all(Object.keys(trees).map(prepare))),
+  async () => {
+    await Promise.all(Object.keys(trees).map(prepare));
+  },
 );
 
 async function prepare(name) {

@@ -32,7 +32,9 @@ const until = (what, look) =>
     look,
   );
 
-afterEach(async ({ task }) => void (task.result.state === 'fail' && process.stderr.write(await owner.evidence())));
+afterEach(async ({ task }) => {
+  if (task.result.state === 'fail') process.stderr.write(await owner.evidence());
+});
 afterAll(() => owner?.close());
 
 async function askToJoin(board) {

@@ -35,7 +35,9 @@ const lan = useLan(
     { name: 'attic', kind: 'booted' },
     { name: 'shed', kind: 'full', maker: 'raspberry-pi-2026' },
   ],
-  async () => void (await sh(`provision --found home ${asAdmin(lan.host('attic'))} --accept-new --yes`)),
+  async () => {
+    await sh(`provision --found home ${asAdmin(lan.host('attic'))} --accept-new --yes`);
+  },
 );
 const sh = (script, stdin?) => shellOn(lan.host('laptop'), script, stdin);
 const evidence = () => sh('robonet colonize; robonet status --verbose || true');

@@ -73,7 +73,9 @@ test('PHYS-03 a host that closes logins because it is still booting is tried aga
   const laptop = lan.host('laptop');
   const pi = lan.host('pi');
   await pi.writeFile('/run/nologin', 'System is booting up.\n');
-  onTestFinished(async () => void (await pi.check(['rm', '-f', '/run/nologin'])));
+  onTestFinished(async () => {
+    await pi.check(['rm', '-f', '/run/nologin']);
+  });
   const running = laptop.run(['provision', `admin@${pi.address}`, '--accept-new', '--dry-run']);
   await waitFor('sshd has closed a login', { withinMs: MEMBER_WITHIN_MS }, async () =>
     /denied for user admin by PAM/.test(await pi.authLog()),

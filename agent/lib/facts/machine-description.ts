@@ -23,7 +23,8 @@ export async function describeMachine(root: FactsRoot, record: HardwareRecord): 
 }
 
 async function ask(): Promise<{ model: string; cpu: string } | null> {
-  const { cpu, system } = await import('systeminformation');
+  const { cpu } = await import('systeminformation/cpu');
+  const { system } = await import('systeminformation/system');
   const [processor, machine] = await Promise.all([cpu(), system()]);
   return { model: `${machine.manufacturer} ${machine.model}`.trim(), cpu: processor.brand };
 }

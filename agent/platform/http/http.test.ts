@@ -5,7 +5,7 @@ import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Hono } from 'hono';
 import { streamSSE } from 'hono/streaming';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -101,12 +101,12 @@ test('requests need the token, a known Host, the same Origin and a small body', 
   expect(await send(served, { headers: { 'content-length': 1001 }, chunks: ['x'.repeat(1001)] })).toMatch(/^413/);
 });
 
-test('no Host under another domain passes', () => {
+test('no Host under another domain passes', async () => {
   const hosts = fc.tuple(
     fc.oneof(fc.string(), fc.constantFrom('localhost', '127.0.0.1', '[::1]', 'pi:80@')),
     fc.constantFrom('', '.', ':80'),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       hosts,
       ([start, end]) => checkHostAndOrigin({ host: `${start}.example${end}` }, ['localhost', 'pi']) !== undefined,

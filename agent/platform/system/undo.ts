@@ -91,9 +91,15 @@ function linux(folders: MachineFolders): SystemUndo {
         () => true,
         () => false,
       ),
-    postpone: async () => void (await run('stop_deadline')),
-    keep: async () => void (await run('keep')),
-    undo: async () => void (await run('undo')),
+    postpone: async () => {
+      await run('stop_deadline');
+    },
+    keep: async () => {
+      await run('keep');
+    },
+    undo: async () => {
+      await run('undo');
+    },
   };
 }
 

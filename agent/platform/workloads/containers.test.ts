@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { containerArguments, quoted, resolverOf } from './container-arguments.ts';
 import { serviceFiles } from './container-files.ts';
@@ -26,8 +26,8 @@ test.each([
   { network: 'ns:/proc/1/ns/net' },
 ])('%j is refused', (fields) => expect(containerSpec.safeParse({ image: 'a', ...fields }).success).toBe(false));
 
-test('a command cannot become an option of Podman, and reaches it unchanged', () => {
-  const words = fc.sample(fc.oneof(fc.string(), fc.constantFrom('--privileged', "'", '$(id)', '\n')), {
+test('a command cannot become an option of Podman, and reaches it unchanged', async () => {
+  const words = await fc.sample(fc.oneof(fc.string(), fc.constantFrom('--privileged', "'", '$(id)', '\n')), {
     seed: 1,
     numRuns: 200,
   });
@@ -180,7 +180,7 @@ const planFor = (specs, previous?) => {
   return planOf({}, { containers }, previous);
 };
 
-test('containers have distinct addresses, and keep them when others are added', () => {
+test('containers have distinct addresses, and keep them when others are added', async () => {
   const named = (names) => Object.fromEntries(names.map((name) => [name, {}]));
   const property = fc.property(fc.uniqueArray(fc.uuid(), { minLength: 32, maxLength: 32 }), (names) => {
     const before = planFor(named(names.slice(0, 16)));
@@ -188,7 +188,7 @@ test('containers have distinct addresses, and keep them when others are added', 
     expect(containers.slice(0, 16)).toEqual(before.containers);
     expect(new Set(containers.map(({ hostNumber }) => hostNumber)).size).toBe(32);
   });
-  fc.assert(property, { seed: 1, numRuns: 20 });
+  await fc.assert(property, { seed: 1, numRuns: 20 });
 });
 
 test('a container that waits for a condition does not hold up an independent one', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import * as z from 'zod';
 import { decodeText } from '../text-encoding.ts';
@@ -75,11 +75,11 @@ it.each([
   expect(read(text)).toMatch(message);
 });
 
-it('an unquoted verbatim value is read whole, or its line is reported', () => {
+it('an unquoted verbatim value is read whole, or its line is reported', async () => {
   const typed = fc
     .string({ unit: fc.constantFrom(...'ab1 !&*#:,-?|>[]{}%@`~\\\'"'.split('')), minLength: 4, maxLength: 10 })
     .map((text) => text.trim());
-  fc.assert(
+  await fc.assert(
     fc.property(typed, (password) => {
       fc.pre(password.length >= 4 && !/^["']|^[|>].* #/.test(password));
       const reading = readSettings(`login:\n  user: pi\n  password: ${password}`, schema);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { changeConfiguration } from './change.ts';
 import {
@@ -40,12 +40,12 @@ describe('quorums', () => {
     expect(decodeConfiguration(encodeConfiguration(of(8)))).toBe(undefined);
   });
 
-  test('C-16: any two quorums of one configuration meet, and so do those of two that follow each other', () => {
+  test('C-16: any two quorums of one configuration meet, and so do those of two that follow each other', async () => {
     const config = fc
       .integer({ min: 1, max: 7 })
       .chain((count) => fc.record({ count: fc.constant(count), quorum: fc.option(fc.integer({ min: 1, max: 7 })) }));
     let changed = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         config,
         fc.constantFrom('remove', 'promote', 'quorum'),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 import { type Candidate, type SelectionInputs, planVoters } from './plan-voters.ts';
@@ -152,14 +152,14 @@ describe('C-39: who votes', () => {
     expect(step([member('a'), member('b', gone), ...members('cd')], where('a', { coming: ['b'] }))).toBe('-b');
   });
 
-  test('comes to rest, with never fewer than three, whatever state the machines are in', () => {
+  test('comes to rest, with never fewer than three, whatever state the machines are in', async () => {
     const state = fc.record({
       score: fc.constantFrom(0, 2_000, 7_000),
       awayMs: fc.constantFrom(0, 2 * HOUR),
       mayVote: fc.boolean(),
       isSound: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(state, { minLength: 1, maxLength: 9 }), fc.integer({ min: 1, max: 7 }), (states, count) => {
         const list = states.map((of, at) => member(String(at), { ...of, upMs: of.awayMs > 0 ? 0 : DAY }));
         let voters = list.slice(0, Math.min(count, list.length)).map(({ id }) => id);

@@ -193,7 +193,6 @@ export class HandshakeChecks {
     // Another voter may have the secret, so the applicant keeps trying.
     if (psk === undefined)
       return rejection('QUORUM_UNREACHABLE', 'this voter does not have the secret of that invitation');
-    void session;
     return { kind: 'go', psk, answerTag: meshTag };
   }
 

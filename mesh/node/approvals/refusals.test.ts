@@ -131,7 +131,7 @@ describe('a voter', () => {
     const gossip = { handle: (_topic, receive) => Object.assign(on, { receive }) };
     const replica = { approvalsChanged: { on: (change) => Object.assign(on, { change }) } };
     const access = { levelOf: () => 2, rightsOf: () => ({ work: true }) };
-    void new Approver(node, deps({ presence, gossip, replica, access, conflicts: { view: () => null } }), stub());
+    new Approver(node, deps({ presence, gossip, replica, access, conflicts: { view: () => null } }), stub());
     return { on, sent, said };
   }
 

@@ -251,11 +251,10 @@ export class EvidenceRegistry {
     return this.#convictions;
   }
 
-  onEquivocation(session: Session, aid: Aid, proof: readonly SignedObject[], why: string): void {
+  onEquivocation(aid: Aid, proof: readonly SignedObject[], why: string): void {
     const established = this.#node.peerOf(aid).established;
     // The conflict is at the newest locally known rotation that the proof contradicts. Both key logs are equal before
     // that rotation.
     if (established !== null) this.found('rotation', established, proof, why);
-    void session;
   }
 }

@@ -116,7 +116,6 @@ export class KeyRotations {
         return this.#learn(about, news.established);
       case 'conflict':
         return this.#deps.evidence.onEquivocation(
-          session,
           about.aid,
           [news.ours, news.theirs],
           `two different establishment events number ${news.at}`,

@@ -94,7 +94,7 @@ test.each([
   const { node, deps } = localNode(bob, [], { ledger, node: { dials } });
   const dialFailed = new Signal();
   const members = { entryPoints: [address], lastWorking: [] };
-  void new EntryPoints(node, deps({ members, connections: { dialFailed } }), stub());
+  new EntryPoints(node, deps({ members, connections: { dialFailed } }), stub());
   dialFailed.emit({ kind: 'hint', key });
   expect(dials.hints.includes(key)).toBe(keepsDialling);
 });

@@ -1,15 +1,15 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { SlotTable } from './slot-table.ts';
 
 describe('the slot table', () => {
-  test('behaves like a map whose keys it gives itself, whatever is taken in whatever order', () => {
+  test('behaves like a map whose keys it gives itself, whatever is taken in whatever order', async () => {
     const action = fc.oneof(
       { weight: 3, arbitrary: fc.record({ kind: fc.constant('add' as const), at: fc.constant(0) }) },
       { weight: 2, arbitrary: fc.record({ kind: fc.constant('take' as const), at: fc.nat(1_000) }) },
       { weight: 1, arbitrary: fc.record({ kind: fc.constant('get' as const), at: fc.nat(1_000) }) },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 600 }), (actions) => {
         const table = new SlotTable<string>();
         const model = new Map<number, string>();

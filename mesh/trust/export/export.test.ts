@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { hex } from '#core/bytes/bytes.ts';
 import { encodeRmp } from '#core/msgpack/encode.ts';
@@ -92,7 +92,7 @@ describe('the trust export', () => {
     });
   });
 
-  test('T-17: any history gives an export that holds and says the very number', () => {
+  test('T-17: any history gives an export that holds and says the very number', async () => {
     const line = fc.oneof(
       fc.tuple(fc.integer({ min: 1, max: 5_000 }), fc.nat({ max: 8 })).map(([slots, frames]) => `c ${slots} ${frames}`),
       fc.nat({ max: 5_000_000_000 }).map((ms) => `a ${ms}`),
@@ -101,7 +101,7 @@ describe('the trust export', () => {
         .map((breakClass) => `b ${breakClass} 17 because`),
       fc.constant('s 18'),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(line, { maxLength: 30 }),
         fc.constantFrom('lab' as const, 'home' as const, 'fleet' as const),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { fromHex, hex } from '#core/bytes/bytes.ts';
 import { decodeRmp } from '#core/msgpack/decode.ts';
@@ -52,8 +52,8 @@ describe('decoding', () => {
     expect(messagesOf({ type: 0x43, channel: 3, flags: 0 }, payload)).toEqual([{ type: 0x43, channel: 3, payload }]);
   });
 
-  test('W-2 noise never makes it throw', () => {
-    fc.assert(
+  test('W-2 noise never makes it throw', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(255), (noise, type) => {
         messagesOf({ type, channel: 0, flags: FLAG.BATCH }, noise);
       }),
@@ -63,8 +63,8 @@ describe('decoding', () => {
 });
 
 describe('writing', () => {
-  test('W-7 what goes in comes out, in order, and the payload is itself RMP', () => {
-    fc.assert(
+  test('W-7 what goes in comes out, in order, and the payload is itself RMP', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(300), { minLength: 1, maxLength: 40 }), (sizes) => {
         const writer = new BatchWriter();
         const sent: SessionMessage[] = sizes.map((size, index) => request(index, size));

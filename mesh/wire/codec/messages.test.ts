@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { fromHex, hex } from '#core/bytes/bytes.ts';
 import messages from '#test/vectors/wire/messages.json' with { type: 'json' };
@@ -11,8 +11,8 @@ const types = fc.constantFrom(...Object.values(MESSAGE_TYPE), 0x00, 0x08, 0x7f, 
 const seeds = messages.accepted.map((vector) => ({ type: vector.type, bytes: fromHex(vector.hex)! }));
 
 describe('decoders against hostile bytes', () => {
-  test('W-2 noise is refused with a code, never with an exception', () => {
-    fc.assert(
+  test('W-2 noise is refused with a code, never with an exception', async () => {
+    await fc.assert(
       fc.property(types, fc.uint8Array({ maxLength: 120 }), (type, noise) => {
         const outcome = decodeMessage(type, noise);
         if (outcome.kind === 'refused') expect(isRefusalCode(outcome.code)).toBe(true);
@@ -23,8 +23,8 @@ describe('decoders against hostile bytes', () => {
     );
   });
 
-  test('W-1 W-2 a valid message with bytes changed is refused, or is another message in canonical form', () => {
-    fc.assert(
+  test('W-1 W-2 a valid message with bytes changed is refused, or is another message in canonical form', async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom(...seeds),
         fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 }),

@@ -38,7 +38,7 @@ test.each(Array.from({ length: last - first + 1 }, (_each, index) => first + ind
   "each image has Docker's files and settings after each edit, with the seed %i",
   async (seed) => {
     const project = `seed${seed}`;
-    for (const [edit, script] of scriptsOf(seed, EDITS).entries()) {
+    for (const [edit, script] of (await scriptsOf(seed, EDITS)).entries()) {
       const [docker, ...ours] = await Promise.all(
         engines.map(async (engine) => {
           await engine.sh(

@@ -1,6 +1,6 @@
 /** A seeded Compose project whose services are built from generated Dockerfiles, and a sequence of edits to it. */
 import { stringify } from 'yaml';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FROM_STAGE, PIECES } from './instructions.ts';
 
 export const SERVICES = ['one', 'two', 'three', 'four'];
@@ -62,20 +62,23 @@ ONBUILD COPY page /triggered
 `;
 
 /** Returns one shell script for each state of the project. It writes only the files that differ from the state before. */
-export function scriptsOf(seed: number, edits: number): readonly string[] {
+export async function scriptsOf(seed: number, edits: number): Promise<readonly string[]> {
   let draws = 0;
-  const draw = <Value>(arbitrary: fc.Arbitrary<Value>): Value =>
-    fc.sample(fc.noBias(arbitrary), { seed: seed * 1_000 + draws++, numRuns: 1 })[0] as Value;
-  const shuffled = <Value>(values: readonly Value[]): Value[] =>
+  const draw = async <Value>(arbitrary: fc.Arbitrary<Value>): Promise<Value> =>
+    (await fc.sample(fc.noBias(arbitrary), { seed: seed * 1_000 + draws++, numRuns: 1 }))[0] as Value;
+  const shuffled = <Value>(values: readonly Value[]): Promise<Value[]> =>
     draw(fc.shuffledSubarray([...values], { minLength: values.length }));
-  const rules = (): readonly string[] => [...draw(fc.shuffledSubarray(IGNORE_RULES)), '!src/lib/util.py'];
-  const pieces = shuffled(PIECES);
-  const fromStage = shuffled(FROM_STAGE);
-  const outlines = SERVICES.map(() => ({
+  const rules = async (): Promise<readonly string[]> => [
+    ...(await draw(fc.shuffledSubarray(IGNORE_RULES))),
+    '!src/lib/util.py',
+  ];
+  const pieces = await shuffled(PIECES);
+  const fromStage = await shuffled(FROM_STAGE);
+  const outlines = await Array.fromAsync(SERVICES, async () => ({
     tools: pieces.splice(0, PIECES_PER_STAGE),
-    last: shuffled([...pieces.splice(0, PIECES_PER_STAGE), ...fromStage.splice(0, 2)]),
-    base: draw(fc.constantFrom('$BASE', 'tools')),
-    lineEnd: draw(fc.constantFrom('\n', '\n', '\r\n')),
+    last: await shuffled([...pieces.splice(0, PIECES_PER_STAGE), ...fromStage.splice(0, 2)]),
+    base: await draw(fc.constantFrom('$BASE', 'tools')),
+    lineEnd: await draw(fc.constantFrom('\n', '\n', '\r\n')),
   }));
   const dockerfileOf = ({ tools, last, base, lineEnd }: (typeof outlines)[number], word: string): string => {
     const textOf = (stage: typeof tools, prefix: string): readonly string[] =>
@@ -105,7 +108,7 @@ export function scriptsOf(seed: number, edits: number): readonly string[] {
   });
 
   const first = { page: 'p0', main: 'm0', word: 'w0', given: 'g0', mode: '644', link: 'page' };
-  const states: State[] = [{ ...first, hasExtraFile: false, ignored: rules(), noCache: false }];
+  const states: State[] = [{ ...first, hasExtraFile: false, ignored: await rules(), noCache: false }];
   for (let count = 1; count <= edits; count += 1) {
     const last = states.at(-1) as State;
     const changes: Partial<State>[] = [
@@ -116,12 +119,12 @@ export function scriptsOf(seed: number, edits: number): readonly string[] {
       { mode: last.mode === '644' ? '755' : '644' },
       { link: last.link === 'page' ? 'src/main.py' : 'page' },
       { hasExtraFile: !last.hasExtraFile },
-      { ignored: rules() },
+      { ignored: await rules() },
       { noCache: true },
     ];
     // Returning to the state before the last undoes an edit, and doing so again redoes it.
-    const returns = count > 1 && draw(fc.boolean());
-    const edited = Object.assign({ ...last, noCache: false }, ...shuffled(changes).slice(0, 2)) as State;
+    const returns = count > 1 && (await draw(fc.boolean()));
+    const edited = Object.assign({ ...last, noCache: false }, ...(await shuffled(changes)).slice(0, 2)) as State;
     states.push(returns ? { ...(states.at(-2) as State), noCache: false } : edited);
   }
   return states.map((state, index) => {

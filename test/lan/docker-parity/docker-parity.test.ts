@@ -54,8 +54,9 @@ const lan = useLan(
       base,
       programs: { robonet: robonetProgram() },
     })),
-  async () =>
-    void (await Promise.all([prepare('docker', DOCKER), prepare('podman5', ROBONET), prepare('podman4', ROBONET)])),
+  async () => {
+    await Promise.all([prepare('docker', DOCKER), prepare('podman5', ROBONET), prepare('podman4', ROBONET)]);
+  },
 );
 
 async function prepare(name, system) {

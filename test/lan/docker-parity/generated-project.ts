@@ -1,5 +1,5 @@
 /** A seeded Compose project, and a seeded sequence of commands for it. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { stringify } from 'yaml';
 
 export const SERVICES = ['one', 'two', 'three'];
@@ -45,10 +45,10 @@ export interface Scenario {
   readonly commands: readonly Command[];
 }
 
-export function scenarioOf(seed: number, commandCount: number): Scenario {
-  const options = { seed, numRuns: SERVICES.length, unbiased: true };
-  const services = fc.sample(service, options);
-  const drawn = fc.sample(fc.constantFrom(...COMMANDS), { ...options, numRuns: commandCount });
+export async function scenarioOf(seed: number, commandCount: number): Promise<Scenario> {
+  const options = { seed, numRuns: SERVICES.length };
+  const services = await fc.sample(fc.noBias(service), options);
+  const drawn = await fc.sample(fc.noBias(fc.constantFrom(...COMMANDS)), { ...options, numRuns: commandCount });
   const ports = SERVICES.map((_name, index) => 8081 + index);
   const filesAfter = (changes: number): Readonly<Record<string, string>> => {
     const parts = services.map(({ image, networks, address, mounts, hasTmpfs, overridden }, index) => {

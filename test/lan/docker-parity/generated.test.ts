@@ -123,7 +123,7 @@ test.each(Array.from({ length: last - first + 1 }, (_each, index) => first + ind
   'no data is lost and no port differs from Docker, with the seed %i',
   async (seed) => {
     const project = `seed${seed}`;
-    const { ports, filesAfter, commands } = scenarioOf(seed, COMMAND_COUNT);
+    const { ports, filesAfter, commands } = await scenarioOf(seed, COMMAND_COUNT);
     const systems = [DOCKER, ROBONET];
     for (const { host } of systems) await sh(host, `mkdir /srv/${project}; cd /srv/${project}; ${SET_UP}`);
     const steps = ['up', ...commands];

@@ -29,5 +29,7 @@ async function repositoryWith(packages: readonly string[]): Promise<Alteration> 
     await runChecked(['sh', '-ec', DOWNLOAD, 'sh', tree, ...packages], { cwd: target, timeoutMs: 900_000 });
   });
   const script = 'cp -r "$0" srv/packages; echo "deb [trusted=yes] file:/srv/packages ./" >etc/apt/sources.list';
-  return async (root) => void (await runChecked(['sh', '-ec', script, folder], { cwd: root }));
+  return async (root) => {
+    await runChecked(['sh', '-ec', script, folder], { cwd: root });
+  };
 }

@@ -27,7 +27,8 @@ export async function startRegistry(host: Host, { isPrivate = false } = {}): Pro
   const script = `image=$(podman load -q | sed 's/.*: //'); podman push -q --tls-verify=false --creds ${REGISTRY_CREDENTIALS} "$image" "$0"; podman rmi "$image"`;
   return {
     address,
-    push: async (archive, name) =>
-      void (await host.check(['sh', '-ec', script, `${address}/${name}`], { stdin: archive })),
+    push: async (archive, name) => {
+      await host.check(['sh', '-ec', script, `${address}/${name}`], { stdin: archive });
+    },
   };
 }

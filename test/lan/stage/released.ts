@@ -1,7 +1,6 @@
 /** Earlier releases: their executables, built from git, and a mesh with data that the first one wrote. */
 import { execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { copyFile, mkdir, writeFile } from 'node:fs/promises';
 import { request } from 'node:http';
 import { dirname, join, resolve } from 'node:path';
@@ -30,24 +29,28 @@ export const RELEASED_HOLD_STATE = join(ROOT, 'test/fixtures/state-55b1502ae');
 /** Lets a state folder open on another machine. */
 export const PORTABLE_CONFIG = 'hardware_binding: none\n';
 
+/** The releases that use-case tests run beside this version. */
+const RUN_BY_TESTS: readonly Release[] = ['7c9d13a4', '6eb492d3', '55b1502ae'];
+
+/** Builds those releases. That installs their packages, so it must happen outside the lab. */
+export function buildReleases(): void {
+  for (const release of RUN_BY_TESTS) releasedProgram('robonet', release);
+}
+
 /**
- * Builds the release on first use, with the checkout's installed packages. `@balena/dockerignore` is among those only for
- * this purpose. Needs the full git history.
+ * Builds the release on first use, with the Node and the packages that it pinned. That needs the full git history, and the
+ * npm registry, which the lab cannot reach.
  */
 export function releasedProgram(name: 'robonet' | 'provision', release: Release = 'b7fa499'): string {
-  const lockfile = readFileSync(join(ROOT, 'package-lock.json'));
-  const packages = createHash('sha256').update(lockfile).digest('hex').slice(0, 16);
-  const dist = join(cacheFolder(), 'releases', `${release}-${packages}`);
+  const dist = join(cacheFolder(), 'releases', release);
   if (!existsSync(dist)) {
     // Two test files may build the same release at once.
     mkdirSync(dirname(dist), { recursive: true });
     const source = mkdtempSync(`${dist}-source-`);
     execFileSync('git', ['archive', '--output', join(source, 'source.tar'), release], { cwd: ROOT });
     execFileSync('tar', ['-xf', 'source.tar'], { cwd: source });
-    symlinkSync(join(ROOT, 'node_modules'), join(source, 'node_modules'));
-    execFileSync(process.execPath, ['scripts/build.ts', '--only', `agent-${process.arch},provision-${process.arch}`], {
-      cwd: source,
-    });
+    const only = `agent-${process.arch},provision-${process.arch}`;
+    execFileSync(process.execPath, ['scripts/bootstrap.mjs', 'build', '--only', only], { cwd: source });
     if (!existsSync(dist)) renameSync(join(source, 'dist'), dist);
     rmSync(source, { recursive: true });
   }

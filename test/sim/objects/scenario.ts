@@ -89,7 +89,9 @@ class Scenario {
     }
   }
 
-  readonly #expectFault = (error: unknown): void => void (isFault(error) || this.#world.errors.push(error));
+  readonly #expectFault = (error: unknown): void => {
+    if (!isFault(error)) this.#world.errors.push(error);
+  };
 
   async #operate(): Promise<void> {
     const world = this.#world;

@@ -229,7 +229,9 @@ export class World {
           rewritten = undefined;
         }),
     };
-    const onError = (error: unknown): void => void (isFault(error) || this.errors.push(error));
+    const onError = (error: unknown): void => {
+      if (!isFault(error)) this.errors.push(error);
+    };
     const disk: Disk = {
       journal,
       sizeOf: (chunk) => Promise.resolve(files.get(chunk)?.length),
@@ -238,7 +240,10 @@ export class World {
       flush: () => later(() => database.exec('COMMIT; BEGIN')),
       write: (chunk, data) => later(() => void files.set(chunk, Buffer.concat(data))),
       read: (chunk) => later(() => files.get(chunk)),
-      remove: (chunk) => later(() => void (files.delete(chunk) && this.#count('file removed'))),
+      remove: (chunk) =>
+        later(() => {
+          if (files.delete(chunk)) this.#count('file removed');
+        }),
       list: () => [...files.keys()],
       space: () => ({
         totalBytes: machine.totalBytes,

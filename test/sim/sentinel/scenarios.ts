@@ -22,8 +22,9 @@ function sends(
   return (world, node) => {
     const strength = between(world, low, high);
     const since = world.index;
-    return (link, from) =>
-      void (from === node && world.rng.next() < duty && act(link, strength, world, world.index - since));
+    return (link, from) => {
+      if (from === node && world.rng.next() < duty) act(link, strength, world, world.index - since);
+    };
   };
 }
 
@@ -82,7 +83,9 @@ export const CONFOUNDERS: Readonly<
   'poor Wi-Fi': {
     perDay: 4,
     windowsMax: HOUR,
-    scenario: (world, node) => (link, from, to) => void ((from === node || to === node) && degrade(link, world)),
+    scenario: (world, node) => (link, from, to) => {
+      if (from === node || to === node) degrade(link, world);
+    },
   },
   'congested LAN': { perDay: 1, windowsMax: HOUR, scenario: (world) => (link) => degrade(link, world) },
   reconnect: {
@@ -123,8 +126,9 @@ export const CONFOUNDERS: Readonly<
   'script that one node refuses': {
     perDay: 0.2,
     windowsMax: HOUR,
-    scenario: (_, node) => (link, from, to) =>
-      void (from === node && to === (node === 1 ? 2 : 1) && ask(link, 'refusals', 1)),
+    scenario: (_, node) => (link, from, to) => {
+      if (from === node && to === (node === 1 ? 2 : 1)) ask(link, 'refusals', 1);
+    },
   },
   'memory error': {
     perDay: 0.2,
@@ -136,6 +140,8 @@ export const CONFOUNDERS: Readonly<
   slander: {
     perDay: 0.5,
     windowsMax: HOUR,
-    scenario: (world) => (_, from, to) => void (from === LIAR && world.index % 6 === 0 && world.accuse(from, to)),
+    scenario: (world) => (_, from, to) => {
+      if (from === LIAR && world.index % 6 === 0) world.accuse(from, to);
+    },
   },
 };

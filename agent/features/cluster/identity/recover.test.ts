@@ -9,7 +9,9 @@ test(
   async () => {
     const mesh = await startAgents(['laptop', 'garage']);
     const spare = await startAgents(['shed']);
-    onTestFinished(async () => void (await Promise.all([mesh.stop(), spare.stop()])));
+    onTestFinished(async () => {
+      await Promise.all([mesh.stop(), spare.stop()]);
+    });
     const [laptop, garage] = mesh.agents;
     const [shed] = spare.agents;
     const key = join(mesh.folder, 'key');

@@ -12,7 +12,9 @@ export const kv: Feature = {
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   background: ({ store }, wake) => {
-    const check = (): void => void (store.raw.local.list('kv/data/', { limit: 1 }).entries.length > 0 && wake());
+    const check = (): void => {
+      if (store.raw.local.list('kv/data/', { limit: 1 }).entries.length > 0) wake();
+    };
     check();
     return store.onChange('data/', check);
   },

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import { readApp } from '#agent/features/deploy/services/public/compose/load.ts';
@@ -103,8 +103,8 @@ test('a folder named with one letter does not become a Windows drive', () => {
   expect(render({}, WIKI.replace('$AppID/config', '$AppID/w')).compose).toContain('w-data:/config');
 });
 
-test('any typed value reaches the containers unchanged, and a password stays out of the Compose file', () => {
-  fc.assert(
+test('any typed value reaches the containers unchanged, and a password stays out of the Compose file', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom(...'a $"\'\\#{}:@\nü'.split('')) }), (typed) => {
       const password = `chosen${typed}`;
       const { compose, env } = render({ POSTGRES_PASSWORD: password, TITLE: typed });
@@ -127,8 +127,8 @@ test('any typed value reaches the containers unchanged, and a password stays out
   );
 });
 
-test('a damaged file is read or skipped with a reason', () => {
-  fc.assert(
+test('a damaged file is read or skipped with a reason', async () => {
+  await fc.assert(
     fc.property(fc.nat(WIKI.length), fc.nat(30), fc.string(), (at, length, text) => {
       const entry = readEntry('Wiki', WIKI.slice(0, at) + text + WIKI.slice(at + length));
       expect(entry.id ?? entry).toMatch(/^wiki$|YAML|invalid/);

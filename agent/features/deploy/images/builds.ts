@@ -173,7 +173,10 @@ export class Builds {
     };
     for (let image = nextImage(); image !== undefined; image = nextImage()) {
       const [sibling, built] = siblingFor(image, siblings) ?? [];
-      if (built === null) return void (yield { text: '', missingSibling: sibling });
+      if (built === null) {
+        yield { text: '', missingSibling: sibling };
+        return;
+      }
       let digest = built ?? '';
       const refresh = pull || this.#library.find(image)?.value.architectures.includes(architecture) === false;
       for await (const { text, pin } of sibling === undefined

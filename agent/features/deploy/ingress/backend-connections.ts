@@ -106,8 +106,12 @@ class Connection {
     this.#parser.expect(method);
     this.socket.write(head, 'latin1');
     return {
-      resume: () => void (this.#receiver === receiver && this.socket.resume()),
-      abort: () => void (this.#receiver === receiver && this.#fail(new Error('the connection was lost'), false)),
+      resume: () => {
+        if (this.#receiver === receiver) this.socket.resume();
+      },
+      abort: () => {
+        if (this.#receiver === receiver) this.#fail(new Error('the connection was lost'), false);
+      },
     };
   }
 

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:tls';
 import { decode, encode } from 'dns-packet';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { constrainedAuthority, issueCertificate, withScope } from '#agent/platform/http/certificate.ts';
 import { uncoveredHosts } from './certificates.ts';
@@ -105,7 +105,7 @@ test('the local authority vouches for private addresses only, and that of releas
   }
 });
 
-test('DNS answers published names, has no AAAA for them, and resolves nothing else', () => {
+test('DNS answers published names, has no AAAA for them, and resolves nothing else', async () => {
   const resolve = (host) => (host === 'web.internal' ? '10.0.0.1' : undefined);
   const ask = (name, type = 'A') =>
     decode(answerQuery(encode({ type: 'query', id: 7, questions: [{ name, type }] }), resolve));
@@ -123,7 +123,7 @@ test('DNS answers published names, has no AAAA for them, and resolves nothing el
     for (const [at, value] of edits) bytes[at] = value;
     return (answerQuery(bytes, resolve)?.length ?? 0) < 512;
   };
-  fc.assert(fc.property(damage, survives), { seed: 1, numRuns: 2_000 });
+  await fc.assert(fc.property(damage, survives), { seed: 1, numRuns: 2_000 });
 });
 
 test("the mesh's certificate vouches only for its own names", async () => {

@@ -4,7 +4,7 @@ import { connect as connectHttp2 } from 'node:http2';
 import { createServer as createSecureServer, get as getSecure } from 'node:https';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { listen, published, startWebServer } from '#test/kit/web-server.ts';
 import { Networks } from './networks.ts';
@@ -190,7 +190,7 @@ test('a request behind a declined upgrade reaches no backend', async () => {
   expect(paths).toEqual(['/a']);
 });
 
-test('a chunked response is read whole, however it is split', () => {
+test('a chunked response is read whole, however it is split', async () => {
   const chunks = fc.array(fc.string({ unit: 'binary-ascii', minLength: 1, maxLength: 40 }));
   const property = fc.property(chunks, fc.integer({ min: 1, max: 90 }), (parts, size) => {
     const framed = parts.map((part) => `${part.length.toString(16)}\r\n${part}\r\n`).join('');
@@ -202,7 +202,7 @@ test('a chunked response is read whole, however it is split', () => {
     expect(read.map(({ body = '' }) => body).join('')).toBe(parts.join(''));
     expect(read.filter(({ isLast }) => isLast)).toMatchObject([{ trailers: ['Sum', '1'] }]);
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 test('the floating address of an app with its own port 80 gets no 404 from another node', async () => {

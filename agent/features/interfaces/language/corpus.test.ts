@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { graphId } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { scheduledGraph } from '#agent/features/work/workflows/public/plans/graph-schema.ts';
@@ -58,7 +58,7 @@ describe('no word is dropped (K-14, K-15)', () => {
     expect(planned(sentences).filter((sentence) => meaningOf(sentence).includes(' do '))).toEqual([]);
   });
 
-  it('a typo in an order gives the same plan or none', () => {
+  it('a typo in an order gives the same plan or none', async () => {
     const typos = fc.tuple(
       fc.constantFrom(...orders.filter(({ meaning }) => !/restart-service|openssl/.test(meaning))),
       fc.nat(),
@@ -73,10 +73,10 @@ describe('no word is dropped (K-14, K-15)', () => {
       expect(meaningOf(typed), typed).toBe(meaning);
       for (const [, word] of reading.corrections ?? []) expect(['please', 'could', 'would'], typed).toContain(word);
     });
-    fc.assert(property, { seed: 1, numRuns: 500 });
+    await fc.assert(property, { seed: 1, numRuns: 500 });
   });
 
-  it('any sequence of known words gives a plan, or at most three choices that each have one', () => {
+  it('any sequence of known words gives a plan, or at most three choices that each have one', async () => {
     const words = [...new Set(corpus.flatMap(({ sentence }) => sentence.split(' ')))];
     const property = fc.property(fc.array(fc.constantFrom(...words), { maxLength: 8 }), (said) => {
       const reading = readSentence(said.join(' '), corpusLexicon);
@@ -84,7 +84,7 @@ describe('no word is dropped (K-14, K-15)', () => {
       expect(reading.choices.length).toBeLessThanOrEqual(3);
       for (const choice of reading.choices) expect(meaningOf(choice)).not.toMatch(NO_PLAN);
     });
-    fc.assert(property, { seed: 1, numRuns: 1_000 });
+    await fc.assert(property, { seed: 1, numRuns: 1_000 });
   });
 });
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { features } from '#agent/features.ts';
 import { caveatsOf } from '#agent/features/monitoring/logs/public/period.ts';

@@ -1,7 +1,7 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { freePort, startUi } from '#test/kit/ui.ts';
@@ -143,10 +143,10 @@ test('the page reports a stopped agent, and recovers', async () => {
   expect((await ui.post('page', { panel: 'nodes' })).via).toBe('attic');
 });
 
-test('any item and query survive the address bar, and any address parses', () => {
+test('any item and query survive the address bar, and any address parses', async () => {
   const text = fc.string({ unit: 'grapheme', minLength: 1 });
   const route = fc.record({ panel: fc.constant('logs'), item: text, query: text, sinceMs: fc.integer({ min: 1 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(route, fc.string(), (each, typed) => {
       expect(parseRoute(hrefOf(each))).toEqual(each);
       expect(parseRoute(`#/${typed}`).panel).not.toBe('');

@@ -13,6 +13,8 @@ export const s3: Feature = {
   documents: () => import('./documents.ts'),
   undoable: [{ prefix: 'trusted/', what: 'S3 keys', hasRoutineWrites: true, rules: () => import('./undo.ts') }],
   service: () => import('./service.ts'),
-  background: ({ directory }, wake) => void (isEndpointEnabled(directory, 's3') && wake()),
+  background: ({ directory }, wake) => {
+    if (isEndpointEnabled(directory, 's3')) wake();
+  },
   backup: () => import('./backup.ts'),
 };

@@ -14,7 +14,8 @@ export const forge: Feature = {
   service: () => import('./service.ts'),
   panels: () => import('./panels.ts'),
   vocabulary: () => import('./vocabulary.ts'),
-  background: ({ directory, state }, wake) =>
-    void ((state.file({ name: STRIKERS_FILE }).isInUse || isEndpointEnabled(directory, ENDPOINT_NAME)) && wake()),
+  background: ({ directory, state }, wake) => {
+    if (state.file({ name: STRIKERS_FILE }).isInUse || isEndpointEnabled(directory, ENDPOINT_NAME)) wake();
+  },
   backup: { omits: 'the list of model servers' },
 };

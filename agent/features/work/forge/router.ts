@@ -221,10 +221,9 @@ export class Router {
     const { node, watts, slots } = chosen.striker;
     const limit = new AbortController();
     const timers: NodeJS.Timeout[] = [];
-    const endIn = (ms: number, reason: string): void =>
-      void (
-        Number.isFinite(ms) && timers.push(systemClock.after(Math.min(ms, 2 ** 31 - 1), () => limit.abort(reason)))
-      );
+    const endIn = (ms: number, reason: string): void => {
+      if (Number.isFinite(ms)) timers.push(systemClock.after(Math.min(ms, 2 ** 31 - 1), () => limit.abort(reason)));
+    };
     endIn(deadline - systemClock.mono(), 'time');
     let startedAt: number | undefined;
     let shown: number | undefined;

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { Readable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { checkReplacements, checkTemplate, commandFor, withoutPositions } from './arguments.ts';
 import { readLines } from './lines.ts';
@@ -12,11 +12,11 @@ test('placeholders work as in GNU parallel', () => {
   expect(commandFor(['x', '{.}', '{//}'], 'plain')).toEqual(['x', 'plain', '.']);
 });
 
-test('replacement strings give what the real GNU parallel gives', () => {
+test('replacement strings give what the real GNU parallel gives', async () => {
   const path = fc
     .array(fc.constantFrom('a', 'b c', '.', '..', '/', '.jpg', 'é'), { minLength: 1, maxLength: 6 })
     .map((parts) => parts.join(''));
-  const items = fc.sample(path, { seed: 1, numRuns: 150 });
+  const items = await fc.sample(path, { seed: 1, numRuns: 150 });
   const word = '<{}|{.}|{/}|{//}|{/.}|{a}>';
   const theirs = execFileSync('parallel', ['--will-cite', '--plain', '-kXqj1', 'printf', '%s\\n', word], {
     input: items.join('\n'),
@@ -47,7 +47,7 @@ test('braces of regular expressions and format strings are passed on, and worker
   expect(commandFor(['x', '{1}', '{#}'], 'a')).toEqual(['x', '{1}', '{#}', 'a']);
 });
 
-test('any item arrives unchanged, as one argument', () => {
+test('any item arrives unchanged, as one argument', async () => {
   const item = fc
     .array(fc.oneof(fc.string(), fc.constantFrom('{}', '{.}', '$&', '$1', "$'")))
     .map((parts) => parts.join(''));
@@ -57,7 +57,7 @@ test('any item arrives unchanged, as one argument', () => {
       ['x', text],
     ]);
   };
-  fc.assert(fc.property(item, arrives), { seed: 1 });
+  await fc.assert(fc.property(item, arrives), { seed: 1 });
 });
 
 test.each([

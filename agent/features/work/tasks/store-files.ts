@@ -67,7 +67,9 @@ export async function attachStore(api: ApiCaller, order: TaskOrder): Promise<Sto
 function connect(api: ApiCaller, order: TaskOrder, inputs: readonly ObjectInfo[], child: Execution): Execution {
   const stdin = order.input ? new PassThrough() : null;
   const stderr = new PassThrough();
-  const say = (text: string): void => void (stderr.writable && stderr.write(`robonet: ${text}\n`));
+  const say = (text: string): void => {
+    if (stderr.writable) stderr.write(`robonet: ${text}\n`);
+  };
   let hasFailed = false;
   const fail = (what: string) => (error: unknown) => {
     hasFailed = true;

@@ -65,7 +65,9 @@ async function listen(
     };
     // A failed connection is reset, because after an orderly close the client would take a partial response for a
     // complete one.
-    const reset = (): void => void (socket.destroyed || socket.resetAndDestroy());
+    const reset = (): void => {
+      if (!socket.destroyed) socket.resetAndDestroy();
+    };
     const response = async function* (): AsyncGenerator<Uint8Array> {
       try {
         yield* client.stream('terminal.forward', { node: await nodeNow(), port }, options);

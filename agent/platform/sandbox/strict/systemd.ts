@@ -88,8 +88,9 @@ export async function openSystemd(hasMemoryController: boolean, directory: strin
       }),
       cwd: '/',
       environment: { PATH, LANG: 'C.UTF-8' },
-      limitCpu: async (percent) =>
-        void (await outputOf(['systemctl', 'set-property', '--runtime', unit, `CPUQuota=${String(percent)}%`])),
+      limitCpu: async (percent) => {
+        await outputOf(['systemctl', 'set-property', '--runtime', unit, `CPUQuota=${String(percent)}%`]);
+      },
       stop: unitKiller(unit, 'all', order.graceMs, () => hasEnded),
       cleanUp: () => {
         hasEnded = true;

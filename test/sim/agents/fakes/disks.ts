@@ -86,7 +86,10 @@ export class FakeDisks {
           this.#claims.set(folder, move);
         }),
       completeClaim: (folder) => call('completeClaim', 20, () => void this.#claims.delete(folder)),
-      discard: (folder, move) => call('discard', 100, () => void (this.#claims.get(folder) === move && empty(folder))),
+      discard: (folder, move) =>
+        call('discard', 100, () => {
+          if (this.#claims.get(folder) === move) empty(folder);
+        }),
       copy: ({ kind, from, to }) =>
         call('copy', 300, () => {
           medium.requirePresent();

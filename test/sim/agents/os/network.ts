@@ -77,13 +77,13 @@ export class Network {
   /** Without a delay, after the LAN's latency. */
   later(work: () => void, delayMs = 1 + Math.floor(this.#wire.rng.next() * 3)): void {
     if (delayMs < RETRANSMIT_MS.first) this.#busyUntil = Math.max(this.#busyUntil, now() + delayMs);
-    void new Timer(this.#wire, delayMs, work);
+    new Timer(this.#wire, delayMs, work);
   }
 
   /** For a segment on a site's link, however long that takes. */
   inTransit(work: () => void, at: number): void {
     this.#busyUntil = Math.max(this.#busyUntil, at);
-    void new Timer(this.#wire, at - now(), work);
+    new Timer(this.#wire, at - now(), work);
   }
 
   /** Returns the function that stops listening. */
@@ -124,7 +124,7 @@ export class Network {
         far.peer = near;
         near.flow = site && new NatFlow(site, this.sites, now());
         far.flow = near.flow;
-        void new Timer(acceptor.owner, 0, () => acceptor.accept(far));
+        new Timer(acceptor.owner, 0, () => acceptor.accept(far));
         connected(near);
       };
       if (site === undefined) connect();
@@ -146,7 +146,7 @@ export class Network {
     for (const socket of this.datagramSockets) {
       const isAddressed = socket.port === port && (address.startsWith('224.') || socket.owner.host === target);
       if (!isAddressed || !this.reaches(host, socket.owner.host)) continue;
-      void new Timer(socket.owner, 1, () => this.datagramSockets.has(socket) && socket.receive(bytes, from));
+      new Timer(socket.owner, 1, () => this.datagramSockets.has(socket) && socket.receive(bytes, from));
     }
   }
 
@@ -232,7 +232,7 @@ class TcpEnd implements Connection {
   #close(reason: CloseReason): void {
     this.#isClosed = true;
     this.#owner.resources.delete(this.destroy);
-    void new Timer(this.#owner, 0, () => this.#events?.closed(reason));
+    new Timer(this.#owner, 0, () => this.#events?.closed(reason));
   }
 
   #send(segment: Segment): void {
@@ -274,7 +274,7 @@ class TcpEnd implements Connection {
   }
 
   #receive(segments: readonly Segment[]): void {
-    if (this.#unread.push(...segments) > 0) void new Timer(this.#owner, 0, () => this.#read());
+    if (this.#unread.push(...segments) > 0) new Timer(this.#owner, 0, () => this.#read());
   }
 
   #read(): void {

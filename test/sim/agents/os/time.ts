@@ -68,7 +68,9 @@ export class Timer {
 }
 
 export function sleep(delayMs: number): Promise<void> {
-  return new Promise((resolve) => void new Timer(currentProcess(), Math.ceil(delayMs), resolve));
+  return new Promise((resolve) => {
+    new Timer(currentProcess(), Math.ceil(delayMs), resolve);
+  });
 }
 
 /** Advances the wall clock and the monotonic clock at once. A timer that was due meanwhile fires now, and only once. */

@@ -51,7 +51,9 @@ export const scenarios: Record<string, Scenario> = {
     machine.drives.plugIn();
     const disks = async () => (await machine.api('disks.list'))?.disks ?? [];
     const formats = [];
-    machine.callFaults.add((name) => void (name === 'disks.format' && formats.push(name)));
+    machine.callFaults.add((name) => {
+      if (name === 'disks.format') formats.push(name);
+    });
     for (const { device: disk, id: erase } of await disks()) {
       await machine.api('approvals.request', { name: 'disks.mount', input: { disk, erase }, nodes: [machine.name] });
       await sleep(10_000);

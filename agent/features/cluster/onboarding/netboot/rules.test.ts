@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DAY, HOUR } from '#core/time/time.ts';
 import { diskOf } from '#test/kit/pc-disks.ts';
@@ -43,13 +43,13 @@ test('three failures end the attempts', () => {
   expect(stateOf(pc, POLICY)).toEqual({ state: 'failed', error: 'I/O error' });
 });
 
-test('any label leaves a disk used, and a bad line refuses the whole report', () => {
+test('any label leaves a disk used, and a bad line refuses the whole report', async () => {
   const line = (disk) => Object.values(disk).join('\t');
   const label = fc.string({ unit: fc.constantFrom('a', ' ', '\t', '\r', '\u001B', '\u202E', 'é'), maxLength: 300 });
   const property = fc.property(label, (contents) => {
     const { disks } = parseReport(`started\tPC\t\n${line({ ...USED, contents })}`);
     expect(disks).toEqual([{ ...USED, contents: expect.not.stringMatching(/\p{C}/u) }]);
   });
-  fc.assert(property, { seed: 1, numRuns: 50 });
+  await fc.assert(property, { seed: 1, numRuns: 50 });
   expect(() => parseReport(`started\n${line(EMPTY)}\nsdb\t1`)).toThrow(/kind/);
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readDockerfile } from './instructions.ts';
 import { planBuild } from './plan.ts';
@@ -24,7 +24,7 @@ function refusalOf(dockerfile, given?) {
   }
 }
 
-const holds = (property) => expect(fc.check(property, { seed: 1, numRuns: 300 }).counterexample).toBeNull();
+const holds = (property) => fc.assert(property, { seed: 1, numRuns: 300 });
 
 test.each([
   ['# syntax=x\r\nfrom \\\r\n# why\r\n  alpine  \r\n', 'alpine'],
@@ -111,8 +111,8 @@ const awkwardText = fc.string({
   maxLength: 40,
 });
 
-test('a quoted here-document keeps every character, and hides no later instruction', () => {
-  holds(
+test('a quoted here-document keeps every character, and hides no later instruction', async () => {
+  await holds(
     fc.property(awkwardText, (text) => {
       const [write, run] = planOf(`FROM a\nCOPY <<"x.y" /\n${text}\nx.y\nRUN last`).actions;
       return write.documents[0].text === `${text}\n` && run.command[2] === 'last';
@@ -120,18 +120,20 @@ test('a quoted here-document keeps every character, and hides no later instructi
   );
 });
 
-test('a line may be continued anywhere', () => {
+test('a line may be continued anywhere', async () => {
   const line = 'RUN --network=none --mount=target=/a cat "<<B" <<A';
   const breaks = fc.constantFrom('\\\n', '\\ \r\n', '\\\n\n # note\n');
   const read = (text) => JSON.stringify(readDockerfile(`${text}\n b\nA\n`).instructions);
   const isSame = (at, text) => read(line.slice(0, at) + text + line.slice(at)) === read(line);
-  holds(fc.property(fc.nat(line.length - 1), breaks, isSame));
+  await holds(fc.property(fc.nat(line.length - 1), breaks, isSame));
 });
 
-test('any text gives a plan or a refusal', () => {
+test('any text gives a plan or a refusal', async () => {
   const keywords = fc.constantFrom('RUN', 'COPY', 'ADD', 'ENV', 'ARG', 'FROM', 'EXPOSE', 'HEALTHCHECK', 'ONBUILD', '');
   const lines = fc.array(fc.tuple(keywords, awkwardText), { maxLength: 4 });
-  holds(fc.property(lines, (each) => refusalOf(`FROM a\n${each.map((pair) => pair.join(' ')).join('\n')}`) !== ''));
+  await holds(
+    fc.property(lines, (each) => refusalOf(`FROM a\n${each.map((pair) => pair.join(' ')).join('\n')}`) !== ''),
+  );
 });
 
 test.each([

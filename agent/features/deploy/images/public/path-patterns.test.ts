@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { PathPatterns, PatternError } from './path-patterns.ts';
 
@@ -21,7 +21,7 @@ test.each(['a[b', '[z-a]', '[]', 'a'.repeat(2_000)])('refuses an invalid pattern
   expect(() => new PathPatterns([pattern])).toThrow(PatternError);
 });
 
-test('everything in an ignored folder is ignored, unless an exception may apply there', () => {
+test('everything in an ignored folder is ignored, unless an exception may apply there', async () => {
   const pathOf = (parts) =>
     fc.array(fc.constantFrom(...parts), { minLength: 1, maxLength: 3 }).map((each) => each.join('/'));
   const pattern = fc.tuple(fc.constantFrom('', '!'), pathOf(['a', 'b', '*', '**', '**b', 'a*', '?', '[a-b]']));
@@ -30,5 +30,5 @@ test('everything in an ignored folder is ignored, unless an exception may apply 
     const rules = new PathPatterns(patterns.map((parts) => parts.join('')));
     return !rules.matches(folder) || rules.mayExceptInside(folder) || rules.matches(`${folder}/${inside}`);
   });
-  expect(fc.check(property, { seed: 1, numRuns: 2_000 }).counterexample).toBeNull();
+  await fc.assert(property, { seed: 1, numRuns: 2_000 });
 });

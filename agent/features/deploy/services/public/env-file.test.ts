@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseEnvFile } from './env-file.ts';
 
@@ -28,10 +28,10 @@ test.each([
   expect(problem).not.toContain('hunter2');
 });
 
-test('any value survives double quotes, and no text throws', () => {
+test('any value survives double quotes, and no text throws', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'aZ_=: \t\n\r#"\'\\$é'.split('')) });
   const quote = (value) => `"${value.replace(/["\\]/g, '\\$&').replaceAll('\r', '\\r')}"`;
-  fc.assert(
+  await fc.assert(
     fc.property(text, (value) => {
       expect(parseEnvFile(`A=${quote(value)}\nB=1`).value).toEqual({ A: value, B: '1' });
       expect(['value', 'problem']).toContain(parseEnvFile(value).kind);

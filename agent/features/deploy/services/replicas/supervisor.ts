@@ -78,11 +78,10 @@ export function supervisorOf(parts: Parts, relay: Relay): Supervisor {
       if (peers.observe(name, state?.containers && state.version)) updates.wake();
       return state;
     },
-    prepare: async (assignment, onProgress) =>
-      void (
-        assignment.spec.containers &&
-        groups.set(assignment, await prepareGroup(platform, withVariables(assignment), onProgress))
-      ),
+    prepare: async (assignment, onProgress) => {
+      if (assignment.spec.containers)
+        groups.set(assignment, await prepareGroup(platform, withVariables(assignment), onProgress));
+    },
     start: async (assignment, secrets, volumes) => {
       // An update keeps the containers that it does not change.
       await releaseDevices(assignment);

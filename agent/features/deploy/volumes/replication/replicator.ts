@@ -205,7 +205,10 @@ export class Replicator {
   async #refresh(): Promise<void> {
     const { copy, record, parts, service } = this.#set;
     const newest = this.#newest;
-    if (newest === undefined) return void (await this.#take(undefined, false));
+    if (newest === undefined) {
+      await this.#take(undefined, false);
+      return;
+    }
     const at = sinceBoot();
     // All volumes without a standby are due in the same round, and share its transactions.
     if (record.standbys.length === 0 && isSamePeriod(at, newest.at, LIMITS.quietCheckMs)) return;

@@ -1,5 +1,5 @@
 import { Mutex } from 'async-mutex';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { faultlessHost } from '#test/sim/agents/fakes/host.ts';
 import { bytesOf } from '#test/sim/agents/fakes/volume-archives.ts';

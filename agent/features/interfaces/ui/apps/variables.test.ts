@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { inlineVariables, withVariables } from './variables.ts';
 
@@ -11,10 +11,10 @@ const COMPOSE = `services:
   db: {environment: [PRICE=5$$, PASSED]}
 `.replaceAll('\n', '\r\n');
 
-test('only literal values are offered, and any edit changes nothing else', () => {
+test('only literal values are offered, and any edit changes nothing else', async () => {
   expect(inlineVariables(COMPOSE).map(({ name, value }) => `${name}=${value}`)).toEqual(['UMASK=022', 'PRICE=5$']);
   expect(withVariables(COMPOSE, ({ value }) => value)).toBe(COMPOSE);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), (typed) => {
       const edited = withVariables(COMPOSE, () => typed);
       expect(inlineVariables(edited).map(({ value }) => value)).toEqual([typed, typed]);

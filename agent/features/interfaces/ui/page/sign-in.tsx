@@ -138,7 +138,8 @@ async function recover(code: string, own: CryptoKeyPair): Promise<void> {
   const printed = await keyOfCode(code, await post<string[]>('recovery-keys', {}));
   if (printed === undefined) throw new Error('This code is wrong, or was revoked.');
   await saveKey(printed);
-  const [{ status }] = await Promise.allSettled([runJob('recover', { key: `rnop1.${await publicKeyOf(own)}` })]);
+  const key = `rnop1.${await publicKeyOf(own)}`;
+  const [{ status }] = await Promise.allSettled([runJob('recover', { key })]);
   if (status === 'fulfilled') await saveKey(own);
 }
 

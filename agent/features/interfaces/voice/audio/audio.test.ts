@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { RAW, silence, sox, withNoise } from '#test/kit/speech.ts';
 import { denoise } from './denoise.ts';
@@ -54,13 +54,13 @@ test('an unusable file gets its reason', () => {
   ]);
 });
 
-test('any samples survive a round trip, and any cut is reported', () => {
+test('any samples survive a round trip, and any cut is reported', async () => {
   const property = fc.property(fc.int16Array({ minLength: 1 }), fc.nat(), (samples, cut) => {
     const file = encodeWav(samples);
     expect(decodeWav(file).value).toEqual(samples);
     expect(decodeWav(file.subarray(0, cut % file.length)).kind).toBe('problem');
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 test('the pause length decides where an utterance ends, and pauses inside it are shortened', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { accepts, grammar, nextWords } from '../common/grammar.ts';
 import { DEFAULT_SETTINGS } from '../common/settings.ts';
@@ -78,7 +78,7 @@ describe('transcripts', () => {
       for (const phrase of phrasesOf(command, language)) expect(own.requestsIn(phrase), phrase).toEqual([{ command }]);
   });
 
-  test('any node names and phrases give a valid grammar', () => {
+  test('any node names and phrases give a valid grammar', async () => {
     const property = fc.property(
       fc.array(fc.string({ maxLength: 12 })),
       fc.string(),
@@ -93,7 +93,7 @@ describe('transcripts', () => {
         expect(book.requestsIn(text).length).toBeLessThanOrEqual(3);
       },
     );
-    fc.assert(property, { seed: 1, numRuns: 40 });
+    await fc.assert(property, { seed: 1, numRuns: 40 });
   });
 
   test('the wake phrase is found in free text too', () => {
@@ -161,7 +161,7 @@ describe('a change', () => {
     });
   });
 
-  test('never happens below the confidence limit, whatever is heard', () => {
+  test('never happens below the confidence limit, whatever is heard', async () => {
     const texts = [
       ...COMMAND_NAMES.map((name) => phrasesOf(name, 'en')[0]),
       'yes',
@@ -179,7 +179,7 @@ describe('a change', () => {
     const property = fc.property(fc.array(fc.oneof(faint, fc.constant(change)), { maxLength: 8 }), (events) => {
       expect(run(events).done.filter(({ type }) => type !== 'audit')).toEqual([]);
     });
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    await fc.assert(property, { seed: 1, numRuns: 300 });
   });
 });
 

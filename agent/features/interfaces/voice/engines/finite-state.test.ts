@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { accepts } from '../common/grammar.ts';
 import { toFsg } from './finite-state.ts';
@@ -13,12 +13,12 @@ function walk(fsg, words) {
   return end === '0' || follow(end, '') === '0';
 }
 
-test('the automaton accepts exactly the sentences of its grammar', () => {
+test('the automaton accepts exactly the sentences of its grammar', async () => {
   const fsg = toFsg(grammar);
   const property = fc.property(fc.array(fc.constantFrom('a', 'b', 'c'), { minLength: 1, maxLength: 5 }), (words) => {
     expect(walk(fsg, words)).toBe(accepts(grammar, words.join(' ')));
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
 test('a prefix comes before any sentence or alone', () => {

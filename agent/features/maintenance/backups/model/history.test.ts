@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 import { DEFAULT_PERIODS, describePolicy, expired, storedKeep, promotionOf, stampOf } from './history.ts';
@@ -81,12 +81,12 @@ test('a schedule whose count is lowered frees the space with its first run', () 
   expect(backup.heads.map(({ number }) => number)).toEqual([4]);
 });
 
-test('no failed or manual run deletes a scheduled generation, whatever its clock says', () => {
+test('no failed or manual run deletes a scheduled generation, whatever its clock says', async () => {
   const runs = fc.array(fc.tuple(fc.integer({ min: -500 * 24, max: 900 * 24 }), fc.constantFrom(MANUAL, FAILED)), {
     maxLength: 80,
     size: 'max',
   });
-  fc.assert(
+  await fc.assert(
     fc.property(policies, runs, (policy, later) => {
       const backup = new Backup(policy).runDaily(0, 35);
       const regular = backup.heads.slice(-policy.keep);
@@ -122,7 +122,7 @@ test('while one app fails for weeks, the others still get a generation a day', (
   expect(backup.heads.length).toBeLessThan(70);
 });
 
-test('a wrong clock deletes nothing that the right one would have kept', () => {
+test('a wrong clock deletes nothing that the right one would have kept', async () => {
   const offsets = fc.array(
     fc.oneof(fc.constant(0), fc.integer({ min: -20_000, max: 4_000 }), fc.integer({ min: -9, max: 9 })),
     {
@@ -130,7 +130,7 @@ test('a wrong clock deletes nothing that the right one would have kept', () => {
       size: 'max',
     },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(offsets, (wrongDays) => {
       const wrong = year.copy();
       const right = year.copy().runDaily(400, 400 + wrongDays.length);

@@ -29,7 +29,9 @@ export async function runNow(
   const follow = (operation: Pick<OperationView, 'id' | 'node'>): Promise<OperationView> =>
     followOperation(api, operation, {
       signal,
-      onEvent: ({ text }) => void (text && progress(text)),
+      onEvent: ({ text }) => {
+        if (text) progress(text);
+      },
       onState: () => undefined,
       onRequest: () => Promise.resolve(),
     });

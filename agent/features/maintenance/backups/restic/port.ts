@@ -2,6 +2,7 @@
 import { mkdir } from 'node:fs/promises';
 import { performServerHandshake, type ServerHttp2Stream } from 'node:http2';
 import { Duplex, PassThrough } from 'node:stream';
+import type { ReadableWritablePair } from 'node:stream/web';
 import { hasRestic } from '#agent/features/deploy/volumes/public/support.ts';
 import { PartReader } from '#agent/platform/codec/parts-stream.ts';
 import type { Port } from '#agent/platform/machine/machine.ts';
@@ -84,7 +85,9 @@ async function* run(words: string[], { cacheFolder, responses, signal }: Connect
   // At the end of its input Node shuts such a socket down, and a write of the session then fails an internal assertion.
   const readable = new PassThrough().on('close', () => child.stdout.destroy());
   child.stdout.on('error', ignore).pipe(readable, { end: false });
-  const socket = Duplex.from({ readable, writable: child.stdin }).on('error', ignore);
+  // Node documents such a pair of its own streams, but @types/node allows only a pair of web streams.
+  const pair = { readable, writable: child.stdin } as unknown as ReadableWritablePair;
+  const socket = Duplex.from(pair).on('error', ignore);
   const settings = { initialWindowSize: WINDOW_BYTES, maxFrameSize: WINDOW_BYTES };
   const session = performServerHandshake(socket, { settings, maxSessionMemory: 256 }).on('error', ignore);
   session.setLocalWindowSize(16 * WINDOW_BYTES);

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { buffer } from 'node:stream/consumers';
 import { zstdCompressSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
 import { archiveOf } from './archive.ts';
@@ -55,7 +55,7 @@ test('damage to a pack never gives wrong bytes, and damage to the index alone lo
 });
 
 test('tar reads a file back wherever its holes are', async () => {
-  const layouts = fc.sample(fc.array(fc.option(small, { freq: 2 }), { maxLength: 6 }), { seed: 1, numRuns: 20 });
+  const layouts = await fc.sample(fc.array(fc.option(small, { freq: 2 }), { maxLength: 6 }), { seed: 1, numRuns: 20 });
   for (const layout of layouts) {
     const blobs = layout.map((blob) => blob ?? Buffer.alloc(512 * 1024));
     const input = await buffer(archiveOf(repositoryOf(blobs).repository, fileNode('file', blobs), 'file'));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { joinParts, PartReader } from '#agent/platform/codec/parts-stream.ts';
 import { parseAddress } from './address.ts';
@@ -25,7 +25,7 @@ test.each([
   's3://',
 ])('%s is refused', (text) => expect(parseAddress(text)).toBeUndefined());
 
-test('credentials mean the same in every usual spelling', () => {
+test('credentials mean the same in every usual spelling', async () => {
   const style = fc.tuple(
     fc.stringMatching(/^[\w+/=]{1,40}$/),
     fc.constantFrom('', '[default]\n', '\uFEFF# backup\n\n'),
@@ -43,7 +43,7 @@ test('credentials mean the same in every usual spelling', () => {
       target: { access_key_id: value, secret_access_key: value },
     });
   };
-  fc.assert(fc.property(style, check), { seed: 1 });
+  await fc.assert(fc.property(style, check), { seed: 1 });
 });
 
 test('a private key may come with host keys, and an error names the line without repeating it', () => {

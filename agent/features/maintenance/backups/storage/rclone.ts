@@ -76,7 +76,8 @@ export class Rclone {
       maxSessionMemory: SESSION_MEGABYTES,
       settings: { initialWindowSize: WINDOW_BYTES, maxFrameSize: WINDOW_BYTES / 4 },
     });
-    this.#session.on('error', () => undefined).on('connect', (session) => session.setLocalWindowSize(8 * WINDOW_BYTES));
+    this.#session.on('error', () => undefined);
+    this.#session.on('connect', () => this.#session.setLocalWindowSize(8 * WINDOW_BYTES));
     const stop = (): void => void child.kill('SIGKILL');
     connection.signal.addEventListener('abort', stop);
     this.#ended = once(child, 'exit').then(() => {

@@ -54,9 +54,15 @@ export function linuxNetwork({ stateDirectory }: MachineFolders): NetworkCalls {
       // The driver's WPA3 support may be masked.
       if (needsRadio && setting.security === 'wpa3') await runAsRoot({ script: RADIO, words: [] });
     },
-    keep: async (outcome) => void (await runAsRoot({ script: TRIAL, words: ['keep', outcome] })),
-    revert: async (reason) => void (await runAsRoot({ script: TRIAL, words: ['revert', reason] })),
-    tuneRadio: async () => void (await runAsRoot({ script: RADIO, words: [] })),
+    keep: async (outcome) => {
+      await runAsRoot({ script: TRIAL, words: ['keep', outcome] });
+    },
+    revert: async (reason) => {
+      await runAsRoot({ script: TRIAL, words: ['revert', reason] });
+    },
+    tuneRadio: async () => {
+      await runAsRoot({ script: RADIO, words: [] });
+    },
   };
 }
 

@@ -32,7 +32,9 @@ export function recoveryScripts(run: (script: RootScript) => Promise<string>): S
 
   return {
     inspect: async () => inspectionOf(await survey('survey_outage')),
-    perform: async (step) => void (await change(step.kind, ...argumentsOf(step))),
+    perform: async (step) => {
+      await change(step.kind, ...argumentsOf(step));
+    },
     async saveProfiles() {
       const { copies, found } = await read();
       const { manager, isRunning } = managerOf(found);

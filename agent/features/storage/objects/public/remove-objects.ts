@@ -11,9 +11,7 @@ export function removeObjects(
   acceptRisk: boolean,
   context: Work,
 ): Promise<void> {
-  return forEachLimited(
-    objects,
-    DELETIONS_AT_ONCE,
-    async ({ name }) => void (await client.call('objects.remove', { name, acceptRisk }, patient(context))),
-  );
+  return forEachLimited(objects, DELETIONS_AT_ONCE, async ({ name }) => {
+    await client.call('objects.remove', { name, acceptRisk }, patient(context));
+  });
 }

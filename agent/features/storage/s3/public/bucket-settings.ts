@@ -24,7 +24,10 @@ export async function changeSetting<Name extends keyof Settings>(
   name: Name,
   value: Settings[Name],
 ): Promise<void> {
-  if (value === undefined) return void (await store.remove(`${BUCKET_SETTINGS}${bucket}/${name}`));
+  if (value === undefined) {
+    await store.remove(`${BUCKET_SETTINGS}${bucket}/${name}`);
+    return;
+  }
   if (JSON.stringify(value).length > LIMITS.settingBytesMax)
     throw new S3Error('InvalidRequest', `A setting has at most ${LIMITS.settingBytesMax} bytes.`);
   if (!store.has(MARKERS + bucket)) await store.put(MARKERS + bucket, []);

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { pack } from '#agent/platform/codec/payload.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
@@ -62,8 +62,8 @@ describe('the manifest', () => {
     [YAML.replace('  demo:', '  Demo_Skill:'), 'lower-case letters'],
   ])('is refused with the cause: %#', (text, cause) => expect(() => parse(text)).toThrow(cause));
 
-  test('is parsed or refused, whatever is inserted', () => {
-    fc.assert(
+  test('is parsed or refused, whatever is inserted', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(YAML.length),
         fc.string({ unit: fc.constantFrom(...'{}[]:&*!|>#"\n \t-?a0'.split('')) }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type RolloutPolicy, mayStartNextWave, parseShare, type Share, wavesOf } from './waves.ts';
 
@@ -27,9 +27,9 @@ describe('waves (K-21)', () => {
     expect(sizes(count, rollout(canary, batch))).toEqual(expected);
   });
 
-  it('reach everybody once, whatever is asked for', () => {
+  it('reach everybody once, whatever is asked for', async () => {
     const drawn = fc.option(fc.record({ count: fc.nat(100), isPercent: fc.boolean() }), { nil: null });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(300), drawn, drawn, (count, canary, batch) => {
         const nodes = Array.from({ length: count }, (_, at) => at);
         expect(wavesOf(nodes, { canary, batch, failedMax: null }).flat()).toEqual(nodes);

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { evaluate, holds, referencesOf, render } from './expressions.ts';
 import { renderActivity } from './render.ts';
@@ -142,12 +142,12 @@ describe.each(['/bin/sh', '/bin/bash'])('values under %s', (shell) => {
     ': "${#PATH} $$ \\""',
   ];
 
-  it('arrive whole in every context', () => {
+  it('arrive whole in every context', async () => {
     const value = fc.string({ unit: fc.constantFrom(...'a é\n\t\'"`\\$*?#;&|(){}[]<>!~-'.split('')), maxLength: 12 });
     const parts = fc.tuple(fc.constantFrom(...noise), fc.shuffledSubarray(forms, { minLength: forms.length }), value);
     const arrives = ([between, chosen, item]) =>
       expect(output(chosen.join(`\n${between}\n`), item)).toBe(`<${item}>`.repeat(forms.length));
-    fc.assert(
+    await fc.assert(
       fc.property(parts, (drawn) => {
         arrives(drawn);
       }),

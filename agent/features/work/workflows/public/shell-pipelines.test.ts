@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { renderActivity } from './render.ts';
 import { bindScript } from './shell-script.ts';
@@ -78,11 +78,11 @@ describe.each(['/bin/sh', '/bin/bash'])('a pipeline in %s', (shell) => {
   });
 });
 
-it('reads any sequence of shell words to its end, and adds no line', () => {
+it('reads any sequence of shell words to its end, and adds no line', async () => {
   const word = fc.constantFrom(
     ...'a | || & ; ;; ( ) $( { } if fi for do done case in esac f() [[ time " \n'.split(' '),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(word, { maxLength: 20 }), (words) => {
       const script = words.join(' ');
       expect(bindScript(script).command.at(-1).split('\n')).toHaveLength(script.split('\n').length);

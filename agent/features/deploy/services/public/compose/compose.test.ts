@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { fieldDiffs } from '#agent/features/deploy/services/public/difference.ts';
@@ -303,8 +303,8 @@ describe('any file', () => {
     ),
   }));
 
-  test('gives an app or an error with a line, and its model resolves to itself', () => {
-    fc.assert(
+  test('gives an app or an error with a line, and its model resolves to itself', async () => {
+    await fc.assert(
       fc.property(fc.dictionary(fc.constantFrom(...keys), value, { maxKeys: 2 }), (service) => {
         const { model, app, errors } = read(stringify({ services: { web: { image: 'web', ...service } } }));
         expect(app === undefined).toBe(errors.length > 0);
@@ -317,8 +317,8 @@ describe('any file', () => {
     );
   });
 
-  test('passes a quoted value from .env on unchanged', () => {
-    fc.assert(
+  test('passes a quoted value from .env on unchanged', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom(...'a $#"\'\\\n{}=é'.split('')), minLength: 1 }), (text) => {
         const quoted = text.replace(/["\\$]/g, '\\$&');
         expect(
@@ -329,9 +329,9 @@ describe('any file', () => {
     );
   });
 
-  test('survives damage to its text', () => {
+  test('survives damage to its text', async () => {
     const text = web('command: ["a", \'b\']', 'environment: &e', '  A: ${B:-c}', 'labels: *e', 'ports:', '  - 80:80');
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat(text.length),
         fc.nat(3),

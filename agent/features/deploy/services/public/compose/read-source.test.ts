@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { editSource } from './edit-source.ts';
 import { readSource } from './read-source.ts';
@@ -45,10 +45,10 @@ test('each size limit is reported without a mesh', () => {
   expect(errorsOf(sourceOf({ env_file: '.env' }, { '.env': `A=${'x'.repeat(17_000)}` }))).toContain('exceed 16');
 });
 
-test('an edited variable reaches the app as it is, and the others stay', () => {
+test('an edited variable reaches the app as it is, and the others stay', async () => {
   const source = sourceOf({ environment: ['A', 'B'] }, { '.env': `export A='1\n2' # note\r\nB="x\nA=3"` });
   const values = fc.string({ minLength: 1, unit: fc.constantFrom(...'a ${}"\'\\\n\r#=ü&'.split('')) });
-  fc.assert(
+  await fc.assert(
     fc.property(values, (A) => {
       expect(Object.fromEntries(readSource('shop', editSource(source, {}, { A }), []).app.privateValues)).toEqual({
         A,
