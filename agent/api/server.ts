@@ -266,11 +266,16 @@ function answerError(response: ServerResponse, error: unknown): void {
   const report = errorReport(error);
   if (response.headersSent) {
     response.addTrailers({ [ERROR_TRAILER]: encodeField(report) });
-    if (response.req.headers[STREAM_ERRORS_HEADER] === 'abort') response.socket?.end();
+    if (response.req.headers[STREAM_ERRORS_HEADER] === 'abort') cutOff(response);
     else response.end();
     return;
   }
   send(response, STATUS_BY_EXIT.get(report.exit) ?? 500, { v: API_VERSION, error: report });
+}
+
+/** Ends the connection without the last chunk. Node holds back this turn's writes, which must reach the client first. */
+function cutOff(response: ServerResponse): void {
+  setImmediate(() => response.socket?.end());
 }
 
 function send(response: ServerResponse, status: number, document: object): void {

@@ -2,7 +2,7 @@
  * Returns memory to the system after the start and after heavy work. V8 collects its old space when that fills up. The heap of an idle
  * agent never does, so garbage would stay resident for days.
  */
-import { settleEngine } from '#agent/runtime/engine-settings.ts';
+import { flushingBytecode, settleEngine } from '#agent/runtime/engine-settings.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { garbageCollector } from '#core/node/garbage-collector.ts';
 import { nextBackoffMs } from '#core/time/backoff.ts';
@@ -62,7 +62,7 @@ export class HeapCare {
 
   readonly #first = (): void => {
     settleEngine();
-    this.#release();
+    flushingBytecode(() => this.#release());
   };
 
   readonly #look = (): void => {

@@ -2,14 +2,6 @@ import { setFlagsFromString } from 'node:v8';
 import { memoryBudget } from './memory-budget.ts';
 
 /**
- * Returns the V8 flag for a minor collection after every few megabytes of new buffers. By default that threshold is 64 MB, where a full collection
- * starts first: bulk transfers then spend most of their CPU time marking the heap, and hold 60 MB of dead buffers. Set at run time,
- * the flag does not change the size of the young generation.
- */
-export const bufferCollectionFlag = (): string =>
-  `--scavenger-max-new-space-capacity-mb=${memoryBudget().youngBufferMebibytes}`;
-
-/**
  * Returns the V8 flag that sets how much the heap may grow between full collections. New buffers count towards the old
  * generation's limit, which V8 may otherwise set only 8 MB above a small heap.
  */
@@ -33,7 +25,7 @@ let isSet = false;
  * because setting any flag invalidates the code cache of Node's own modules.
  */
 export function collectBuffersEarly(): void {
-  if (!isSet) for (const flag of [bufferCollectionFlag(), heapHeadroomFlag()]) setFlagsFromString(flag);
+  if (!isSet) setFlagsFromString(heapHeadroomFlag());
   isSet = true;
 }
 

@@ -53,7 +53,7 @@ test('a missing route is not reported as the cause', async () => {
   expect(await race({ six: [0, 'ENETUNREACH'], four: [400, 'ECONNREFUSED'] })).toBe('ECONNREFUSED');
 });
 
-test('a certificate that the machine trusts is accepted, for its own name only', async () => {
+function certificateFiles() {
   const folder = mkdtempSync(join(tmpdir(), 'outgoing-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const key = join(folder, 'key');
@@ -62,6 +62,11 @@ test('a certificate that the machine trusts is accepted, for its own name only',
     ' ',
   );
   execFileSync('openssl', [...options, '-keyout', key, '-out', cert], { stdio: 'ignore' });
+  return { key, cert };
+}
+
+test('a certificate that the machine trusts is accepted, for its own name only', async () => {
+  const { key, cert } = certificateFiles();
   const port = await listening(
     createTlsServer({ key: readFileSync(key), cert: readFileSync(cert) }, ({ headers }, response) =>
       response.end(headers.host),
@@ -73,6 +78,26 @@ test('a certificate that the machine trusts is accepted, for its own name only',
   const child = execFile(process.execPath, ['--input-type=module', '-e', script], { env: { SSL_CERT_FILE: cert } });
   expect(await text(child.stdout)).toBe('200\nERR_TLS_CERT_ALTNAME_INVALID\n');
   await expect(get(`https://localhost:${port}`)).rejects.toThrow('self-signed');
+});
+
+test('a server whose handshake arrives before the request is sent is not taken for a broken one', async () => {
+  const { key, cert } = certificateFiles();
+  const serve = `const { readFileSync } = require('node:fs');
+    const options = { key: readFileSync('${key}'), cert: readFileSync('${cert}') };
+    const server = require('node:https').createServer(options, (_, response) => response.end('ok'));
+    server.listen(0, '127.0.0.1', () => console.log(server.address().port));`;
+  const server = execFile(process.execPath, ['-e', serve]);
+  onTestFinished(() => void server.kill());
+  const [port] = await once(server.stdout, 'data');
+  // A request reads its headers after the handshake has begun, so this getter gives the server time to answer.
+  const headers = {
+    get accept() {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500);
+      return '*/*';
+    },
+  };
+  const request = { method: 'GET', headers, ca: readFileSync(cert, 'utf8'), signal: AbortSignal.timeout(20_000) };
+  expect(await text(await sendOutgoing(new URL(`https://localhost:${Number(port)}`), request))).toBe('ok');
 });
 
 test('a server that falls silent fails the request, before or in its response', async () => {

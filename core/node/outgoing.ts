@@ -91,7 +91,16 @@ async function directRoute(
     secureContext,
     ...(isIP(host) === 0 && { servername: host }),
   });
+  if (secured !== undefined) allowPendingHandshake(secured);
   return { defaultPort: tls === undefined ? 80 : 443, createConnection: () => secured ?? socket };
+}
+
+/**
+ * Node's HTTP client drops a socket on which bytes wait to be read, to protect an idle connection from a forged response.
+ * On a new TLS connection those bytes are a quick server's handshake, or its session tickets. No option turns this off.
+ */
+function allowPendingHandshake(socket: Socket): void {
+  Object.assign(Reflect.get(socket, '_handle') as object, { hasPendingRead: () => false });
 }
 
 /** A TCP connection to the first address of `host` that answers. `signal` also ends the connection. */

@@ -6,15 +6,13 @@
  * `bool __atomic_compare_exchange(size_t size, void *target, void *expected, void *desired, int, int)`.
  * This appends such a function to the executable's code, and binds the symbol to it. Any other size traps.
  */
+import { chainOf, DYNAMIC, entriesOf, number, SECTION, SYMBOL, type Tables, tablesOf, write } from './elf-tables.ts';
 
 const LIBRARY = 'libatomic.so.1';
 const FUNCTION = '__atomic_compare_exchange';
 
 const MACHINE = { x64: 62, arm64: 183 } as const;
 const SEGMENT = { bytes: 56, load: 1, executable: 1 } as const;
-const SECTION = { dynamic: 6, symbols: 11, neededVersions: 0x6ffffffe, symbolVersions: 0x6fffffff } as const;
-const DYNAMIC = { bytes: 16, needed: 1, neededVersions: 0x6ffffffe, neededVersionCount: 0x6fffffff } as const;
-const SYMBOL = { bytes: 24, hidden: 2, unversioned: 1 } as const;
 const SECTION_IS_EXECUTABLE = 4;
 const CODE_ALIGNMENT = 16;
 /** The smallest page size. The code goes into the rest of the last page of code, which is mapped anyway. */
@@ -59,14 +57,6 @@ const CODE = new Map<number, Buffer>([
   [MACHINE.x64, Buffer.from(X64_CODE.join(''), 'hex')],
   [MACHINE.arm64, Buffer.from(ARM64_CODE.join(''), 'hex').swap32()],
 ]);
-
-/** The tables of the dynamic linker. Each buffer is a view of the executable, so writing to it changes the file. */
-interface Tables {
-  readonly sections: readonly Buffer[];
-  readonly headerOf: (type: number) => Buffer;
-  readonly contentOf: (type: number) => Buffer;
-  readonly nameAt: (offset: number) => string;
-}
 
 /** Returns the 64-bit ELF executable without its need for libatomic. Throws if it imports anything else from there. */
 export function dropLibatomic(input: Buffer): Buffer {
@@ -139,41 +129,4 @@ function appendCode(elf: Buffer): number {
   elf.set(code, at);
   for (const field of [32, 40]) write(segment, field, at + code.length - start);
   return number(segment, 16) + at - start;
-}
-
-function tablesOf(elf: Buffer): Tables {
-  const bytes = elf.readUInt16LE(58);
-  const sections = entriesOf(elf.subarray(number(elf, 40), number(elf, 40) + elf.readUInt16LE(60) * bytes), bytes);
-  const headerOf = (type: number): Buffer => {
-    const header = sections.find((section) => section.readUInt32LE(4) === type);
-    if (header === undefined) throw new Error(`the executable has no section of type ${type}`);
-    return header;
-  };
-  const contentOf = (type: number): Buffer => {
-    const header = headerOf(type);
-    return elf.subarray(number(header, 24), number(header, 24) + number(header, 32));
-  };
-  const namesHeader = sections[headerOf(SECTION.symbols).readUInt32LE(40)];
-  if (namesHeader === undefined) throw new Error('the executable has no names for its symbols');
-  const names = elf.subarray(number(namesHeader, 24));
-  const nameAt = (offset: number): string => names.toString('latin1', offset, names.indexOf(0, offset));
-  return { sections, headerOf, contentOf, nameAt };
-}
-
-/** Returns the offsets of a linked list's records, each of which has the distance to the next at `nextField`. */
-function chainOf(table: Buffer, first: number, nextField: number): readonly number[] {
-  const distance = table.readUInt32LE(first + nextField);
-  return distance === 0 ? [first] : [first, ...chainOf(table, first + distance, nextField)];
-}
-
-function entriesOf(table: Buffer, bytes: number): readonly Buffer[] {
-  return Array.from({ length: table.length / bytes }, (_, index) => table.subarray(index * bytes, (index + 1) * bytes));
-}
-
-function number(buffer: Buffer, at: number): number {
-  return Number(buffer.readBigUInt64LE(at));
-}
-
-function write(buffer: Buffer, at: number, value: number): void {
-  buffer.writeBigUInt64LE(BigInt(value), at);
 }

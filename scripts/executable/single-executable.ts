@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { appendBlob, BLOB_SEGMENTS } from '#scripts/executable/append-blob.ts';
 import { cutElf } from '#scripts/executable/cut-elf.ts';
+import { dropExports } from '#scripts/executable/drop-exports.ts';
 import { dropLibatomic } from '#scripts/executable/drop-libatomic.ts';
 import { findDataPackage, isNeeded, slimDataPackage } from '#scripts/executable/icu-data.ts';
 import { cacheFolder, nodeBase, type NodePackage } from '#scripts/executable/node-base.ts';
@@ -116,7 +117,9 @@ export async function executableTemplate(base: NodePackage, progress: (line: str
     './append-blob.ts',
     './strip-elf.ts',
     './cut-elf.ts',
+    './drop-exports.ts',
     './drop-libatomic.ts',
+    './elf-tables.ts',
     './icu-data.ts',
   ];
   const { resolve } = createRequire(import.meta.url);
@@ -129,7 +132,7 @@ export async function executableTemplate(base: NodePackage, progress: (line: str
     const part = `${path}.part-${process.pid}`;
     try {
       const node = await readFile(await nodeBase(base, progress));
-      await writeFile(part, withoutLanguages(dropLibatomic(stripElf(node))));
+      await writeFile(part, withoutLanguages(dropExports(dropLibatomic(stripElf(node)))));
       await rename(part, path);
     } finally {
       await rm(part, { force: true });

@@ -6,6 +6,7 @@
 import { existsSync, fstatSync, openSync, readSync } from 'node:fs';
 import { debuglog } from 'node:util';
 import { compileFunction } from 'node:vm';
+import { freeBuffer } from '#core/node/free-buffer.ts';
 import { createLinker, PIECE_PARAMETERS, type PieceFunction } from './linker.ts';
 import type { PieceIndex } from './piece-archive.ts';
 
@@ -36,6 +37,8 @@ function compile(name: string): PieceFunction {
     const cache = cachedData && `${verdict} under flags ${cachedData.readUInt32LE(FLAG_HASH_OFFSET).toString(16)}`;
     debug('%s: %d bytes, code cache %s', name, textBytes, cache ?? 'absent');
   }
+  // V8 has copied what it needs. Left to the garbage collector, such buffers would leave holes in glibc's heap.
+  freeBuffer(stored);
   return run as PieceFunction;
 }
 
