@@ -24,7 +24,7 @@ let isSet = false;
  * Tunes V8's garbage collector for bulk transfers; call it when a transfer starts. Programs do not call it at startup,
  * because setting any flag invalidates the code cache of Node's own modules.
  */
-export function collectBuffersEarly(): void {
+export function tuneHeapForTransfers(): void {
   if (!isSet) setFlagsFromString(heapHeadroomFlag());
   isSet = true;
 }

@@ -9,8 +9,6 @@ const MIB = 1024 * 1024;
 const SMALL_MACHINE_BYTES = 640 * MIB;
 
 export interface MemoryBudget {
-  /** V8 runs a minor collection when the new buffers reach twice this size. */
-  readonly youngBufferMebibytes: number;
   /** How much V8's heap and its buffers may grow between two full collections, once bulk data has moved. */
   readonly heapGrowthPercent: number;
   /** Whether V8 keeps the young generation at its initial size, and compacts the heap more often. */
@@ -35,7 +33,6 @@ export interface MemoryBudget {
 
 /** The budget that favours speed. The protocols' own limits bound the streams. */
 const NORMAL: MemoryBudget = {
-  youngBufferMebibytes: 4,
   heapGrowthPercent: 100,
   keepsHeapSmall: false,
   spareBlocksMax: 8,
@@ -50,7 +47,6 @@ const NORMAL: MemoryBudget = {
 
 /** The budget that saves memory at the cost of processor time. A small board's network and card are slow anyway. */
 const SMALL: MemoryBudget = {
-  youngBufferMebibytes: 2,
   heapGrowthPercent: 25,
   keepsHeapSmall: true,
   spareBlocksMax: 2,

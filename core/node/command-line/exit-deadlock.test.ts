@@ -7,13 +7,13 @@ import { expect, onTestFinished, test } from 'vitest';
 
 // The buffer takes a small heap past its limit. The exit then comes while V8 compiles `large` on a worker thread.
 const PROGRAM = `
-import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
+import { tuneHeapForTransfers } from '#core/node/buffer-collection.ts';
 import { runProcess } from '#core/node/command-line/process.ts';
 
 const large = new Function('a', 'let sum = 0;' + 'if (a === -1) sum += a.x;'.repeat(5000) + 'return sum');
 function run() {
   large(1);
-  collectBuffersEarly();
+  tuneHeapForTransfers();
   gc();
   const buffer = new Uint8Array(30 * 2 ** 20);
   const { reallyExit } = process;

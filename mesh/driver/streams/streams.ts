@@ -5,7 +5,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import { releaseIfHandedOver } from '#core/node/block-pool.ts';
-import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
+import { tuneHeapForTransfers } from '#core/node/buffer-collection.ts';
 import { memoryBudget } from '#core/node/memory-budget.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { STREAM_LIMITS as LIMITS } from '#mesh/streams/limits.ts';
@@ -152,7 +152,7 @@ export class Streams {
   }
 
   #receive(from: string, method: string | null, segment: Segment): Receipt {
-    if (segment.offset + segment.received > LIMITS.messageBytesMax) collectBuffersEarly();
+    if (segment.offset + segment.received > LIMITS.messageBytesMax) tuneHeapForTransfers();
     this.#schedule();
     return this.#multiplexer.receive(from, method, segment, performance.now());
   }

@@ -6,7 +6,7 @@ import { createServer, IncomingMessage, type Server, STATUS_CODES } from 'node:h
 import { createServer as createHttp2Server, type Http2Server } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
-import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
+import { tuneHeapForTransfers } from '#core/node/buffer-collection.ts';
 import { BackendConnections, type Receiver } from './backend-connections.ts';
 import { isRedirectLoop, secureUrlOf, tlsPortOf } from './backend-tls.ts';
 import {
@@ -100,7 +100,7 @@ export class HttpProxy {
   }
 
   accept(socket: Socket): void {
-    collectBuffersEarly();
+    tuneHeapForTransfers();
     if ('alpnProtocol' in socket && socket.alpnProtocol === 'h2') {
       socket.allowHalfOpen = false;
       this.#http2.emit('connection', socket);

@@ -5,7 +5,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
+import { tuneHeapForTransfers } from '#core/node/buffer-collection.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -63,7 +63,7 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
   const isDryRun = invocation.flag('dryRun');
   if (isDryRun) await client.checkRole('objects.get', signal);
   const { object, objects, unknown = [] } = await select(client, name, invocation, context);
-  collectBuffersEarly();
+  tuneHeapForTransfers();
   // /dev/stdout is a link, which a download would replace.
   if (typed === '-' || typed === '/dev/stdout') {
     if (object === undefined || output.json)

@@ -10,7 +10,7 @@ import { validate } from '#agent/platform/codec/validate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
+import { tuneHeapForTransfers } from '#core/node/buffer-collection.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { bytesOf, encodePath } from '#core/node/local-path.ts';
@@ -102,7 +102,7 @@ export async function put(invocation: Invocation, context: VerbContext): Promise
   const name = isNamed ? typed : asFolder(typed) + encodePath(basename(resolve(typedPath)));
   validate(contract.api['objects.stat'].input, { name });
   await checkMayChange(session.client, [stats?.isDirectory() === true ? asFolder(name) : name], context.signal);
-  collectBuffersEarly();
+  tuneHeapForTransfers();
   if (stats?.isDirectory() === true) {
     const read = (): Promise<Folder> => readFolder(invocation, context, session, { path, name, stats });
     const plan = async (): Promise<LocalPlan> => planFolder(await read(), context, session);

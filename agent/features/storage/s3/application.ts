@@ -5,7 +5,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
 import type { EndpointApplication } from '#agent/platform/http/endpoint.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
+import { tuneHeapForTransfers } from '#core/node/buffer-collection.ts';
 import { corsHeaders } from './cors.ts';
 import type { Key, KeyFinder } from './credentials.ts';
 import { isBucketName, type Reply, S3Request, xmlReply } from './request.ts';
@@ -16,7 +16,7 @@ import { parseTarget } from './target.ts';
 import { renderXml } from './xml.ts';
 
 export function application(open: (key?: Key) => Promise<ObjectStore>, findKey: KeyFinder): EndpointApplication {
-  collectBuffersEarly();
+  tuneHeapForTransfers();
   const respond = async (request: IncomingMessage, response: ServerResponse): Promise<Reply> => {
     const { method, headers } = request;
     const target = parseTarget(request.url ?? '/');

@@ -8,7 +8,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
-import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
+import { tuneHeapForTransfers } from '#core/node/buffer-collection.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { Channel } from './channel.ts';
 import type { JobView } from './contract.ts';
@@ -35,7 +35,7 @@ export async function* mapFiles(
   body: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
 ): AsyncGenerator<readonly JobView[]> {
-  collectBuffersEarly();
+  tuneHeapForTransfers();
   const results = new Channel<JobView>(() => 0);
   const events = new EventEmitter().setMaxListeners(0);
   const running = new Set<Promise<void>>();

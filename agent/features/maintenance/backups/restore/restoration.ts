@@ -5,7 +5,7 @@ import type { Feature } from '#agent/platform/feature.ts';
 import { presentNamesOf } from './former-names.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
+import { tuneHeapForTransfers } from '#core/node/buffer-collection.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -108,7 +108,7 @@ export async function prepare(setup: Setup): Promise<Restoration> {
   const volumes = new VolumeRestore(client, context, folder, failed, { on: request.on, isDryRun });
   const number = attempt?.generation ?? request.generation;
   const base = { ...setup, volumes, failed, saved: undefined, recoveryKey: null, plan: emptyPlan() };
-  collectBuffersEarly();
+  tuneHeapForTransfers();
   if (request.volume !== undefined) {
     const presentNames = await presentNamesOf(client, context, request.volume);
     const chosen = await chooseVolumes(folder, request.volume, number, request.asOf, [...presentNames.keys()]);

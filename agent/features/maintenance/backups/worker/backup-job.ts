@@ -7,7 +7,7 @@ import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
+import { tuneHeapForTransfers } from '#core/node/buffer-collection.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -280,7 +280,7 @@ async function copyAll(
   context: BackupContext,
 ): Promise<Pick<WholeRun, 'result' | 'volumes' | 'state' | 'date'>> {
   const { client } = context;
-  collectBuffersEarly();
+  tuneHeapForTransfers();
   const startedAt = systemClock.wall();
   // The objects are copied before it is known whether a retry succeeds.
   const isDue = options.isDue && known?.lastFailure == null;

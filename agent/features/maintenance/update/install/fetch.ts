@@ -7,7 +7,7 @@ import { dirname } from 'node:path';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
+import { tuneHeapForTransfers } from '#core/node/buffer-collection.ts';
 import { openForAppend, removeFile, writeAll } from '#core/node/disk.ts';
 import { signedDigestOf } from '#core/node/minisign.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -73,7 +73,7 @@ export async function fetchFirst<Value>(
 /** Downloads a release and checks its digest. Returns the path of the complete file. */
 export async function fetchRelease(fetching: Fetching): Promise<string> {
   const { holders, note, offer, signal } = fetching;
-  collectBuffersEarly();
+  tuneHeapForTransfers();
   let fault: unknown;
   for (const some of [holders, ...holders.map((holder) => [holder])]) {
     try {

@@ -13,7 +13,7 @@ import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { ELF_HEAD_BYTES, processorOf } from '#core/bytes/elf.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
+import { tuneHeapForTransfers } from '#core/node/buffer-collection.ts';
 import { readPublicKeys, readSignature, SIGNED_HASH, signatureFault } from '#core/node/minisign.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -58,7 +58,7 @@ export async function unpackRelease(
 ): Promise<
   VerifiedSignature & { readonly release: Release; /** The signed digest, in hexadecimal. */ readonly digest: string }
 > {
-  collectBuffersEarly();
+  tuneHeapForTransfers();
   const { digest, ...vouched } = await checkSignature(source);
   try {
     const written = await copy(source.file, target);

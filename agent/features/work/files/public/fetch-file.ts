@@ -3,7 +3,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
+import { tuneHeapForTransfers } from '#core/node/buffer-collection.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { freeBuffer } from '#core/node/free-buffer.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -45,7 +45,7 @@ export async function save(
     signal,
   );
   const download = async (write: (chunk: Uint8Array) => Promise<void> | void): Promise<void> => {
-    collectBuffersEarly();
+    tuneHeapForTransfers();
     const tell = progress(context);
     let received = 0;
     for await (const chunk of client.stream('files.download', { node, path, offset: 0, version }, { signal })) {
