@@ -40,7 +40,10 @@ export function listenersIn(table: string, protocol: Protocol): readonly Listene
 
 /** Lists the listening sockets in a process's network namespace. `process` is a process ID or `self`. */
 export function listenersOf(process: string, protocols: readonly Protocol[] = ['tcp', 'udp']): readonly Listener[] {
+  const counts = socketCountsOf(process).split(',');
   const read = (name: string): string => {
+    // Reading even an empty table of TCP sockets takes the kernel several milliseconds.
+    if (counts.includes(`${name.toUpperCase()}: inuse 0`)) return '';
     try {
       return readFileSync(`/proc/${process}/net/${name}`, 'latin1');
     } catch (error) {

@@ -185,13 +185,14 @@ it('programs of Node are told apart by what started them', () => {
     [`proc/${String(pid)}/cmdline`]: cmdline,
   });
   const files = {
-    ...process(7, 'MainThread', '/usr/local/bin/robonet\0agent\0'),
+    ...process(6, 'MainThread', '/usr/bin/node-red\0'),
+    ...process(7, 'node-MainThread', '/usr/local/bin/robonet\0agent\0'),
     ...process(8, 'sshd', 'sshd: /usr/sbin/sshd'),
     ...process(9, 'MainThread', ''),
   };
   const facts = openFacts(stage('programs', files));
   const found = processes({ facts, mesh: meshOf('attic') }) as readonly Row[]; // answered at once
-  expect(found.map(({ program }) => program)).toEqual(['MainThread', 'robonet', 'sshd']);
+  expect(found.map(({ program }) => program)).toEqual(['MainThread', 'node-red', 'robonet', 'sshd']);
 });
 
 it("counts a process's memory in the machine's own pages", () => {

@@ -26,12 +26,12 @@ export const processes: Answerer = ({ facts }) => {
 };
 
 /**
- * Returns a process's program name. Node.js names the main thread of every program "MainThread", so then the name is
- * taken from the command line.
+ * Returns a process's program name. Node.js names the main thread of every program "node-MainThread" or, in older versions,
+ * "MainThread", so then the name is taken from the command line.
  */
 function programOf(facts: FactsRoot, pid: string): string | null {
   const name = facts.text(`/proc/${pid}/comm`);
-  return name === 'MainThread'
+  return name === 'node-MainThread' || name === 'MainThread'
     ? (/^[^\0]*?([^/\0]+)(?:\0|$)/.exec(facts.text(`/proc/${pid}/cmdline`) ?? '')?.[1] ?? name)
     : name;
 }
