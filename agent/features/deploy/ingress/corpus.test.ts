@@ -92,13 +92,12 @@ beforeAll(async () => {
     (got, response) =>
       void buffer(got).then((body) => response.setHeader('Content-Type', 'a/b').end(seenIn(got, body))),
   );
-  echo.on('upgrade', (got, socket, early) => {
+  echo.on('upgrade', (got, socket) => {
     const accept = (body) =>
       socket.end(
         `HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: ${got.headers.upgrade}\r\n\r\n${seenIn(got, body)}`,
       );
-    if (early.length < Number(got.headers['content-length'])) socket.once('data', accept);
-    else accept(early);
+    void buffer(got).then(accept);
   });
   const raw = createTcpServer((socket) =>
     socket

@@ -5,7 +5,7 @@
 import { createServer, IncomingMessage, type Server, STATUS_CODES } from 'node:http';
 import { createServer as createHttp2Server, type Http2Server } from 'node:http2';
 import type { Socket } from 'node:net';
-import type { Writable } from 'node:stream';
+import type { Duplex, Writable } from 'node:stream';
 import { tuneHeapForTransfers } from '#core/node/buffer-collection.ts';
 import { BackendConnections, type Receiver } from './backend-connections.ts';
 import { isRedirectLoop, secureUrlOf, tlsPortOf } from './backend-tls.ts';
@@ -80,7 +80,7 @@ export class HttpProxy {
     });
     // By default Node drops the fields beyond a count, which may include those that frame the body.
     Object.assign(this.#http1, { httpAllowHalfOpen: true, maxHeadersCount: 0 });
-    this.#http1.on('upgrade', (request, _socket, head) => this.#onUpgrade(request, head));
+    this.#http1.on('upgrade', (request, client, head) => this.#onUpgrade(request, client, head));
     this.#http2 = createHttp2Server({
       maxSessionMemory: 64,
       maxHeaderListPairs: 1_000,
@@ -126,16 +126,17 @@ export class HttpProxy {
     this.#route(host, request, refuse, (pool, target) => this.#forward(pool, target, request, response, refuse));
   }
 
-  #onUpgrade(request: IncomingMessage, unread: Buffer): void {
+  /** `client` has the bytes that follow the request's body. It is the socket itself only if that body has arrived. */
+  #onUpgrade(request: IncomingMessage, client: Duplex, unread: Buffer): void {
     const { socket, url = '', rawHeaders } = request;
     const refuse: Refuse = (status, text) => {
       const line = `HTTP/1.1 ${String(status)} ${STATUS_CODES[status] ?? ''}`;
       socket.write(`${headOf(line, ['Content-Type', 'text/plain', 'Connection', 'close'])}${text}\n`);
       socket.destroySoon();
     };
-    socket.on('error', () => socket.destroy()).unshift(unread);
+    client.on('error', () => client.destroy()).unshift(unread);
     this.#route(hostOf(url, rawHeaders), request, refuse, (pool, target) =>
-      forwardUpgrade(pool, target, request, refuse),
+      forwardUpgrade(pool, target, { request, client }, refuse),
     );
   }
 

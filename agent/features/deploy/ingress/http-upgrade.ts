@@ -1,6 +1,5 @@
 /** Forwards a request for another protocol, such as WebSocket, and joins the two connections if the backend agrees. */
 import type { IncomingMessage } from 'node:http';
-import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connectBackend, tunnelToBackend } from './backend-tls.ts';
 import { endToEnd, headOf, requestHead, statusLine } from './http-messages.ts';
@@ -12,10 +11,10 @@ import { ResponseParser } from './response-parser.ts';
 export function forwardUpgrade(
   pool: Pool,
   target: Target,
-  request: IncomingMessage,
+  { request, client }: { readonly request: IncomingMessage; readonly client: Duplex },
   refuse: (status: number, text: string) => void,
 ): Promise<Outcome> {
-  const { socket: client, method = '', headers } = request;
+  const { method = '', headers } = request;
   const bodyBytes = Number(headers['content-length'] ?? 0);
   const parser = new ResponseParser(LIMITS.headerBytesMax);
   parser.expect(method);
@@ -30,7 +29,8 @@ export function forwardUpgrade(
     mayRepeat = method === 'GET' && bodyBytes === 0;
     const connection = ['Connection', 'Upgrade', 'Upgrade', headers.upgrade ?? ''];
     backend.write(requestHead(request, pool.sendsForwardedFor(target), connection), 'latin1');
-    if (bodyBytes > 0) sendBytes(client, backend, bodyBytes);
+    // Only the body is sent. A backend that declines the upgrade would read further bytes as an unchecked request.
+    if (bodyBytes > 0) request.pipe(backend, { end: false });
   });
   return new Promise((resolve) => {
     const onEnd = (): void => onData(null);
@@ -51,7 +51,7 @@ export function forwardUpgrade(
         splice(pool, target.node, client, backend.off('data', onData).off('end', onEnd));
       } else if (isLast) {
         backend.destroy();
-        client.resume().destroySoon();
+        client.resume().end(() => client.destroy());
       } else if (isFull) {
         backend.pause();
         client.once('drain', () => backend.resume());
@@ -65,14 +65,4 @@ export function forwardUpgrade(
       resolve(mayRepeat ? error : null);
     });
   });
-}
-
-/** Sends only the body. A backend that declines the upgrade would read further bytes as an unchecked request. */
-function sendBytes(client: Socket, backend: Duplex, count: number): void {
-  const send = (): void => {
-    const body = client.read(count) as Buffer | null;
-    if (body === null) client.once('readable', send);
-    else backend.write(body);
-  };
-  send();
 }

@@ -258,6 +258,42 @@ test('downloads arrive whole at the speed of their clients, and end with them', 
   expect(pool.failureCount).toBe(0);
 });
 
+const UPGRADE_WITH_BODY =
+  'POST / HTTP/1.1\r\nHost: web.local\r\nConnection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: 2\r\n\r\n';
+
+test.each(['{}', '{'])('an upgrade passes on its body, if %j comes with its head, and then bytes', async (early) => {
+  const backend = createServer().on('upgrade', (got, socket) => {
+    socket.on('error', () => undefined);
+    void text(got).then((body) => {
+      socket.write(`HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n${body}`);
+      socket.pipe(socket);
+    });
+  });
+  const { port } = await proxyFor([backend]);
+  const client = connect(port, '127.0.0.1');
+  onTestFinished(() => void client.destroy());
+  let answer = '';
+  client.on('data', (bytes) => {
+    answer += bytes;
+  });
+  client.write(UPGRADE_WITH_BODY + early);
+  await once(backend, 'upgrade');
+  client.write('{}'.slice(early.length));
+  await expect.poll(() => answer).toMatch(/^HTTP\/1.1 101 [^]*\r\n\r\n\{\}$/);
+  client.write('frame');
+  await expect.poll(() => answer).toMatch(/\{\}frame$/);
+});
+
+test('a client that resets an upgrade before the end of its body ends only that connection', async () => {
+  const backend = createTcpServer((socket) => socket.on('error', () => undefined).resume());
+  const { port } = await proxyFor([backend]);
+  const client = connect(port, '127.0.0.1');
+  client.write(UPGRADE_WITH_BODY);
+  const [forwarded] = await once(backend, 'connection');
+  client.resetAndDestroy();
+  await expect.poll(() => forwarded.destroyed).toBe(true);
+});
+
 test('a WebSocket upgrade carries bytes both ways', async () => {
   const backend = createServer().on('upgrade', (got, socket) => {
     socket.write(`HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${got.headers.upgrade}\r\n\r\n`);
