@@ -3,6 +3,7 @@
  * would move all of a position-independent executable by 4 KiB, and so misalign V8's data on a kernel with larger pages,
  * such as that of a Raspberry Pi 5.
  */
+import { entriesOf, number, write } from './elf-tables.ts';
 
 const SEGMENT_BYTES = 56;
 const TYPE = { unused: 0, load: 1, note: 4 } as const;
@@ -21,9 +22,8 @@ export const BLOB_SEGMENTS = 2;
 /** Returns the parts of the new file. `template` is modified. */
 export function appendBlob(template: Buffer, blob: Buffer): readonly Buffer[] {
   const tableAt = number(template, 32);
-  const segments = Array.from({ length: template.readUInt16LE(56) }, (_, index) =>
-    template.subarray(tableAt + index * SEGMENT_BYTES, tableAt + (index + 1) * SEGMENT_BYTES),
-  );
+  const table = template.subarray(tableAt, tableAt + template.readUInt16LE(56) * SEGMENT_BYTES);
+  const segments = entriesOf(table, SEGMENT_BYTES);
   const [load, mark] = segments.filter((segment) => segment.readUInt32LE(0) === TYPE.unused);
   if (load === undefined || mark === undefined) throw new Error('the template has no unused program headers');
   const fuseAt = template.indexOf(`${FUSE}0`);
@@ -37,7 +37,7 @@ export function appendBlob(template: Buffer, blob: Buffer): readonly Buffer[] {
     segment.writeUInt32LE(type, 0);
     segment.writeUInt32LE(READABLE, 4);
     const fields = [at, address, address, note.length, note.length, alignment];
-    for (const [index, value] of fields.entries()) segment.writeBigUInt64LE(BigInt(value), 8 + index * 8);
+    for (const [index, value] of fields.entries()) write(segment, 8 + index * 8, value);
   };
   describe(load, TYPE.load, PAGE_BYTES);
   describe(mark, TYPE.note, NOTE_ALIGNMENT);
@@ -54,8 +54,4 @@ function noteOf(blob: Buffer): Buffer {
 
 function roundUp(bytes: number, unit: number): number {
   return Math.ceil(bytes / unit) * unit;
-}
-
-function number(buffer: Buffer, at: number): number {
-  return Number(buffer.readBigUInt64LE(at));
 }

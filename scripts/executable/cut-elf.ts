@@ -3,6 +3,7 @@
  * segment that held the range is split in two, and later data moves up in the file. The program header table, which
  * gains entries, moves to the start of the range.
  */
+import { number, write } from './elf-tables.ts';
 
 /** The alignment of a cut. It is the largest page size of Linux on arm64, so that the result loads on every kernel. */
 const PAGE_BYTES = 65_536;
@@ -112,12 +113,4 @@ function entriesOf(
   return Array.from({ length: count }, (_, index) =>
     Buffer.from(elf.subarray(at + index * bytes, at + (index + 1) * bytes)),
   );
-}
-
-function number(buffer: Buffer, at: number): number {
-  return Number(buffer.readBigUInt64LE(at));
-}
-
-function write(buffer: Buffer, at: number, value: number): void {
-  buffer.writeBigUInt64LE(BigInt(value), at);
 }

@@ -8,7 +8,7 @@ import { constants, zstdCompressSync } from 'node:zlib';
 export const EAGER_MARK = '// eager\n';
 
 /**
- * A piece of this size is stored compressed, unless short commands run it. Smaller ones gain too little, and would make
+ * A piece of this size is stored compressed, unless it has the eager mark. Smaller ones gain too little, and would make
  * the compressed executable that nodes download larger.
  */
 const COMPRESSED_FROM_BYTES = 16 * 1024;

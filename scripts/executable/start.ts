@@ -43,7 +43,7 @@ function compile(name: string): PieceFunction {
 }
 
 function decompressed(stored: Buffer, bytes: number): Buffer {
-  // Short commands run no compressed piece, and so do not load this module. One chunk avoids a copy.
+  // Only a command that runs a compressed piece loads this module. One chunk avoids a copy.
   return process.getBuiltinModule('node:zlib').zstdDecompressSync(stored, { chunkSize: bytes + 1 });
 }
 
