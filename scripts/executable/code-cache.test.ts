@@ -44,5 +44,8 @@ test('the other architecture needs the emulator and its libraries, and the warni
   expect(launcherFor(other, (name) => !name.endsWith('-static'))?.[0]).toMatch(/^qemu-\w+$/);
   expect(launcherFor(other, (name) => !name.startsWith('qemu'))).toBeUndefined();
   expect(launcherFor(other, (name) => name.startsWith('qemu'))).toBeUndefined();
-  expect(missingCacheText('arm64')).toContain('apt install qemu-user-static libc6-arm64-cross libstdc++6-arm64-cross');
+  expect(launcherFor(other, (name) => !name.endsWith('libatomic.so.1'))).toBeUndefined();
+  expect(missingCacheText('arm64')).toContain(
+    'apt install qemu-user-static libc6-arm64-cross libstdc++6-arm64-cross libatomic1-arm64-cross',
+  );
 });

@@ -33,6 +33,9 @@ const REPRODUCIBLE_FLAGS = [
   '--max-old-space-size=2048',
 ];
 
+/** The libraries besides libc that Node loads. The cache is made with Node as published, which needs libatomic. */
+const NODE_LIBRARIES = ['libstdc++.so.6', 'libatomic.so.1'];
+
 type Architecture = keyof typeof EMULATION;
 
 /**
@@ -44,14 +47,15 @@ export function launcherFor(architecture: Architecture, exists = isThere): reado
   const { machine, processor } = EMULATION[architecture];
   const libraries = `/usr/${machine}-linux-gnu`;
   const emulator = [`qemu-${machine}-static`, `qemu-${machine}`].find((name) => exists(name));
-  if (emulator === undefined || !exists(`${libraries}/lib/libstdc++.so.6`)) return undefined;
+  const hasLibraries = NODE_LIBRARIES.every((name) => exists(`${libraries}/lib/${name}`));
+  if (emulator === undefined || !hasLibraries) return undefined;
   return [emulator, '-cpu', processor, '-L', libraries];
 }
 
 /** Says why the executables of this architecture have no code cache, and how to get one. */
 export function missingCacheText(architecture: Architecture): string {
   const { debian } = EMULATION[architecture];
-  const packages = `qemu-user-static libc6-${debian}-cross libstdc++6-${debian}-cross`;
+  const packages = `qemu-user-static libc6-${debian}-cross libstdc++6-${debian}-cross libatomic1-${debian}-cross`;
   const cause =
     process.platform === 'linux'
       ? `qemu-user or its libraries are missing (apt install ${packages})`
