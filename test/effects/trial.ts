@@ -150,6 +150,8 @@ export class Trial {
     const result = await attempt(caller, call);
     this.calls += 1;
     const text = textsIn([result.output, result.error?.message]).join('\n');
+    if (/has the safeguard/.test(result.error?.message ?? ''))
+      this.#report(`${caller.title} may call it, but its safeguard refused a write: ${result.error!.message}`);
     const isRun = result.error === undefined && call.input['dryRun'] !== true;
     if (caller.standing === 'remote' && result.error === undefined && !mayAnswerRemote(call.method.name))
       this.#report(`${caller.title} got an answer`);

@@ -12,6 +12,7 @@ test.each([
   'operations/trusted/step-locks/voters',
   'plugins/trusted/lights',
   'pools/trusted/deployments/render',
+  'pools/trusted/deployments/_map-0a1b2c3d',
   's3/trusted/named-keys/camera',
   'services/nodes/b',
   'services/trusted/protected/vault',
@@ -26,4 +27,8 @@ test.each([
   ['autoupdate.run-app', 'autoupdate/trusted/apps/shop'],
   ['autoupdate.run-nodes', 'autoupdate/trusted/run'],
   ['operations.cancel', 'operations/trusted/progress/0'],
+  ['pools.map', 'pools/trusted/deployments/_map-0a1b2c3d'],
 ])('%s may write %s', (method, key) => expect(mayWrite(method, key)).toBe(true));
+
+test('pools.map may not write the workers of a lasting pool', () =>
+  expect(mayWrite('pools.map', 'pools/trusted/deployments/render')).toBe(false));

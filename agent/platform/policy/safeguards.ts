@@ -30,6 +30,8 @@ const WORK_KEYS: readonly WorkKeys[] = [
   { keys: /^operations\/trusted\/(?:intents\/|progress\/|sequence$)/ },
   { keys: /^plugins\/(?:data|disabled|retained)\//, methods: /^plugins\./ },
   { keys: /^pools\/(?:barriers\/|semaphores\/|trusted\/(?:journal\/|problems$))/ },
+  // The workers of a `map` are stored under a lease, so they end with the request.
+  { keys: /^pools\/trusted\/deployments\/_map-/, methods: /^pools\.map$/ },
   { keys: /^secrets\/trusted\/shares\// },
   { keys: /^services\/trusted\/(?:active-approvals|deployments|disk-stops|first-labels|placements)\// },
   { keys: /^ui\/pairings\//, methods: /^ui\./ },
