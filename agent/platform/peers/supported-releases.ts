@@ -1,6 +1,6 @@
 /** Which releases may run in one mesh with this one, as during a rolling update. */
 
-const OLDEST = { major: 0, minor: 6 };
+const OLDEST = { major: 0, minor: 7 };
 
 /** The oldest release that can run beside this one. */
 export const OLDEST_SUPPORTED = `${String(OLDEST.major)}.${String(OLDEST.minor)}`;

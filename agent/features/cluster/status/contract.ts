@@ -223,8 +223,7 @@ export const contract = {
     METHOD_CALLED: 'somebody asked for a change or an export; the request may have failed',
     CHECK_FAILED: 'a feature could not check its own health',
     AGENT_TOO_OLD: 'a member runs a release that is too old to work beside this one',
-    HEALTH_UNKNOWN:
-      'a member is online, but did not report its problems: it is frozen, unreachable from here or runs an older version',
+    HEALTH_UNKNOWN: 'a member is online, but did not report its problems: it is frozen or unreachable from here',
     PROBLEMS_OMITTED: 'a member has more problems than fit in its report; `robonet status` on it lists all',
     CLOCK_WRONG: "a node's clock is not set, or is more than two minutes from the clocks of the other nodes",
     DRAINING: 'a node is draining and still holds work or data; do not unplug it yet',

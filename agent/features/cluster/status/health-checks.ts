@@ -7,7 +7,6 @@ import { type Instant, type Millis, SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { HealthReport } from './public/report.ts';
 import type { Check } from './public/verdict.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 
 const TIMEOUT_MS = 3 * SECOND;
@@ -67,8 +66,6 @@ export class HealthChecks {
     const isDue = (node: NodeView): boolean => {
       const last = this.#answers.get(node.aid);
       if (last === undefined || last.incarnation !== node.incarnation || hasJumped(last.at, clock.now())) return true;
-      // An older agent counts each unknown call against the caller, and is upgraded only by a restart.
-      if ('failure' in last.check && last.check.failure === 'older-version') return false;
       return clock.now().mono - last.at.mono >= maxAge(node, last.check);
     };
     await Promise.all(
@@ -117,9 +114,8 @@ export class HealthChecks {
 
   async #ask(node: NodeView): Promise<Check> {
     const { aid, trust } = node;
-    const { rpc, streams } = this.#platform;
+    const { rpc } = this.#platform;
     try {
-      if (!streams.isSupportedBy(aid)) return { failure: 'older-version', detail: '' };
       const bytesMax =
         trust?.may.includes('call-read-only') === true || node.access?.rights.own === true ? BYTES : BYTES_NEWCOMER;
       const report = await rpc.call(
@@ -131,7 +127,6 @@ export class HealthChecks {
       this.noteMeshUptime(node, report.meshUptimeMs);
       return { report };
     } catch (error) {
-      if (isUnsupportedByPeer(error)) return { failure: 'older-version', detail: '' };
       if (isFault(error, ERROR_CODE.peerTimeout) || isFault(error, ERROR_CODE.agentTimeout))
         return { failure: 'silent', detail: 'it did not answer in time' };
       return { failure: isFault(error, ERROR_CODE.noLinkToPeer) ? 'silent' : 'refused', detail: messageOf(error) };

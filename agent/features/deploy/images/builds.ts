@@ -7,7 +7,6 @@ import { createReadStream } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { meetsNeeds } from '#agent/platform/peers/selection.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
@@ -44,9 +43,8 @@ export function chooseBuilders(
   const gibibytesOf = ({ capabilities }: NodeView): number => Math.round((capabilities?.memoryBytes ?? 0) / 2 ** 30);
   const architectureOf = ({ capabilities }: NodeView): string => capabilities?.arch ?? '';
   const builtLatest = (node: NodeView): boolean => originOf(latest, architectureOf(node))?.builder === node.aid;
-  // Agents that announce no hardware devices are too old to build.
   const builders = able
-    .filter((node) => (isVerified(node) || isHost(node)) && node.capabilities?.devices !== undefined)
+    .filter((node) => isVerified(node) || isHost(node))
     .filter((node) => eligibility(node, { on: [], needs: '' }).obstacles.length === 0)
     .sort(
       (a, b) =>
@@ -200,11 +198,6 @@ export class Builds {
     const upload = createReadStream(file);
     try {
       yield* streams.open(node.aid, 'images.run-build', { ...order, onlyReceives }, { signal, upload });
-    } catch (error) {
-      if (!isUnsupportedByPeer(error)) throw error;
-      throw new Fault(errors.buildFailed, `${node.name} would build the image, but its agent is too old`, {
-        next: 'Finish the update of the mesh, and run `robonet app up` again.',
-      });
     } finally {
       upload.destroy();
     }

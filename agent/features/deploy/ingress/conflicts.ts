@@ -21,7 +21,7 @@ const PROBE_MS_MAX = 13_000;
 const refused = (text: string): Fault => new Fault(errors.ingressAddressUnusable, text);
 
 export async function checkPublication(
-  { members, rpc, streams }: Platform,
+  { members, rpc }: Platform,
   directory: Directory,
   wanted: Publication,
 ): Promise<void> {
@@ -60,11 +60,7 @@ export async function checkPublication(
   if (input.name === undefined && input.address === undefined && input.ports.length === 0 && !input.hasHttp) return;
   const asked = members
     .online()
-    .filter(
-      ({ aid, self }) =>
-        (self || streams.isSupportedBy(aid)) &&
-        (wanted.service !== null || wanted.backends.some(({ node }) => node === aid)),
-    );
+    .filter(({ aid }) => wanted.service !== null || wanted.backends.some(({ node }) => node === aid));
   const answers = await Promise.all(
     asked.slice(0, PROBED_NODES_MAX).map(async ({ aid, name }) => {
       // A node that cannot respond reports its conflicts later, as problems.
@@ -76,7 +72,7 @@ export async function checkPublication(
   ).then((lists) => lists.flat());
   if (answers.length === 0)
     throw refused(
-      `no node can answer for ${wanted.name}.local: they are offline or too busy, run an older version, or have ingress.proxy off`,
+      `no node can answer for ${wanted.name}.local: they are offline, are too busy, or have ingress.proxy off`,
     );
   const taken = answers.find((answer) => answer.taken !== null)?.taken;
   if (taken != null) throw refused(taken);

@@ -13,8 +13,8 @@ import { type OpenTunnel, OWN_HOST, type TunnelRequest } from './pool.ts';
 import type { Publication } from './public/publication.ts';
 
 /**
- * The errors with which a node's agent says that it cannot carry a connection: it is too old, busy or starting, or it
- * restricts the caller.
+ * The errors with which a node's agent says that it cannot carry a connection: it is busy or starting, or it restricts
+ * the caller.
  */
 const DECLINED = [
   ERROR_CODE.streamNotOffered,

@@ -245,10 +245,7 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
         const { set } = local.get(service);
         return set.copy.usage(set.currentPath, timeoutMs);
       },
-      'volumes.renew': (input, { from }) => ({
-        ...local.get(input.service).standby.renew(from, input),
-        acceptsBatches: true,
-      }),
+      'volumes.renew': (input, { from }) => local.get(input.service).standby.renew(from, input),
       'volumes.renew-all': ({ renewals }, { from }) =>
         renewAll(renewals, (request) => local.find(request.service)?.standby.renew(from, request)),
       'volumes.seal': ({ service, epoch }, { from }) => sealLastChanges(local.get(service).set, from, epoch),

@@ -57,7 +57,7 @@ test('the keys do not depend on which node seems to have started first', () => {
 
 test('a node that has not answered is waited for, and named if it stays offline', () => {
   const members = [node('a'), node('b', { liveness: 'down' })];
-  expect(find(pis, { a: run(5 * MINUTE), b: { failure: 'older-version' } })).toBeUndefined();
+  expect(find(pis, { a: run(5 * MINUTE), b: { failure: 'refused' } })).toBeUndefined();
   expect(find(members, { a: run(MINUTE) })).toBeUndefined();
   expect(find(members, { a: run(5 * MINUTE) })).toContain('Still offline: b.');
 });

@@ -13,7 +13,10 @@ export const documents = {
   'pool-submitted': documentOf('pool-submitted', {
     pool,
     ids: names,
-    duplicates: z.int().nullable().describe('ids that the pool had already; null if its coordinator is too old to say'),
+    duplicates: z
+      .int()
+      .nullable()
+      .describe('ids that the pool had already; null if its coordinator could not be asked'),
   }).describe('`pool submit`'),
   'pool-status': documentOf('pool-status', poolList.shape).describe('`pool status`'),
   'pool-changed': documentOf('pool-changed', { pool, count: z.int() }).describe('`pool retry`, `pool cancel`'),

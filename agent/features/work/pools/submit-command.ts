@@ -87,8 +87,8 @@ export async function submit(invocation: Invocation, context: VerbContext): Prom
 }
 
 /**
- * Returns how many of the jobs the pool already has, or null if the agent cannot report that, as with an earlier
- * release. Throws if an id is in use with different input.
+ * Returns how many of the jobs the pool already has, or null if its coordinator cannot be asked. Throws if an id
+ * is in use with different input.
  */
 async function countDuplicates(
   client: AgentClient,

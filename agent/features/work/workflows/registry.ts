@@ -121,8 +121,7 @@ export class Registry {
         await this.#platform.as(caller).rpc.call(run.origin, 'workflows.permit', { run: run.id, ...permit });
         return { ...own, origin: run.origin };
       } catch (error) {
-        // That node is offline, runs an older release, or has no proof of the admin. The run is then permitted on this
-        // node.
+        // That node is offline, or has no proof of the admin. The run is then permitted on this node.
         if (!isFault(error)) throw error;
       }
     this.#authorizations.allowRun(run.id, { ...permit, author: own.author });

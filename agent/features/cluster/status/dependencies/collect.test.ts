@@ -17,12 +17,9 @@ test('an online node adds its own answers, unless it is to be banned', async () 
   expect(await collect('ban', async () => [ENDPOINT])).toEqual([]);
 });
 
-test.each([
-  ['runs an older agent', new Fault('RN-AGENT-008', 'shed does not support this request'), /too old/],
-  ['does not respond', new Fault('RN-MESH-021', 'shed did not answer'), /did not answer/],
-])('a node that %s gives an unknown answer', async (_, error, text) => {
-  const answers = await collect('remove', () => Promise.reject(error));
-  expect(answers).toMatchObject([{ impact: 'unknown', text: expect.stringMatching(text) }]);
+test('a node that does not respond gives an unknown answer', async () => {
+  const answers = await collect('remove', () => Promise.reject(new Fault('RN-MESH-021', 'shed did not answer')));
+  expect(answers).toMatchObject([{ impact: 'unknown', text: expect.stringMatching(/did not answer/) }]);
 });
 
 test('a remote device says that it does not know', async () => {

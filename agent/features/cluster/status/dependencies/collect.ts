@@ -1,5 +1,4 @@
 /** Turns the inventories, from this agent and from the nodes themselves, into the lines of a plan. */
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import {
   type Consequence,
@@ -120,9 +119,7 @@ async function askNode(
     );
   } catch (error) {
     if (signal.aborted) throw error;
-    const isOlder = isUnsupportedByPeer(error);
-    const cause = isOlder ? 'its agent is too old' : messageOf(error);
-    const next = isOlder ? 'Run `robonet update --everywhere`.' : `Check \`robonet node ${node.name}\`.`;
-    return [unknownConsequence(node.name, `${node.name} did not say what else depends on it: ${cause}`, next)];
+    const text = `${node.name} did not say what else depends on it: ${messageOf(error)}`;
+    return [unknownConsequence(node.name, text, `Check \`robonet node ${node.name}\`.`)];
   }
 }

@@ -108,8 +108,8 @@ describe('problems', () => {
     expect(quorumMargin(healthy)).toBe(0);
   });
   it.each([
-    ['0.5.3', ['warning AGENT_TOO_OLD']],
-    ['0.6.0', []],
+    ['0.6.3', ['warning AGENT_TOO_OLD']],
+    ['0.7.0', []],
     ['0.10.0', []],
     ['1.0.0', []],
     ['0.0.0', []],
@@ -245,15 +245,10 @@ describe('the mesh-wide list', () => {
       { text: '1 left', node: null, nodes: [] },
     ]);
   });
-  it('says what is unknown about a frozen, an older and a stopped node', () => {
-    expect(
-      verdict([reportOf(), { failure: 'silent', detail: 'no answer' }, { failure: 'older-version', detail: '' }]),
-    ).toMatchObject({
-      problems: [
-        { code: 'HEALTH_UNKNOWN', severity: 'warning', node: 'b' },
-        { code: 'HEALTH_UNKNOWN', severity: 'notice', node: 'c' },
-      ],
-      unchecked: [{ reason: 'silent' }, { reason: 'older-version' }],
+  it('says what is unknown about a frozen and a stopped node', () => {
+    expect(verdict([reportOf(), { failure: 'silent', detail: 'no answer' }, reportOf()])).toMatchObject({
+      problems: [{ code: 'HEALTH_UNKNOWN', severity: 'warning', node: 'b' }],
+      unchecked: [{ reason: 'silent' }],
     });
     expect(
       verdict([reportOf(), reportOf(), reportOf([failing])], [node, other, { ...third, liveness: 'stopped' }]),

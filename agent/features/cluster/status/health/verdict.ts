@@ -204,15 +204,6 @@ function whyUnchecked(node: NodeView, check: Check | undefined): Unchecked['reas
 function unknownHealth(node: NodeView, check: Check | undefined): readonly Problem[] {
   if (check === undefined || 'report' in check) return [];
   const code = 'HEALTH_UNKNOWN';
-  if (check.failure === 'older-version')
-    return [
-      {
-        code,
-        severity: 'notice',
-        text: 'its agent is too old to report its problems',
-        ...advise`Run ${remedy('repairs', 'update --everywhere', null, { role: 'admin-key' })}.`,
-      },
-    ];
   // A laptop that has just gone to sleep still counts as up for some seconds.
   if (check.failure === 'silent' && node.capabilities?.sleeps === true) return [];
   const next =

@@ -184,11 +184,6 @@ export const NODE_WORDINGS: Wordings = {
   BACKGROUND_STUCK: ['A task of roboNet hangs on {nodes} ({title})', UNKNOWN, `Check the disks. ${RESTART}`],
   CHECK_FAILED: ['{nodes} cannot check a part of roboNet ({title})', UNKNOWN, RESTART],
   HEALTH_UNKNOWN: ['{nodes} {does|do} not report {its|their} health', UNKNOWN, RESTART],
-  'HEALTH_UNKNOWN notice': [
-    '{nodes} {does|do} not report {its|their} health',
-    UNKNOWN,
-    'Update roboNet if it is older there.',
-  ],
   PROBLEMS_OMITTED: ['{text}', UNKNOWN, 'Solve the listed problems first.'],
   CONFIG_CONFLICT: ['{text}', UNAFFECTED],
   CONFIG_ROLLOUT: ['{text}', UNAFFECTED],

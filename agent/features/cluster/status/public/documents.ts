@@ -61,7 +61,7 @@ const obligation = z.strictObject({
 
 const unchecked = z.strictObject({
   node: name,
-  reason: z.enum(['offline', 'asleep', 'drained', 'older-version', 'silent', 'refused', 'not-asked', 'other-site']),
+  reason: z.enum(['offline', 'asleep', 'drained', 'silent', 'refused', 'not-asked', 'other-site']),
 });
 
 export const siteCapability = z

@@ -8,7 +8,7 @@ const NAMES_MAX = 3;
 /** The outcome of asking a node for its report. `wall` in the report is advanced to the time of the verdict. */
 export type Check =
   | { readonly report: HealthReport; readonly ageMs?: number }
-  | { readonly failure: 'older-version' | 'silent' | 'refused'; readonly detail: string };
+  | { readonly failure: 'silent' | 'refused'; readonly detail: string };
 
 /** A problem and the node that it is on; null for the mesh as a whole. */
 export interface Located {
@@ -23,15 +23,7 @@ export interface Located {
 
 export interface Unchecked {
   readonly node: string;
-  readonly reason:
-    | 'offline'
-    | 'asleep'
-    | 'drained'
-    | 'older-version'
-    | 'silent'
-    | 'refused'
-    | 'not-asked'
-    | 'other-site';
+  readonly reason: 'offline' | 'asleep' | 'drained' | 'silent' | 'refused' | 'not-asked' | 'other-site';
 }
 
 export interface ListedProblem extends Pick<
@@ -68,7 +60,6 @@ const REASONS: Readonly<Record<Unchecked['reason'], string>> = {
   offline: 'offline',
   asleep: 'asleep or away',
   drained: 'drained',
-  'older-version': 'older version',
   silent: 'no answer',
   refused: 'refused',
   'not-asked': 'not asked yet',

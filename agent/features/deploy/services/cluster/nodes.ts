@@ -21,7 +21,7 @@ import { RemoteReports } from './remote-reports.ts';
 /** Fetches a node's report. Resolves to undefined if the node does not respond. */
 export type Reports = (node: string) => Promise<NodeReport | undefined>;
 
-export const NO_RESPONSE = 'no response; its agent may be restarting, busy, or too old for services';
+export const NO_RESPONSE = 'no response; its agent may be restarting or busy';
 
 export class Nodes {
   readonly remoteReports = new RemoteReports();

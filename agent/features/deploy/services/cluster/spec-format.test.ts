@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { SPEC_FORMAT } from '../public/spec.ts';
 import { requireReadable } from './spec-format.ts';
 
 const besideAgent = (specFormat) => ({
@@ -6,14 +7,15 @@ const besideAgent = (specFormat) => ({
   nodes: { reports: () => async () => ({ specFormat }) },
 });
 
-test('`failover: always` is refused beside an agent that cannot read it', async () => {
-  const spec = { on: [], failover: 'always' };
-  await expect(requireReadable(besideAgent(6), 'dns', spec)).rejects.toThrow('the agent on attic is too old');
-  await expect(requireReadable(besideAgent(7), 'dns', spec)).resolves.toBeUndefined();
-  await expect(requireReadable(besideAgent(6), 'dns', { on: [], failover: 'manual' })).resolves.toBeUndefined();
+test('refuses a new option while a voter reads only an earlier format', async () => {
+  const check = (format, option) => requireReadable(besideAgent(format), 'dns', { on: [] }, option);
+  await expect(check(SPEC_FORMAT - 1, 'a new option')).rejects.toThrow(
+    'dns has a new option, for which the agent on attic is too old',
+  );
+  await expect(check(SPEC_FORMAT, 'a new option')).resolves.toBeUndefined();
 });
 
-test('a network share is refused beside an agent that cannot read it', async () => {
-  const spec = { on: [], containers: { web: { mounts: [{ type: 'share' }] } } };
-  await expect(requireReadable(besideAgent(6), 'films', spec)).rejects.toThrow('films has a network share');
+test('accepts the options of the previous release beside its agents', async () => {
+  const spec = { on: [], failover: 'always', containers: { web: { mounts: [{ type: 'share' }] } } };
+  await expect(requireReadable(besideAgent(7), 'films', spec)).resolves.toBeUndefined();
 });

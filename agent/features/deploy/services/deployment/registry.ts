@@ -169,7 +169,7 @@ export class Registry {
     platform.policy.check(by, this.#parts.publisher.touchesOf(name, spec, isMovingIn));
     // A renamed app keeps ports and a node that the checks would find taken by itself.
     if (succession === undefined) await this.#parts.publisher.check(name, spec, isMovingIn);
-    await requireReadable(this.#parts, name, spec, succession && 'a new name');
+    await requireReadable(this.#parts, name, spec);
     // Reverting an unprotected service must not make it protected, as an admin's giving it volumes would.
     const staysPlain = action === 'undone' && !permissions.isProtected(name) && !isPrivileged(spec);
     const hasUntrustedImage = !staysPlain && (await checkPushers(this.#parts, succession?.from ?? name, spec, by));

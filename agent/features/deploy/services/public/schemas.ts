@@ -93,7 +93,6 @@ export type ReplicaStatus = z.infer<typeof replicaStatus>;
 
 export const nodeReport = z.object({
   refusal: z.string().nullable(),
-  supportsVolumes: z.boolean().optional(),
   specFormat: z.int().optional().describe('of the definitions that it reads'),
   lacksImagesOf: z.array(serviceName).optional().describe('services that could move to it, but not start there yet'),
   replicas: z.array(replicaStatus.extend({ name: serviceName })),

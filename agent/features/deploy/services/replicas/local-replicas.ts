@@ -195,8 +195,6 @@ export class LocalReplicas {
     const replicas = [...this.#replicas].filter(([name]) => name === (only ?? name));
     return {
       refusal: workloads.refusal(),
-      // The previous release deploys only to nodes that report these two fields.
-      supportsVolumes: true,
       specFormat: SPEC_FORMAT,
       replicas: replicas.map(([name, replica]) => {
         const current = replica.currentStatus();
@@ -368,8 +366,8 @@ export class LocalReplicas {
   }
 
   /**
-   * Notifies the leader that a replica's state has changed. A leader that misses the call, or is too old for it, polls
-   * in its next round.
+   * Notifies the leader that a replica's state has changed. A leader that misses the call polls in its
+   * next round.
    */
   #tellLeader(): void {
     const { members, rpc } = this.#parts.platform;

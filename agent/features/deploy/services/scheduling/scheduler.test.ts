@@ -47,7 +47,7 @@ async function placed({ holder, runsOn = [], offline = [], refusal = null, revoc
       isOnline: (id) => !offline.includes(id),
       obstacles: ({ aid }) => (offline.includes(aid) ? ['offline'] : []),
       prohibitions: () => [],
-      reports: () => async () => ({ refusal: null, supportsVolumes: true, replicas: [] }),
+      reports: () => async () => ({ refusal: null, replicas: [] }),
     },
     layouts: { current: () => ({}), replicaOrderOf: () => ['a', 'b', 'c'] },
     permissions: {

@@ -5,12 +5,10 @@ import type { WaitCause } from '../public/schemas.ts';
 export const NO_COMPLETE_STANDBY = 'no other node is known to have everything that it has saved';
 const ALWAYS = 'set `failover: always` to let it fail over without its last changes';
 
-export function describeWaitCause(service: string, cause: WaitCause, nameOf: (node: string) => string): string {
+export function describeWaitCause(service: string, cause: WaitCause): string {
   switch (cause.kind) {
     case 'catching-up':
       return 'no other node has everything that it has saved yet';
-    case 'older-agent':
-      return `the agent on ${nameOf(cause.node)} is too old to keep everything that it saves. Finish the update with \`robonet update --everywhere\``;
     case 'busy':
       return `it ${cause.isUsual ? 'usually saves' : 'has just saved'} more often than its copies can follow. If uptime matters more, ${ALWAYS}`;
     case 'busy-card':

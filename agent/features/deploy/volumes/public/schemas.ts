@@ -97,7 +97,6 @@ export const imported = z.object({
 const waitCause = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('catching-up') }),
   z.object({ kind: z.enum(['busy', 'busy-card']), isUsual: z.boolean() }),
-  z.object({ kind: z.literal('older-agent'), node: z.string() }),
   z.object({
     kind: z.literal('gap'),
     gap: z.object({ cause: z.enum(GAP_CAUSES), container: z.string().max(100).optional() }),
@@ -139,10 +138,8 @@ export type RenewalRequest = z.infer<typeof renewalRequest>;
 
 export const renewal = z.object({
   isPromised: z.boolean(),
-  /** True if the standby takes over by itself only while the record lists it as complete. */
+  /** Always true. A holder of the previous release lists no standby as complete without it. */
   heedsList: z.boolean().optional(),
-  /** Always true. A holder of the previous release sends batches only after it has seen this. */
-  acceptsBatches: z.boolean().optional(),
   /** True if the standby knows of a later holder. */
   isSuperseded: z.boolean().optional(),
   ticket: z.object({ port: z.int().min(1).max(65_535), seed: z.string().max(64) }).optional(),

@@ -2,16 +2,14 @@ import { expect, test } from 'vitest';
 import { CompleteStandbys } from './complete-standbys.ts';
 
 /** The holder `a`, whose standbys `b` and `c` are up to date. */
-function holderWith({ heeds = { b: true, c: true }, listed = [], isResumed = false, gap } = {}) {
+function holderWith({ listed = [], gap } = {}) {
   const nodes = [{ aid: 'b' }, { aid: 'c' }];
   const record = { standbys: ['b', 'c'], isPinned: listed.length === 0, completeStandbys: listed };
   const members = { list: () => nodes, online: () => nodes, hasFailed: () => false };
   const parts = { platform: { members }, leases: {}, gates: { state: () => ({ gap }) } };
   const lease = { completeStandbys: listed };
   const replicator = {
-    isResumed,
     statusOf: () => ({ ageMs: 0, lagMs: 0, windowMs: 2_000 }),
-    heedsList: (node) => heeds[node],
     hasDiskFailed: () => false,
   };
   const standbys = new CompleteStandbys({ record, parts, lease }, replicator);
@@ -29,12 +27,8 @@ test('a standby is listed only after a round that began once syncs waited for it
   expect([standbys.awaited, wanted()]).toEqual([['b'], ['b']]);
 });
 
-test.each([
-  ['a standby ignores the list', { heeds: { b: true, c: false }, listed: ['b'] }],
-  ['a standby that may ignore it has not responded since a restart', { heeds: { b: true }, isResumed: true }],
-  ['the app bypasses the gate', { gap: { cause: 'io-uring' }, listed: ['b'] }],
-])('no standby is complete if %s', (_, facts) => {
-  const { standbys, wanted } = holderWith(facts);
+test('no standby is complete if the app bypasses the gate', () => {
+  const { standbys, wanted } = holderWith({ gap: { cause: 'io-uring' }, listed: ['b'] });
   standbys.beginRound();
   standbys.endRound();
   expect(wanted()).toEqual([]);

@@ -81,7 +81,7 @@ export class CompleteStandbys {
     for (const node of this.#candidates.keys()) if (!record.standbys.includes(node)) this.#candidates.delete(node);
     this.#observeDemand(gate.syncs, now);
     const isOnTrial = record.trial !== undefined;
-    const mayJoin = isListWanted && !isOnTrial && this.#obstacle() === undefined && !this.#hasUnheardStandby();
+    const mayJoin = isListWanted && !isOnTrial && this.#obstacle() === undefined;
     for (const node of record.standbys) {
       const candidate = this.#candidate(node);
       if (this.#hasFailed(node)) this.drop(node);
@@ -139,18 +139,9 @@ export class CompleteStandbys {
 
   /** Returns what keeps every standby off the list. */
   #obstacle(): WaitCause | undefined {
-    const { parts, record, workload } = this.#set;
+    const { parts, workload } = this.#set;
     const { gap } = parts.gates.state(workload);
-    if (gap !== undefined) return { kind: 'gap', gap };
-    const older = record.standbys.find((node) => this.#replicator.heedsList(node) === false);
-    return older === undefined ? undefined : { kind: 'older-agent', node: older };
-  }
-
-  /** Whether a standby that might ignore the list could have a recent copy from an earlier agent of this node. */
-  #hasUnheardStandby(): boolean {
-    const { record } = this.#set;
-    const isUnheard = (node: string): boolean => this.#replicator.heedsList(node) === undefined;
-    return this.#replicator.isResumed && record.isPinned && record.standbys.some(isUnheard);
+    return gap === undefined ? undefined : { kind: 'gap', gap };
   }
 
   #observeDemand(syncs: number, now: number): void {

@@ -40,8 +40,6 @@ interface Peer {
   clockBase?: number | undefined;
   /** Why the standby cannot use its copy, or null. */
   diskFailure?: string | null;
-  /** Whether it takes over only while the record lists it as complete. Undefined until it has responded. */
-  heedsList?: boolean;
 }
 
 interface Announcement {
@@ -165,10 +163,6 @@ export class Replicator {
     return typeof this.#peer(node).diskFailure === 'string';
   }
 
-  heedsList(node: string): boolean | undefined {
-    return this.#peer(node).heedsList;
-  }
-
   async #take(label: Label | undefined, isChanged: boolean): Promise<string> {
     const { copy, parts, record } = this.#set;
     const at = sinceBoot();
@@ -274,8 +268,7 @@ export class Replicator {
     const newest = this.#newest;
     const peer = this.#peer(node);
     const before = { ...peer };
-    const onResponse = ({ snapshots, logged = [], windowMs, failure, wall, heedsList = false }: Renewal): void => {
-      peer.heedsList = heedsList;
+    const onResponse = ({ snapshots, logged = [], windowMs, failure, wall }: Renewal): void => {
       peer.windowMs = windowMs;
       peer.diskFailure = failure;
       peer.clockBase = wall === undefined ? undefined : wall - sinceBoot();

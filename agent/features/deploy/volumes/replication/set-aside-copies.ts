@@ -4,7 +4,6 @@
  */
 import { join } from 'node:path';
 import * as z from 'zod';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { branchPointOf, isSetAside } from '../model/set-aside.ts';
@@ -114,12 +113,7 @@ async function offer(set: LocalSet, snapshot: string): Promise<void> {
   const offered = await measure(set, snapshot);
   if (record.holder === self) return acceptSetAside(set, self, offered);
   const options = { signal: parts.platform.signal, timeoutMs: LIMITS.setAsideCopyMsMax };
-  await parts.platform.rpc
-    .call(record.holder, 'volumes.set-aside', { service, ...offered }, options)
-    .catch((error: unknown) => {
-      // The snapshot stays here until the holder's agent has been updated.
-      if (!isUnsupportedByPeer(error)) throw error;
-    });
+  await parts.platform.rpc.call(record.holder, 'volumes.set-aside', { service, ...offered }, options);
 }
 
 async function measure({ parts, copy, record }: LocalSet, snapshot: string): Promise<Offer> {

@@ -124,7 +124,7 @@ function whyStandbysWait(parts: Parts, record: VolumeSet): string | null {
 /** Returns why the app would wait for its holder, now or usually, and what would change that. `own` is the holder's report. */
 function whyWaits(parts: Parts, service: string, record: VolumeSet, own: Report | undefined): string | null {
   if (acceptsLoss(record)) return null;
-  if (own?.waitCause !== undefined) return describeWaitCause(service, own.waitCause, (node) => nameOf(parts, node));
+  if (own?.waitCause !== undefined) return describeWaitCause(service, own.waitCause);
   return lacksCompleteStandby(record) ? NO_COMPLETE_STANDBY : null;
 }
 

@@ -30,7 +30,5 @@ export function healthOf(
   });
   const check = checks.get(aid) ?? { failure: 'silent', detail: 'it was not asked' };
   if (rows.length > 0 || 'report' in check) return rows;
-  if (check.failure === 'older-version')
-    throw new Fault(ERROR_CODE.invalidTask, 'its agent is too old to report its problems');
   throw new Fault(check.failure === 'silent' ? ERROR_CODE.noLinkToPeer : ERROR_CODE.invalidTask, check.detail);
 }
