@@ -78,18 +78,12 @@ export class Swarm {
     return peer === undefined ? `${aid} is not a member of this mesh` : this.#layers.access.accessRefusal(peer, access);
   }
 
-  /**
-   * Finds a member or this node, without the cost of a full status. `version` is the highest mesh version that the
-   * member is known to support.
-   */
-  findMember(
-    who: string,
-  ): { readonly aid: string; readonly name: string; readonly self: boolean; readonly version: number } | undefined {
-    const { mesh, self, facts, peers } = this.#node;
+  /** Finds a member or this node, without the cost of a full status. */
+  findMember(who: string): { readonly aid: string; readonly name: string; readonly self: boolean } | undefined {
+    const { mesh, self, facts } = this.#node;
     const member = who === self.text ? { text: who, name: facts.name } : (mesh?.member(who) ?? mesh?.find(who));
     if (member === undefined) return undefined;
-    const version = Math.max(mesh?.version ?? 1, peers.get(member.text)?.version ?? 1);
-    return { aid: member.text, name: member.name, self: member.text === self.text, version };
+    return { aid: member.text, name: member.name, self: member.text === self.text };
   }
 
   /**

@@ -72,7 +72,6 @@ export class Opening {
    * as its prologue.
    */
   peerVersion = 1;
-  peerRelays = false;
   readonly #session: OpeningPort;
   readonly #host: SessionHost;
   readonly #options: SessionOptions;
@@ -295,7 +294,6 @@ export class Opening {
       return undefined;
     }
     this.peerVersion = advertisedVersion(decoded.message.features);
-    this.peerRelays = (decoded.message.features & FEATURE_RELAY) !== 0;
     return decoded.message;
   }
 

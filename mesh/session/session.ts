@@ -132,11 +132,6 @@ export class Session implements SessionHandle, OpeningPort {
     return this.#opening.peerVersion;
   }
 
-  /** Whether the peer's agent takes part in relaying. */
-  get peerRelays(): boolean {
-    return this.#opening.peerRelays;
-  }
-
   /** Unsent bytes, as the transport last reported them. */
   get backlogBytes(): number {
     return this.#backlog;

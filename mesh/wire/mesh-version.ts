@@ -17,7 +17,7 @@ export function helloFeatures(version: number): number {
   return version - 1;
 }
 
-/** The bit of HELLO's feature field that shows that an agent supports relaying. */
+/** A bit of HELLO's feature field that every agent sets. The previous release relays only for a peer that sets it. */
 export const FEATURE_RELAY = 0x100;
 
 /** The highest mesh version that the sender of a HELLO supports. */

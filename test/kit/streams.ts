@@ -11,7 +11,6 @@ type Piece = Parameters<Transfers['bring']>[1];
 
 /** For a test whose subject opens no stream. */
 export const NO_STREAMS: StreamClient = {
-  isSupportedBy: () => false,
   open: () => {
     throw new Error('the test expects no stream');
   },
@@ -37,7 +36,7 @@ export function fileStreamsOver(transfers: () => Transfers): StreamClient {
   }
   const open = (node: string, method: string, input: never, options: { upload: AsyncIterable<Uint8Array> }): unknown =>
     method === 'files.upload' ? upload(node, input, options.upload) : download(node, input);
-  return { isSupportedBy: () => true, open } as StreamClient;
+  return { open } as StreamClient;
 }
 
 /** A `tasks.output` handler that calls `read` until the task is over. */

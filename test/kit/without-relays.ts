@@ -2,7 +2,7 @@
 import { onTestFinished, vi } from 'vitest';
 import { RelayServer } from '#mesh/node/relay/relay-server.ts';
 
-/** Until the test ends, no member relays, as in release 0.4. */
+/** Until the test ends, no member relays. */
 export function withoutRelays(): void {
   const spy = vi.spyOn(RelayServer.prototype, 'onMessage').mockReturnValue();
   onTestFinished(() => spy.mockRestore());

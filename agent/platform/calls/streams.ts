@@ -25,7 +25,7 @@ import { validate } from '../codec/validate.ts';
 import { outsideCall } from '../control/call-scope.ts';
 import { checkCallInDryRun } from '../control/dry-run.ts';
 
-/** The field of a stream's input that carries the principal's proof. Older agents ignore it. */
+/** The field of a stream's input that carries the principal's proof. */
 const PROOF = '$proof';
 /** In a stream from a node to itself, the field that refers to the principal that opened it. */
 const OPENER = '$opener';
@@ -56,8 +56,6 @@ export interface StreamClient {
     input: InputOf<Specs[Name]>,
     options?: StreamOptions<SentMessageOf<Specs[Name], 'upload'>>,
   ): AsyncGenerator<MessageOf<Specs[Name], 'output'>, void>;
-  /** Whether the node supports streams. False for a node that runs a version 1 agent. */
-  isSupportedBy(node: string): boolean;
 }
 
 export class PeerStreams {
@@ -77,7 +75,6 @@ export class PeerStreams {
   clientFor(principalOf: () => Principal): StreamClient {
     return {
       open: (node, name, input, options) => this.#open(principalOf(), node, name, input, options),
-      isSupportedBy: (node) => this.#streams.isSupportedBy(this.#members.find(node).aid),
     };
   }
 

@@ -31,8 +31,8 @@ export function possibleStandbys({ members, node }: Platform): string[] {
 }
 
 /**
- * Sends an operation's private data to the nodes, and returns whether at least one stored it. An older agent, or one
- * with a full disk, does not.
+ * Sends an operation's private data to the nodes, and returns whether at least one stored it. A node with a full
+ * disk does not.
  */
 export async function copyToStandbys({ streams }: Platform, nodes: readonly string[], copy: Copy): Promise<boolean> {
   if (nodes.length === 0) return false;

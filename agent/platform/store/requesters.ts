@@ -12,7 +12,7 @@ import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
 import { requestingAs } from '#mesh/driver/requester.ts';
 import { pack } from '../codec/payload.ts';
 
-/** Recorded instead of an operator's name for a caller without a key, followed by the time. Older agents ignore it. */
+/** Recorded instead of an operator's name for a caller without a key, followed by the time. */
 const WITHOUT_KEY = '-';
 
 export interface Requester {

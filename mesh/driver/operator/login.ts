@@ -39,11 +39,11 @@ export interface LoginOptions {
 }
 
 /**
- * Thrown when a member closes the connection before the login completes, as a busy member and an older agent both do.
+ * Thrown when a member closes the connection before the login completes, as a busy member does.
  */
 export class ClosedEarly extends Error {
   constructor() {
-    super('it closed the connection (it is busy, or its agent is too old for operators)');
+    super('it closed the connection (it may be busy)');
   }
 }
 

@@ -60,11 +60,3 @@ export function closeFault(stream: StreamState, peerName: string): Fault {
       );
   }
 }
-
-/** The error for a segment that the peer refused. Version 1 agents report an unknown method only in the message text. */
-export function refusalFault(error: unknown, peerName: string): unknown {
-  const isUnknown = isFault(error, ERROR_CODE.peerRefused) && error.message.includes('has no verb');
-  return isUnknown
-    ? new Fault(ERROR_CODE.streamNotOffered, `the agent on ${peerName} does not support streams`, { cause: error })
-    : error;
-}

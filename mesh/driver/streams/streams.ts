@@ -13,7 +13,7 @@ import { Multiplexer, type Outcome, type StreamState, type Transmission } from '
 import type { Receipt, Segment } from '#mesh/streams/segment.ts';
 import type { Access } from '#mesh/trust/rights.ts';
 import { type CarrierPort, SegmentCarrier } from './segment-carrier.ts';
-import { encodeError, refusalFault } from './stream-faults.ts';
+import { encodeError } from './stream-faults.ts';
 import { checkMessageSize, StreamHandle, type StreamHost } from './stream-handle.ts';
 import type { ClientStream, StreamEnd } from './stream.ts';
 
@@ -29,7 +29,6 @@ interface StreamPeer {
   readonly aid: string;
   readonly name: string;
   readonly self: boolean;
-  readonly version: number;
 }
 
 /** What streams need of a node. */
@@ -101,15 +100,6 @@ export class Streams {
    */
   serve({ name, access }: Endpoint, handler: StreamHandler): void {
     this.#handlers.set(name, { handler, access });
-  }
-
-  /**
-   * Whether a member supports streams. False for an unknown member, and for one whose agent supports only mesh version
-   * 1.
-   */
-  isSupportedBy(aidOrName: string): boolean {
-    const member = this.#port.findMember(aidOrName);
-    return member !== undefined && (member.self || member.version >= 2);
   }
 
   linked(aid: string): void {
@@ -208,7 +198,7 @@ export class Streams {
     const { stream } = transmission;
     const isLinkFailure = isFault(error) && LINK_FAILURES.has(error.code);
     if (stream.closed === null && !isLinkFailure)
-      this.#handles.get(stream)?.abort(refusalFault(error, this.#host.nameOf(stream.peer)));
+      this.#handles.get(stream)?.abort(error);
     this.#settle(transmission, 'link-failed');
   }
 

@@ -36,10 +36,10 @@ interface Dependencies {
   readonly gossip: GossipRouter;
 }
 
-/** Returns the link to a peer if it is open, direct and able to carry circuits; otherwise undefined. */
+/** Returns the link to a peer if it is open and direct; otherwise undefined. */
 export function carrierOf(peer: Peer | undefined): Session | undefined {
   const session = peer?.session;
-  return session?.state === 'open' && session.peerRelays && peer?.via === null ? session : undefined;
+  return session?.state === 'open' && peer?.via === null ? session : undefined;
 }
 
 export class Circuits {
@@ -69,7 +69,7 @@ export class Circuits {
   }
 
   tell({ session }: Peer, message: RelayMessage): void {
-    if (session?.peerRelays === true) this.#deps.gossip.send(session, GOSSIP_TOPIC.RELAY, encodeRelayMessage(message));
+    if (session !== null) this.#deps.gossip.send(session, GOSSIP_TOPIC.RELAY, encodeRelayMessage(message));
   }
 
   carriesAny(session: Session): boolean {

@@ -14,7 +14,7 @@ import { JoinForwarder } from './join-forwarder.ts';
 import { RELAY_LIMITS as LIMITS } from './limits.ts';
 import { RelayDialer } from './relay-dialer.ts';
 
-const linked = { session: { state: 'open', peerRelays: true }, via: null, isRemote: false };
+const linked = { session: { state: 'open' }, via: null, isRemote: false };
 const [ada, bob, cy] = ['ada', 'bob', 'cy'].map((name) => peerOf(name, linked));
 const device = peerOf('dee', { isRemote: true });
 const tokenId = bytesFor('token', 8);

@@ -27,7 +27,7 @@ export class RelayServer {
 
   #onFind(from: Peer, member: AidText): void {
     const target = this.#node.peers.get(member);
-    if (this.#node.isRemote || target?.session?.peerRelays !== true) return;
+    if (this.#node.isRemote || target?.session == null) return;
     this.#circuits.tell(from, { kind: 'found', member, via: target.via ?? this.#node.self.text });
   }
 

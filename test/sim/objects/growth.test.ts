@@ -167,35 +167,6 @@ test('a lost index is rebuilt from the journal with its range tombstones', async
   expect([result, namesOf(a), tombstonesOf(a)]).toEqual(['known', [], []]);
 });
 
-test('tombstones stay while a member runs an earlier release, even if it is away', async () => {
-  const [a, b, old] = await start([true, true, true]);
-  old.isEarlierRelease = true;
-  await changeWithout(old, [a, b]);
-  expect(tombstonesOf(a)).toHaveLength(6);
-  old.isEarlierRelease = false;
-  world.boot(old);
-  await world.run(7_000);
-  await expire();
-  expect(tombstonesOf(a)).toEqual([]);
-});
-
-test('a node of an earlier release that was no member meanwhile is given the tombstones of what it still has', async () => {
-  const [a, b, old] = await start([true, true, true]);
-  old.isEarlierRelease = true;
-  const { id } = await put(a, 'deleted');
-  await world.run(4_000);
-  world.cutPower(old);
-  old.isMember = false;
-  await remove(a, 'deleted');
-  await expire();
-  expect(tombstonesOf(b)).toEqual([]);
-  old.isMember = true;
-  world.delivers = (from) => from !== old;
-  world.boot(old);
-  await world.run(10_000);
-  expect([tombstonesOf(b), namesOf(b)]).toEqual([[id], []]);
-});
-
 test('a forged range tombstone only hides versions, and no write is acknowledged that it covers', async () => {
   const [a, b, c] = await start([true, true, true]);
   const { id } = await put(a, 'photo');

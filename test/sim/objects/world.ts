@@ -46,8 +46,6 @@ export class Machine {
   isFull = false;
   isDraining = false;
   isGateway = false;
-  /** Its reports say that it does not apply range tombstones, as those of release 0.5 do. */
-  isEarlierRelease = false;
   /** False while it is banned or has left. */
   isMember = true;
   clockOffsetMs = 0;
@@ -282,7 +280,6 @@ export class World {
             this.#count(method);
             peer.node.serve(machine.id, method, request).then(
               (response) => {
-                if (peer.isEarlierRelease && method === 'changes') delete response.value.report.appliesRanges;
                 if (passes()) after(this.#delay(), () => [cancel(), resolve(response)]);
               },
               (error: unknown) => isFault(error, 'RN-OBJECT-001') || this.errors.push(error),

@@ -1,5 +1,4 @@
 /** Decides which keys of the store a remote device may borrow. */
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import { unpack } from '#agent/platform/codec/payload.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { INTENT_KEYS, PROGRESS_KEYS } from '#agent/platform/operations/records.ts';
@@ -33,6 +32,5 @@ async function wasCalled(
   const progress = stored && unpack(stored);
   const caller = members.get(named ?? (isRecord(progress) ? String(progress['node']) : ''));
   if (caller === undefined || isRemote(caller)) return false;
-  // An older agent keeps no record of its calls.
-  return rpc.call(caller.aid, 'members.has-called', { operation, device }).catch(isUnsupportedByPeer);
+  return rpc.call(caller.aid, 'members.has-called', { operation, device });
 }

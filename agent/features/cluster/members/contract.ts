@@ -27,7 +27,7 @@ const holdings = z.object({ holdings: z.array(holdingSchema).readonly() });
 export const contract = {
   errors,
   events: {
-    REMOTE_UNRESTRICTED: 'a remote device has a vote, or a member is too old to restrict it',
+    REMOTE_UNRESTRICTED: 'a remote device has a vote',
     REMOTE_UNENCRYPTED: 'remote devices can read the commands and apps of other nodes, until the update is finalized',
   },
   rpc: {

@@ -11,7 +11,7 @@ import { pendingInvitationKey, remoteInvitationKey } from '#mesh/admission/remot
 import type { Invitation, InviteOptions, NodeView } from '#mesh/node/state/views.ts';
 import { errors } from './public/errors.ts';
 import { holdingsOfNode } from './public/node-losses.ts';
-import { markWrites, ownKey, REMOTE_SKILL } from './public/remote-mark.ts';
+import { markWrites, ownKey } from './public/remote-mark.ts';
 import { ENCRYPTION_VERSION } from '#mesh/encryption/envelope.ts';
 
 interface Change {
@@ -20,31 +20,13 @@ interface Change {
   readonly dryRun?: boolean | undefined;
 }
 
-const UPDATE = 'Run `robonet update --everywhere`.';
-
 const UNENCRYPTED: Problem = {
   code: 'REMOTE_UNENCRYPTED',
   severity: 'notice',
   scope: 'mesh',
   text: "remote devices can read other nodes' commands and apps, and the addresses of alert receivers",
-  next: `${UPDATE} A day after the last node is updated, and once every remote device is online, the mesh starts to encrypt what you enter.`,
+  next: 'Run `robonet update --everywhere`. A day after the last node is updated, and once every remote device is online, the mesh starts to encrypt what you enter.',
 };
-
-const ignoresMark = ({ capabilities }: NodeView): boolean => capabilities?.skills.includes(REMOTE_SKILL) === false;
-const namesOf = (nodes: readonly NodeView[]): string => nodes.map(({ name }) => name).join(', ');
-
-/** Throws if a node's agent is too old to restrict remote devices, because it would give them the mesh's keys. */
-function requireEnforcement({ members }: Platform): void {
-  const older = members.list().filter((node) => !isRemote(node) && ignoresMark(node));
-  if (older.length > 0)
-    throw new Fault(
-      errors.cannotBeRemoteDevice,
-      `the agent on ${namesOf(older)} is too old to restrict a remote device`,
-      {
-        next: UPDATE,
-      },
-    );
-}
 
 /**
  * Requests that a node be marked or unmarked as a remote device. Returns the ID of the request to approve, or null for
@@ -58,7 +40,6 @@ export async function setRemote(
   const { members, store } = platform;
   const member = members.find(node);
   if (isRemote(member) === remote) return null;
-  if (remote) requireEnforcement(platform);
   if (remote && member.voter)
     throw new Fault(ERROR_CODE.membershipChangeImpossible, `${member.name} is a voter`, {
       next: `Run \`robonet node remote ${member.name}\`, which first hands over its vote and its data.`,
@@ -78,7 +59,6 @@ export async function inviteRemote(platform: Platform, options: InviteOptions, b
     throw new Fault(errors.cannotBeRemoteDevice, `a remote device cannot have the role ${options.role}`, {
       next: 'Leave out the role.',
     });
-  requireEnforcement(platform);
   const invitation = await node.invite(options);
   const pending = ownKey(pendingInvitationKey(invitation.tokenId));
   await store.put(pending, true);
@@ -118,14 +98,10 @@ export function remoteProblems({ members, node: self }: Platform): readonly Prob
     text,
     next,
   });
-  const older = members.list().filter((node) => !isRemote(node) && ignoresMark(node));
   const voters = devices.filter(({ voter }) => voter);
   const isEncrypted = (self.ownStatus().mesh?.version ?? 1) >= ENCRYPTION_VERSION;
   return [
     ...(isEncrypted ? [] : [UNENCRYPTED]),
-    ...older.map((node) =>
-      problemOf(node, `the agent on ${node.name} is too old to keep the mesh's keys from remote devices`, UPDATE),
-    ),
     ...voters.map((node) =>
       problemOf(node, `the remote device ${node.name} is a voter`, `Run \`robonet voters remove ${node.name}\`.`),
     ),

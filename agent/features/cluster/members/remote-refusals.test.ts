@@ -8,11 +8,9 @@ const platformWith = (node) => ({
   store: stub({ as: () => ({ requestApproval: () => ({ request: 'id' }) }) }),
 });
 
-test.each([
-  ['a voter', { voter: true }, 'is a voter'],
-  ['a node with an older agent', { capabilities: { skills: [] } }, 'too old'],
-])('%s is not marked', async (_name, node, message) => {
-  await expect(setRemote(platformWith(node), { node: 'van', remote: true }, {})).rejects.toThrow(message);
+test('a voter is not marked as a remote device', async () => {
+  const marking = setRemote(platformWith({ voter: true }), { node: 'van', remote: true }, {});
+  await expect(marking).rejects.toThrow('is a voter');
 });
 
 test('a remote device is invited only as a member', async () => {

@@ -22,9 +22,7 @@ export const contract = {
       summary: 'The hardware interfaces of this node.',
       access: 'read',
       touches: 'unprotected',
-      input: z.object({
-        withPageSize: z.boolean().optional().describe('ignored; the previous release omits that entry without it'),
-      }),
+      input: z.object({}),
       output: nodeInterfaces,
     },
   },

@@ -50,7 +50,7 @@ export async function start(platform: Platform): Promise<Service<'board'>> {
   return {
     provides: {},
     api: {
-      'board.interfaces': ({ node }, { signal }) => rpc.call(node, 'board.report', { withPageSize: true }, { signal }),
+      'board.interfaces': ({ node }, { signal }) => rpc.call(node, 'board.report', {}, { signal }),
     },
     rpc: {
       'board.report': () => report(LIST_VALID_MS),

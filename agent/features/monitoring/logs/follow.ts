@@ -39,7 +39,7 @@ export async function* follow(platform: Platform, scan: Scan, disconnected: Abor
   };
   const connect = (): void => {
     for (const node of members.list().filter(({ aid }) => scan.aids.length === 0 || scan.aids.includes(aid))) {
-      if (!node.self && (node.liveness !== 'up' || !streams.isSupportedBy(node.aid))) {
+      if (!node.self && node.liveness !== 'up') {
         following.get(node.aid)?.abort();
         report(node);
       } else if (!following.has(node.aid)) {

@@ -39,9 +39,9 @@ export async function askAll(
   signal: AbortSignal,
   ask: (node: NodeView, aheadMs: number) => Promise<void>,
 ): Promise<Answered> {
-  const { members, streams } = platform;
+  const { members } = platform;
   const aheadMs = new Map<string, number>();
-  const queue = members.online().filter(({ aid, self }) => self || streams.isSupportedBy(aid));
+  const queue = [...members.online()];
   const work = async (): Promise<void> => {
     for (let node = queue.pop(); node !== undefined; node = queue.pop()) {
       try {

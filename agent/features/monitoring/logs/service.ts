@@ -11,7 +11,7 @@ import { maskCredentials } from './public/credentials.ts';
 import { LogStore } from './log-store.ts';
 
 export function start(platform: Platform): Service<'logs'> {
-  const { members, rpc, streams, spans, logFeed, settings, config } = platform;
+  const { members, rpc, spans, logFeed, settings, config } = platform;
   const store = new LogStore(platform);
   const followers = new Set<(line: Line) => void>();
   const { aid: self } = members.self();
@@ -25,7 +25,7 @@ export function start(platform: Platform): Service<'logs'> {
     copyTimer = undefined;
     const lines = uncopied.splice(0);
     if (platform.signal.aborted || members.self().access?.rights.read !== true) return;
-    const holders = rankHolders(members.online(), members.self().aid).filter(({ aid }) => streams.isSupportedBy(aid));
+    const holders = rankHolders(members.online(), members.self().aid);
     for (const { aid } of holders.slice(0, COPIES))
       rpc.call(aid, 'logs.copy', { now: systemClock.wall(), lines }).catch(() => undefined);
   };

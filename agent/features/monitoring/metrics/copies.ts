@@ -29,9 +29,7 @@ export class Copies {
   }
 
   holdersOf(owner: string): readonly NodeView[] {
-    const { members, streams } = this.#platform;
-    const online = members.online().filter(({ aid, self }) => self || streams.isSupportedBy(aid));
-    return rankHolders(online, owner).slice(0, COPIES);
+    return rankHolders(this.#platform.members.online(), owner).slice(0, COPIES);
   }
 
   /**

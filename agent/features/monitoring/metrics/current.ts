@@ -28,12 +28,12 @@ export class CurrentValues {
    * serves the next caller.
    */
   async read(waitMs: number, skipRemote = false): Promise<readonly NodeAnswer[]> {
-    const { members, streams } = this.#platform;
+    const { members } = this.#platform;
     const ageOf = (aid: string): number => Math.abs(systemClock.wall() - (this.#answers.get(aid)?.at ?? 0));
     const due = members
       .online()
       .filter((node) => !skipRemote || !isRemote(node))
-      .filter(({ aid, self }) => ageOf(aid) >= LIMITS.currentMs / 2 && (self || streams.isSupportedBy(aid)));
+      .filter(({ aid }) => ageOf(aid) >= LIMITS.currentMs / 2);
     await Promise.race([
       Promise.all(due.map(({ aid }) => this.#request(aid))),
       systemClock.sleep(waitMs, { ref: false }),

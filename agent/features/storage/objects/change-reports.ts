@@ -125,6 +125,6 @@ export class ChangeReports {
 function isReporter({ env, cluster }: Unlocked, { source, origin }: Change): boolean {
   const witnesses = cluster
     .reachable()
-    .filter(({ id, report }) => report.hasKey && report.index !== undefined && writerOf(id) !== origin);
+    .filter(({ id, report }) => report.hasKey && writerOf(id) !== origin);
   return source.kind === 'own' || witnesses.every(({ id }) => id >= env.self);
 }

@@ -10,7 +10,7 @@ import { type StoreKeys } from './store-keys.ts';
 
 /** Whether a node that has been removed, or is now a remote device, had this key. */
 export function isExposed({ node: mesh, members }: Platform, node: StorageNode, keys: StoreKeys, id: string): boolean {
-  // Nodes of earlier releases report no key ids, and have only the first key.
+  // Every holder has the first key, although an earlier release may have recorded no key ids for it.
   return [...node.contacts.keyHolders()].some(
     ([aid, ids]) =>
       (id === keys.id || ids.includes(id)) &&
@@ -47,14 +47,6 @@ export class KeyRotation {
     const waiting = (text: string, next: string): Fault =>
       new Fault(errors.fileStoreKeyMissing, `a removed node still has the key for new data; ${text}`, { next });
     const trusted = env.members().filter(({ isTrusted }) => isTrusted);
-    const isCurrent = (id: string): boolean =>
-      cluster.peer(id).report?.keys !== undefined || (node.contacts.keyHolders().get(id)?.length ?? 0) > 0;
-    const outdated = trusted.find(({ id }) => !isCurrent(id));
-    if (outdated !== undefined)
-      throw waiting(
-        `${outdated.name} could not read data under a new key`,
-        'Start that node, or run `robonet update --everywhere`.',
-      );
     this.#pending ??= new StoreKey(randomBytes(KEY_BYTES));
     const key = this.#pending;
     keys.save(key);
@@ -65,7 +57,7 @@ export class KeyRotation {
       ),
     );
     await replicator.copyAll();
-    const copies = cluster.reachable().filter(({ report }) => report.keys?.includes(key.id) === true).length;
+    const copies = cluster.reachable().filter(({ report }) => report.keys.includes(key.id)).length;
     if (copies < Math.min(2, trusted.length))
       throw waiting('a second node must hold the new key first', 'Start the nodes that are offline.');
     const isPublished = await keys.publish(key.id);

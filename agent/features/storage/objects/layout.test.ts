@@ -18,7 +18,6 @@ function membersWith(nodes) {
     access: { rights: { host: true } },
   }));
   return storeMembers({
-    streams: { isSupportedBy: () => true },
     members: { list: () => views },
     config: { read: () => ({ nodes, copies: 3 }) },
   });

@@ -28,7 +28,7 @@ export async function* scrubMesh(
   const skipped = new Set<string>();
   // A node that is rebuilding its index does not know all of its copies.
   const skipUnable = (): void => {
-    const able = cluster.reachable().filter(({ report }) => (report.index ?? 'complete') === 'complete');
+    const able = cluster.reachable().filter(({ report }) => report.index === 'complete');
     for (const { id, name } of env.members()) if (!able.some((node) => node.id === id)) skipped.add(name);
   };
   skipUnable();

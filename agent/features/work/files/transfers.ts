@@ -1,4 +1,7 @@
-/** File transfer between nodes. Contents travel as streams; the chunked calls remain for version 1 agents and API clients. */
+/**
+ * File transfer between nodes. Contents travel as streams. The chunked calls give a file's size and an upload's offset,
+ * and serve the API methods `file-read` and `file-bring`.
+ */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';

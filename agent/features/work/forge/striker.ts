@@ -193,10 +193,7 @@ export class Striker {
     return response;
   }
 
-  /**
-   * Returns the server's models with the defaults first, because earlier releases use the first model. If a recorded
-   * default is gone, the oldest model replaces it.
-   */
+  /** Returns the server's models. If a recorded default is gone, the oldest model replaces it. */
   #models(): ModelReport[] {
     const { models = [], isRemote: isServerRemote = false } = this.#facts ?? {};
     const defaults = PURPOSES.map((purpose) => {
@@ -212,8 +209,7 @@ export class Striker {
         isRemote: isServerRemote || isRemote(model),
         isDefault: defaults.includes(model),
         tokensPerSecond: this.#speeds.get(model.id) ?? null,
-      }))
-      .toSorted((a, b) => Number(b.isDefault) - Number(a.isDefault));
+      }));
   }
 
   /**

@@ -114,7 +114,6 @@ function meshOf(observer: Name): Pick<MeshNode, 'status' | 'ownStatus' | 'member
 
 function streamsOf(observer: Name) {
   return {
-    isSupportedBy: () => true,
     async *open(aid, _name, { id, offset }) {
       const to = aid.slice(3);
       const server = at(to);

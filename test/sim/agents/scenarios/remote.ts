@@ -218,16 +218,6 @@ export const scenarios: Record<string, Scenario> = {
     assert(await world.until(async () => (await world.robonet('store ls', device)).out.includes('name-of-a-letter')));
   },
 
-  async 'an older agent prevents the mark, and is reported if it comes later'(world) {
-    await Owner.setUp(world, 2, 0);
-    await joinAsRemote(world, await world.addMachine());
-    await inFeature(world.machines[1], 'members', ({ announce }) => announce({}));
-    await sleep(5_000);
-    for (const line of ['invite --remote', 'node remote b --yes'])
-      assert.match((await world.robonet(line)).err, /agent on b is too old/);
-    assert.match(await problemsOf(world), /REMOTE_UNRESTRICTED the agent on b/);
-  },
-
   async 'an invitation admits nobody before its mark is approved'(world) {
     await Owner.setUp(world, 2, 0);
     const { token } = await inFeature(world.machines[1], 'members', ({ api }) => api.call('invite', { remote: true }));

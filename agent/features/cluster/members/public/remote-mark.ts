@@ -2,7 +2,7 @@
 import { remoteNodeKey, unmarkedNodeKey } from '#mesh/admission/remote.ts';
 import type { Write } from '#mesh/store/types.ts';
 
-/** The skill that every agent announces if it enforces the restrictions of remote devices. */
+/** Every agent announces this skill. The previous release marks no remote device while a member lacks it. */
 export const REMOTE_SKILL = 'remote-devices';
 
 /** The kind under which a backup lists the nodes that are remote devices. */

@@ -2,7 +2,6 @@
 import { posix } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { patient } from '#agent/features/storage/objects/public/transfer.ts';
-import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { patternsWithin } from '../model/exclusions.ts';
@@ -44,13 +43,7 @@ export async function copyConsistently<Result>(
   let last: Copied<Result> | undefined;
   let failure: unknown;
   for (const step of ['look', live.maySnapshot ? 'snapshot' : 'look', 'pause'] as const) {
-    const before = await client
-      .call('backups.watch', { sources, step }, patient(context))
-      .catch(ifUnsupported(undefined));
-    if (before === undefined) {
-      const torn = `${roots.join(', ')} may have changed during the copy, which its node cannot tell until it is updated`;
-      return { result: await live.copy(undefined), torn };
-    }
+    const before = await client.call('backups.watch', { sources, step }, patient(context));
     const { token, at: since, refusal } = before;
     const [copy] = await Promise.allSettled([live.copy(token)]);
     const ending = client.call('backups.watch', { sources, step: 'end', since, token }, patient(context));

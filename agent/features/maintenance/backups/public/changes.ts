@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 import { defineChange, methodChange } from '#agent/platform/changes/change.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -146,9 +145,7 @@ export const restoreApp = defineChange({
     };
   },
   async run({ at: ifAt }, { api, input: { name, from } }) {
-    const chosen = { name, ...(from && { from }) };
-    const bound = await api.call('backups.restore-app', { ...chosen, ifAt }).catch(ifUnsupported(undefined));
-    const result = bound ?? (await api.call('backups.restore-app', chosen));
+    const result = await api.call('backups.restore-app', { name, ...(from && { from }), ifAt });
     const { at, older = [] } = result;
     const details = older.length === 0 ? [] : [`That of ${older.join(', ')} is from an earlier one.`];
     return { message: `The data of ${name} is back from the backup of ${formatTimestamp(at)}.`, details, result };

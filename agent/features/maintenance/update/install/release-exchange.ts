@@ -84,7 +84,7 @@ export class ReleaseExchange {
           const { offer } = decodeMessage(MESSAGES['release.offer?'].response, answer);
           return offer === null ? [] : [{ node: { aid, name }, offer }];
         } catch (error) {
-          if (isFault(error)) return []; // offline, too old, or does not trust this node yet
+          if (isFault(error)) return []; // offline, or does not trust this node yet
           throw error;
         }
       });

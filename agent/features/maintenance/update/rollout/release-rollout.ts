@@ -3,7 +3,6 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import type { ApprovedRollout } from '#agent/features/cluster/members/public/rollout/approved.ts';
 import { isOnline, listOf } from '#agent/features/cluster/members/public/rollout/rule.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isTransient } from '#agent/platform/operations/rules.ts';
 import { isOftenAway } from '#agent/platform/peers/absence.ts';
@@ -110,14 +109,6 @@ async function askNode(
     if (phase === 'done') return { turn: hasRelease ? undefined : turn };
     return { turn: { ...turn, phase, detail }, isStalled: phase === 'downloading' && detail !== '' };
   } catch (error) {
-    if (isUnsupportedByPeer(error))
-      return {
-        turn: {
-          ...turn,
-          phase: 'skipped',
-          detail: 'its agent is too old to update itself, and needs one update by hand',
-        },
-      };
     // A node that restarts does not respond.
     if (isTransient(error) || signal.aborted) return { turn };
     // Each change is a write on every node, so only the first error is kept.

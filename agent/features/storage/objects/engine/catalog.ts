@@ -197,7 +197,7 @@ export class Catalog {
   add(seq: number, { content: _content, ...version }: Version, receipt: Receipt, now: number): Entry | undefined {
     const latest = this.latest(version.name);
     const wins = latest === undefined || isLater(version, latest);
-    // Only earlier releases expire by this time, after a rollback.
+    // Marks the version as retired. It expires by the running time in `retirements`, not by this time.
     const retired = Math.max(now, version.time);
     const { name, time, id, size, isInline, conflictOf, deleted } = version;
     const columns = [

@@ -76,10 +76,7 @@ export class FreeLists {
   }
 
   async #fetch(digest: string): Promise<boolean> {
-    // Nodes of earlier releases report no index, and do not know the request.
-    for (const { id } of this.#cluster
-      .reachable()
-      .filter(({ id, report }) => id !== this.#env.self && report.index !== undefined)) {
+    for (const { id } of this.#cluster.reachable().filter(({ id }) => id !== this.#env.self)) {
       const ids = (await this.#cluster.call(id, 'list', { digest }))?.value;
       if (ids !== undefined && digestOf(ids) === digest) return (await this.#store(ids)) === digest;
     }

@@ -29,7 +29,7 @@ export const shortage = z.object({
   otherBytes: count.describe('the other files on that disk'),
 });
 
-/** A storage node's status report. Earlier releases do not send the optional fields. */
+/** A storage node's status report. */
 export const report = z.object({
   /** Changes when the node's database is created anew. */
   epoch: z.string(),
@@ -43,18 +43,18 @@ export const report = z.object({
   dailyBytesMax: count.nullable(),
   damaged: count,
   damagedAt: z.number().nullable(),
-  index: z.enum(INDEX_STATES).optional(),
+  index: z.enum(INDEX_STATES),
   /** Part of `usedBytes`: chunk files that no known record uses. */
-  unreferencedBytes: count.optional(),
+  unreferencedBytes: count,
   shortage: shortage.optional(),
   /** The ids of the keys that the node has. */
-  keys: z.array(z.string()).optional(),
+  keys: z.array(z.string()),
   /** The gateways that still hold chunks, as far as the reporting node knows. */
-  formerHolders: z.array(z.string()).optional(),
+  formerHolders: z.array(z.string()),
   /** The reporting node's wall clock. */
-  now: z.number().optional(),
-  /** True if the node applies range tombstones, and so does not need the tombstones that they replace. */
-  appliesRanges: z.boolean().optional(),
+  now: z.number(),
+  /** Always true. A node of the previous release merges no tombstones until each other node has reported this. */
+  appliesRanges: z.boolean(),
 });
 export type Report = z.infer<typeof report>;
 

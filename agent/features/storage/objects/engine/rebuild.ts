@@ -14,7 +14,7 @@ const CHUNKS_PER_COMMIT = 1_000;
  * all nodes, and one of them must have had an undamaged journal.
  */
 export function isRebuilt(own: IndexState, peers: readonly (Pick<Report, 'index'> | undefined)[]): boolean {
-  const states = peers.map((report) => report && (report.index ?? 'complete'));
+  const states = peers.map((report) => report?.index);
   return (
     states.includes('complete') ||
     (!states.includes(undefined) && [own, ...states].some((state) => state !== 'partial'))

@@ -97,17 +97,6 @@ describe('tombstones that a node stored before it had the key', () => {
     expect(await compactedWithKey(tombstones)).toEqual([single(0), single(1)]);
   });
 
-  test.each([
-    ['an authentic', authentic, true],
-    ['a forged', forged, false],
-  ])('are issued again for a node of release 0.5 only from an authentic range: %s one', async (_, sign, isIssued) => {
-    using sqlite = emptyDatabase();
-    const { log } = logOn(sqlite);
-    await log.applyRanges([sign(range(0, 2))], { kind: 'push', from: 'b' });
-    log.keys = new KeyRing(KEY);
-    expect(log.isCompacted(single(1))).toBe(isIssued);
-  });
-
   test('are not deleted for a forged range tombstone that covers them', async () => {
     expect(await compactedWithKey([authentic(single(1)), forged(range(0, 2))])).toEqual([single(1)]);
   });

@@ -219,7 +219,7 @@ export class RecordLog {
 
   /**
    * Merges the tombstones of freed records into range tombstones, and deletes them. A node without the key cannot make
-   * a range tombstone, and uses those of the other nodes. Call it only while all nodes apply range tombstones.
+   * a range tombstone, and uses those of the other nodes.
    */
   async compact(): Promise<void> {
     const database = this.#database;
@@ -227,7 +227,8 @@ export class RecordLog {
     const source = { kind: 'own', from: this.#env.self } as const;
     for (let isDone = false; !isDone;)
       isDone = await database.commit(() => {
-        const rows = this.#ranges.freedSince(this.compactedSeq(), until, TOMBSTONES_PER_COMMIT);
+        const compactedSeq = database.readState<number>('compacted') ?? 0;
+        const rows = this.#ranges.freedSince(compactedSeq, until, TOMBSTONES_PER_COMMIT);
         const ids = rows.map(({ id }) => id);
         // An earlier release may have stored range tombstones without applying them.
         for (const range of ids.filter(isRangeId).flatMap((id) => this.read(id) ?? [])) this.#enforce(range, source);
@@ -241,18 +242,6 @@ export class RecordLog {
         if (last !== undefined) database.writeState('compacted', last.seq);
         return rows.length < TOMBSTONES_PER_COMMIT;
       });
-  }
-
-  /** The log position up to which `compact` has run. */
-  compactedSeq(): number {
-    return this.#database.readState<number>('compacted') ?? 0;
-  }
-
-  /** Whether a range tombstone is all that the log has of a record. A forged one does not count. */
-  isCompacted(id: string): boolean {
-    const range = this.#ranges.covering(rangeOf(id));
-    if (range === undefined || this.#isForged(range)) return false;
-    return this.#database.get('SELECT 1 FROM records WHERE id = ?', id) === undefined;
   }
 
   /** Replaces a record's damaged body with an intact one. Call it only inside a commit. */

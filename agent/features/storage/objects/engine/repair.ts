@@ -335,7 +335,7 @@ export class Repair {
     const short = placements.filter(({ holders }) => holders.size < cluster.copiesWanted());
     const finders = cluster
       .reachable()
-      .filter(({ report }) => (report.unreferencedBytes ?? 0) > 0 && report.state !== 'read-only');
+      .filter(({ report }) => report.unreferencedBytes > 0 && report.state !== 'read-only');
     await Promise.all(finders.map(({ id }) => this.#ask(id, 'claim', short)));
   }
 
@@ -371,7 +371,7 @@ export class Repair {
   #isCoordinator({ claim, holders }: Placement, nodes: readonly ReachableNode[]): boolean {
     const able = rank(claim[1], nodes).filter(
       ({ report, isTrusted }) =>
-        isTrusted && report.hasKey && report.state !== 'read-only' && (report.index ?? 'complete') === 'complete',
+        isTrusted && report.hasKey && report.state !== 'read-only' && report.index === 'complete',
     );
     return (able.find(({ id }) => holders.has(id)) ?? able[0])?.id === this.#context.env.self;
   }

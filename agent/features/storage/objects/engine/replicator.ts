@@ -22,12 +22,6 @@ interface Cursor {
 
 const START: Cursor = { epoch: '', after: 0 };
 
-/**
- * What is stored about another node's release: true if it applies range tombstones. Otherwise, how far this node had
- * compacted its log when it last began to read that node's log from the start.
- */
-type RangeSupport = true | number;
-
 interface Outgoing {
   readonly records: readonly SealedRecord[];
   readonly proof: string | undefined;
@@ -104,14 +98,9 @@ export class Replicator {
   async openWrites(): Promise<readonly string[] | undefined> {
     const others = this.#others();
     const isKnown = (await this.copyAll()).every(
-      (report) => report !== undefined && (report.index ?? 'complete') === 'complete',
+      (report) => report?.index === 'complete',
     );
     return isKnown ? others.flatMap(({ id }) => this.#cluster.peer(id).openWrites) : undefined;
-  }
-
-  /** Whether every other node applied range tombstones when it last answered, however long ago that was. */
-  allApplyRanges(): boolean {
-    return this.#others().every(({ id }) => this.#database.readState<RangeSupport>(`ranges ${id}`) === true);
   }
 
   /**
@@ -220,13 +209,8 @@ export class Replicator {
       if (response === undefined) return false;
       const { report, changes, last, open } = response;
       Object.assign(peer, { report, absentSince: null, isSlow: false, openWrites: open });
-      this.#contacts.setFormerHolders(node, report.formerHolders ?? []);
-      if (report.now !== undefined) this.#cluster.clock.observe(node, report.now);
-      const startsAgain = await this.#noteRelease(node, report);
-      if (startsAgain) {
-        cursor = START;
-        continue;
-      }
+      this.#contacts.setFormerHolders(node, report.formerHolders);
+      this.#cluster.clock.observe(node, report.now);
       if (changes.length === 0) break;
       // An untrusted node may relay records, but only while it cannot make any, and only to a node that can tell.
       const isRefused = !isTrusted && (this.#log.keys === undefined || report.hasKey || this.#contacts.hadKey(node));
@@ -234,7 +218,6 @@ export class Replicator {
         .filter(([id, purged]) => (purged ? this.#log.stateOf(id) !== 'purged' : this.#log.stateOf(id) === 'unknown'))
         .map(([id]) => id);
       if (isRefused && missing.length > 0) return false;
-      if (report.appliesRanges !== true) await this.#repeatTombstones(changes);
       for (const id of missing.filter(isRangeId)) rangeIds.add(id);
       const ids = missing.filter((id) => !isRangeId(id));
       const rangesMayFollow = rangeIds.size > 0 || changes.length >= CHANGES_PER_RESPONSE;
@@ -262,7 +245,7 @@ export class Replicator {
         return fetched.records.map((record) => this.#log.apply(record, source));
       });
       const mayNeedKey =
-        keys !== undefined && (keys.lacksKeys || report.keys?.some((id) => keys.get(id) === undefined) === true);
+        keys !== undefined && (keys.lacksKeys || report.keys.some((id) => keys.get(id) === undefined));
       if (mayNeedKey && results.includes('unreadable')) return false;
       left = left.slice(fetched.count);
     }
@@ -292,27 +275,5 @@ export class Replicator {
       return unfinished !== null && (unfinished === node || !canContinue);
     };
     if (isSettled()) await database.commit(() => isSettled() && database.writeState(UNFINISHED, null));
-  }
-
-  /**
-   * Records whether a node applies range tombstones. If it does not, and may have missed tombstones that were compacted,
-   * its log must be read again from the start for `#repeatTombstones`. Returns whether that is so.
-   */
-  async #noteRelease(node: string, { appliesRanges }: Report): Promise<boolean> {
-    const database = this.#database;
-    const support: RangeSupport = appliesRanges === true || this.#log.compactedSeq();
-    if (support === (database.readState<RangeSupport>(`ranges ${node}`) ?? 0)) return false;
-    const startsAgain = support !== true;
-    await database.commit(() => {
-      database.writeState(`ranges ${node}`, support);
-      if (startsAgain) database.writeState(`cursor ${node}`, START);
-    });
-    return startsAgain;
-  }
-
-  /** Puts back the compacted tombstones of the records that a node of an earlier release still has, for it to pull. */
-  async #repeatTombstones(changes: readonly (readonly [id: string, purged: boolean])[]): Promise<void> {
-    const stale = changes.filter(([id, purged]) => !purged && this.#log.isCompacted(id));
-    if (stale.length > 0) await this.#database.commit(() => stale.forEach(([id]) => this.#log.free(id)));
   }
 }

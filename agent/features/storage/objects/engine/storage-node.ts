@@ -198,7 +198,7 @@ export class StorageNode {
       trash: this.#trash,
       log: this.#log,
     });
-    if (this.replicator.allApplyRanges()) await this.#log.compact();
+    await this.#log.compact();
     await this.freeLists.forgetUnapproved();
     await this.holder.dropAbandoned(async () => {
       const own = [...this.#openWrites];
@@ -261,7 +261,7 @@ export class StorageNode {
       this.report();
       void this.replicator.pullAll();
       for (const { id, report } of this.cluster.reachable())
-        if (report.hasKey) await this.contacts.recordKeys(id, report.keys ?? []);
+        if (report.hasKey) await this.contacts.recordKeys(id, report.keys);
     });
     this.#repeat("writing the store's journal", stepMs, () => this.#journal.catchUp(() => this.isComplete));
     this.#repeat('freeing purged objects', stepMs, async () =>

@@ -1,7 +1,4 @@
-/**
- * Decides what a model can do, and which model is used when a request names none. Pure. Agents of earlier releases
- * report only a model's name.
- */
+/** Decides what a model can do, and which model is used when a request names none. Pure. */
 import type { ModelReport } from './model-report.ts';
 
 type Model = Pick<ModelReport, 'id' | 'isRemote' | 'canChat' | 'canEmbed' | 'isDefault'>;

@@ -33,7 +33,7 @@ export interface RequestedRollout<Input, Sequential> {
   callFor(input: Input, nodes: readonly string[]): Call;
   /** A noun phrase for each part that a node's outcome says it left out. */
   readonly omissionsIn?: (outcome: string) => readonly string[];
-  /** Reads the shorter checkpoint that the previous release writes while it has passed no node over. */
+  /** Reads the shorter checkpoint that an earlier release stored while it had passed no node over. */
   readonly sequential: {
     readonly schema: z.ZodType<Sequential>;
     decode(input: Input, checkpoint: Sequential): RequestProgress;
