@@ -1,4 +1,4 @@
-/** The fixture has each command in the manual of release 0.6, with its flags. A flag may since be hidden. */
+/** The fixture has each command in the manual of release 0.7, with its flags. A flag may since be hidden. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { robonetProgram } from '#agent/program.ts';

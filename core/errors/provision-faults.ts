@@ -340,7 +340,7 @@ export const provisionFaults = {
   },
   'RN-PROV-060': {
     title: 'the next key could not be escrowed',
-    why: 'The key was already exported or escrowed, the agent is stopped, or the host has an unexpected identity.',
+    why: 'The key was already exported or escrowed, the agent is stopped or too old, or the host has an unexpected identity.',
     effect: 'Nothing changed on the host.',
     next: '`robonet identity show` on the host shows where the next key is.',
     retry: 'later',

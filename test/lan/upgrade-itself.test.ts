@@ -1,4 +1,4 @@
-/** A mesh of release 0.6 installs this release from its folder, while a client writes to an app. No vote and no app moves. */
+/** A mesh of release 0.7 installs this release from its folder, while a client writes to an app. No vote and no app moves. */
 import { copyFileSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -15,7 +15,7 @@ import { releasedProgram } from './stage/released.ts';
 /** One node has no vote, so that a vote could move. */
 const NODES = ['a', 'b', 'c', 'd'];
 
-const released = releasedProgram('robonet', '55b1502ae');
+const released = releasedProgram('robonet', 'e7a6c7b97');
 allowOlderDocuments();
 const lan = useLan(() => [
   { name: 'laptop', kind: 'full', programs: { busybox: '/bin/busybox' } },
@@ -50,7 +50,7 @@ async function placement() {
   };
 }
 
-describe('a mesh of release 0.6', { timeout: 1_500_000 }, () => {
+describe('a mesh of release 0.7', { timeout: 1_500_000 }, () => {
   test('runs an app with a password and a standby', async () => {
     const [a, b, c, d] = NODES.map(lan.host);
     for (const host of [a, b, c, d]) copyFileSync(released, host.path('/usr/local/bin/robonet'));

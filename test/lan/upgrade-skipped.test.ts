@@ -1,4 +1,4 @@
-/** A mesh of release 0.5 skips 0.6. One node alone rolls back, and all nodes at once keep their data. */
+/** A mesh of release 0.6 skips 0.7. One node alone rolls back, and all nodes at once keep their data. */
 import { copyFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { waitFor } from './lab/wait-for.ts';
@@ -11,7 +11,7 @@ import { releasedProgram } from './stage/released.ts';
 const NAMES = ['attic', 'shed', 'cabin'];
 const LONG = { timeout: 400_000 };
 
-const released = releasedProgram('robonet', '6eb492d3');
+const released = releasedProgram('robonet', '55b1502ae');
 allowOlderDocuments();
 const lan = useLan(
   () => NAMES.map((name) => ({ name, kind: 'booted', programs: { 'robonet-new': robonetProgram() } })),
@@ -30,17 +30,17 @@ const versionOf = async (name) => (await statusOf(lan.host(name))).agent.version
 const until = (what, check) => waitFor(what, { withinMs: 120_000, everyMs: 1_000 }, () => check().then(() => true));
 
 test('the first node rolls back, and says what to do', LONG, async () => {
-  expect(await sh('shed', '! robonet-new update --self 2>&1')).toContain('Update every node to release 0.6 first');
-  expect(await versionOf('shed')).toBe('0.5.0');
+  expect(await sh('shed', '! robonet-new update --self 2>&1')).toContain('Update every node to release 0.7 first');
+  expect(await versionOf('shed')).toBe('0.6.0');
   await until('the node reads the store', async () => expect(await sh('shed', 'robonet kv get colour')).toBe('blue'));
 });
 
-test('nodes whose agents are stopped are updated, and name one that returns with 0.5', LONG, async () => {
+test('nodes whose agents are stopped are updated, and name one that returns with 0.6', LONG, async () => {
   for (const name of NAMES) await sh(name, 'robonet agent stop');
   await Promise.all(['attic', 'shed'].map((name) => sh(name, 'robonet-new update --self')));
   await sh('cabin', 'robonet agent start');
   await until('status names the node', async () =>
-    expect(await sh('attic', 'robonet status || :')).toContain('cabin runs roboNet 0.5.0'),
+    expect(await sh('attic', 'robonet status || :')).toContain('cabin runs roboNet 0.6.0'),
   );
 });
 

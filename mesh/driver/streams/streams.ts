@@ -197,8 +197,7 @@ export class Streams {
     if (isFault(error, ERROR_CODE.messageTooLarge)) return this.#settle(transmission, 'too-large');
     const { stream } = transmission;
     const isLinkFailure = isFault(error) && LINK_FAILURES.has(error.code);
-    if (stream.closed === null && !isLinkFailure)
-      this.#handles.get(stream)?.abort(error);
+    if (stream.closed === null && !isLinkFailure) this.#handles.get(stream)?.abort(error);
     this.#settle(transmission, 'link-failed');
   }
 

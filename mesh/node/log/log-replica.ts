@@ -128,8 +128,7 @@ export class LogReplica {
   send(to: string, body: Uint8Array): void {
     const session = this.#node.peers.get(to)?.session;
     if (session == null) return;
-    for (const part of fragment(body, this.#node.messageBytesMax(session)))
-      session.send({ kind: 'raft', body: part });
+    for (const part of fragment(body, this.#node.messageBytesMax(session))) session.send({ kind: 'raft', body: part });
     this.#node.touched.add(session);
   }
 

@@ -13,8 +13,8 @@ import { shell } from './plugins.ts';
 
 type Row = Record<string, string | null>;
 
-/** The commits of data format 1 and 2, and of releases 0.2 to 0.6. */
-type Release = 'b7fa499' | 'b4890c2d' | 'eaa91080' | 'a0c9b775' | '7c9d13a4' | '6eb492d3' | '55b1502ae';
+/** The commits of data format 1 and 2, and of releases 0.2 to 0.7. */
+type Release = 'b7fa499' | 'b4890c2d' | 'eaa91080' | 'a0c9b775' | '7c9d13a4' | '6eb492d3' | '55b1502ae' | 'e7a6c7b97';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 
@@ -26,11 +26,12 @@ export const RELEASED_HOME_STATE = join(ROOT, 'test/fixtures/state-a0c9b775');
 export const RELEASED_CARD_STATE = join(ROOT, 'test/fixtures/state-7c9d13a4');
 export const RELEASED_OPERATION_STATE = join(ROOT, 'test/fixtures/state-6eb492d3');
 export const RELEASED_HOLD_STATE = join(ROOT, 'test/fixtures/state-55b1502ae');
+export const RELEASED_GATE_STATE = join(ROOT, 'test/fixtures/state-e7a6c7b97');
 /** Lets a state folder open on another machine. */
 export const PORTABLE_CONFIG = 'hardware_binding: none\n';
 
 /** The releases that use-case tests run beside this version. */
-const RUN_BY_TESTS: readonly Release[] = ['7c9d13a4', '6eb492d3', '55b1502ae'];
+const RUN_BY_TESTS: readonly Release[] = ['7c9d13a4', '55b1502ae', 'e7a6c7b97'];
 
 /** Builds those releases. That installs their packages, so it must happen outside the lab. */
 export function buildReleases(): void {

@@ -251,7 +251,7 @@ test.each([
   expect(read(entry).problems).toMatchObject([{ text: expect.stringContaining(message) }]);
 });
 
-test('an earlier agent finds only the kinds of receiver that it knows', () => {
+test('receivers keep their stored form, with email in a separate list', () => {
   const { settings } = read('{ntfy: "http://nas/t"}, {email: me@x.test, server: "nas:465"}');
   expect(toStored(settings).receivers.map(({ kind }) => kind)).toEqual(['ntfy']);
   expect(fromStored(toStored(settings))).toEqual(settings);

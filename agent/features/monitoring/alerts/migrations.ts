@@ -3,8 +3,8 @@ import * as z from 'zod';
 import { type AlertSettings, alertSettings, type Receiver, receiver } from './records.ts';
 
 /**
- * The stored form of the alert settings. Earlier agents ignore all settings if `receivers` holds an unknown kind, so
- * receivers of newer kinds are stored in `laterReceivers`.
+ * The stored form of the alert settings. `receivers` holds webhooks, ntfy topics and commands, and
+ * `laterReceivers` holds the other kinds.
  */
 export const storedSettings = alertSettings.extend({ laterReceivers: z.array(receiver).optional() });
 

@@ -56,8 +56,8 @@ export async function send(
 ): Promise<Failure> {
   const failure = await sendHere(platform, receiver, alert, reached);
   if (failure === null || failure.isRefusal) return failure;
-  // A node that reports its health also supports `alerts.relay`. Voters come first, because they may read the
-  // receivers' secrets.
+  // A node that has reported its health is likely to respond. Voters come first, because they may read the receivers'
+  // secrets.
   const others = platform.members
     .online()
     .filter(

@@ -123,8 +123,6 @@ export class ChangeReports {
  * hides it.
  */
 function isReporter({ env, cluster }: Unlocked, { source, origin }: Change): boolean {
-  const witnesses = cluster
-    .reachable()
-    .filter(({ id, report }) => report.hasKey && writerOf(id) !== origin);
+  const witnesses = cluster.reachable().filter(({ id, report }) => report.hasKey && writerOf(id) !== origin);
   return source.kind === 'own' || witnesses.every(({ id }) => id >= env.self);
 }

@@ -7,8 +7,7 @@ import type { Member } from './engine/environment.ts';
 /** Returns the nodes that hold data or use the file store, including this node and the gateways. */
 export function storeMembers({ members, config }: Platform): Member[] {
   const { nodes, copies } = config.read(settings);
-  const mayHost = ({ liveness, access }: NodeView): boolean =>
-    liveness !== 'left' && access?.rights.host === true;
+  const mayHost = ({ liveness, access }: NodeView): boolean => liveness !== 'left' && access?.rights.host === true;
   const views = members.list().filter((view) => view.self || mayHost(view));
   const storageNodes = new Set(views.toSorted(byPreference).slice(0, Math.max(nodes, copies)));
   return views.map((view) => ({

@@ -203,13 +203,12 @@ export class Striker {
         : (models.find((model) => isNamed(model, name) && canBeDefault(model)) ??
             defaultOf(models.toReversed(), purpose));
     });
-    return models
-      .map((model) => ({
-        ...model,
-        isRemote: isServerRemote || isRemote(model),
-        isDefault: defaults.includes(model),
-        tokensPerSecond: this.#speeds.get(model.id) ?? null,
-      }));
+    return models.map((model) => ({
+      ...model,
+      isRemote: isServerRemote || isRemote(model),
+      isDefault: defaults.includes(model),
+      tokensPerSecond: this.#speeds.get(model.id) ?? null,
+    }));
   }
 
   /**

@@ -1,6 +1,5 @@
 /** The one list of problems behind `status`, `doctor`, alerts, the web page and sentences. Pure. */
 import { withPlainWords } from '../plain/explain.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';

@@ -21,7 +21,6 @@ export async function checkRenaming(parts: Parts, from: string, to: string): Pro
   if ((await setsOf(parts, to)).some(({ value }) => !isEmpty(value)))
     throw refused(`the mesh has volumes of ${to}`, `Choose another name, or run \`robonet volume remove ${to}\`.`);
   for (const { value: record } of await setsOf(parts, from)) {
-    // An offline node may run an agent that knows no former names, and would drop them from the record.
     const offline = [record.holder, ...record.standbys].find((node) => !isOnline(parts, node));
     if (offline !== undefined)
       throw refused(`${nameOf(parts, offline)} keeps volumes of ${from}, and is offline`, 'Try again when it is back.');

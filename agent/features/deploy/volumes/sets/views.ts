@@ -122,7 +122,7 @@ function whyStandbysWait(parts: Parts, record: VolumeSet): string | null {
 }
 
 /** Returns why the app would wait for its holder, now or usually, and what would change that. `own` is the holder's report. */
-function whyWaits(parts: Parts, service: string, record: VolumeSet, own: Report | undefined): string | null {
+function whyWaits(service: string, record: VolumeSet, own: Report | undefined): string | null {
   if (acceptsLoss(record)) return null;
   if (own?.waitCause !== undefined) return describeWaitCause(service, own.waitCause);
   return lacksCompleteStandby(record) ? NO_COMPLETE_STANDBY : null;
@@ -156,9 +156,7 @@ export async function whyNoFailover(parts: Parts, service: string): Promise<stri
   if (pinned === null && hasVoters) {
     const isEligible = ({ node }: UsableCopy): boolean =>
       acceptsLoss(record) || completeStandbysOf(record).includes(node);
-    return (
-      whyWaits(parts, service, record, own) ?? (copies.filter(isRecent).some(isEligible) ? null : NO_COMPLETE_STANDBY)
-    );
+    return whyWaits(service, record, own) ?? (copies.filter(isRecent).some(isEligible) ? null : NO_COMPLETE_STANDBY);
   }
   return `${pinned ?? TOO_FEW_VOTERS}; ${nameOf(parts, copy.node)} has a copy, and takes over on your command`;
 }
@@ -252,7 +250,7 @@ async function viewsOf(parts: Parts, { service, record, names }: Found): Promise
       trouble !== null ? 'waiting' : activity !== null ? 'moving' : own?.damage === undefined ? 'ready' : 'damaged',
     detail: trouble ?? activity ?? own?.damage ?? null,
     pinned: pinned ?? (lacksCompleteStandby(record) ? NO_COMPLETE_STANDBY : null),
-    waitReason: (pinned === null ? whyWaits(parts, service, record, own) : null) ?? undefined,
+    waitReason: (pinned === null ? whyWaits(service, record, own) : null) ?? undefined,
     copies: record.volumes[name] === 'local' ? [] : copies.toSorted((a, b) => a.node.localeCompare(b.node)),
     windowMs: record.volumes[name] === 'local' ? undefined : windowMs,
     loss: record.loss && named(record.loss),

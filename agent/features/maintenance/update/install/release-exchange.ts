@@ -1,6 +1,6 @@
 /**
- * Offers this node's release to other nodes and downloads their releases. The chunked calls remain for version 1 agents
- * and API clients.
+ * Offers this node's release to other nodes and downloads their releases. The chunked calls serve the API method
+ * `release-read`.
  */
 import * as z from 'zod';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';

@@ -60,7 +60,7 @@ export class Holder {
     return this.#usedBytes > 0;
   }
 
-  report(): Omit<Report, 'epoch' | 'hasKey'> {
+  report(): Omit<Report, 'appliesRanges' | 'epoch' | 'formerHolders' | 'hasKey' | 'index' | 'keys' | 'now'> {
     const { disk } = this.#env;
     const { totalBytes, freeBytes, isReadOnly } = disk.space();
     const { capacityBytes, dailyBytesMax, chunkBytes } = this.#env.policy();

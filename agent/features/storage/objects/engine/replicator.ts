@@ -97,9 +97,7 @@ export class Replicator {
   /** The writes under way on all other nodes, once this node has every record that they had at the call. Undefined if one does not respond or is rebuilding. */
   async openWrites(): Promise<readonly string[] | undefined> {
     const others = this.#others();
-    const isKnown = (await this.copyAll()).every(
-      (report) => report?.index === 'complete',
-    );
+    const isKnown = (await this.copyAll()).every((report) => report?.index === 'complete');
     return isKnown ? others.flatMap(({ id }) => this.#cluster.peer(id).openWrites) : undefined;
   }
 
@@ -244,8 +242,7 @@ export class Replicator {
         if (rangesMayFollow) this.#database.writeState(UNFINISHED, source.from);
         return fetched.records.map((record) => this.#log.apply(record, source));
       });
-      const mayNeedKey =
-        keys !== undefined && (keys.lacksKeys || report.keys.some((id) => keys.get(id) === undefined));
+      const mayNeedKey = keys !== undefined && (keys.lacksKeys || report.keys.some((id) => keys.get(id) === undefined));
       if (mayNeedKey && results.includes('unreadable')) return false;
       left = left.slice(fetched.count);
     }

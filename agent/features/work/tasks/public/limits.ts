@@ -73,9 +73,7 @@ export const TASK_LIMITS = {
   pieceBytes: 48 * 1024,
   /** The most output in one response to the command line. */
   pieceBytesLocal: 512 * 1024,
-  /** The size of one chunk of standard input in the calls of protocol version 1. */
-  inputPieceBytes: 96 * 1024,
-  /** The amount of unread standard input at which a sender that uses protocol version 1 is told to wait. */
+  /** The amount of unread standard input at which a caller of `task-write` is told to wait. */
   inputWaitingBytesMax: 1024 * 1024,
   /**
    * How long the node that runs a task may fail to respond; then the outcome is unknown and a later result is refused.

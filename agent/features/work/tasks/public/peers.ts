@@ -86,8 +86,7 @@ export class Peers {
     mayStream: boolean,
   ): AsyncGenerator<ResponseOf<'task.read?'>> {
     const idleTimeoutMs = LIMITS.waitMsMax + LIMITS.answerMsMax;
-    if (mayStream)
-      yield* this.streams.open(aid, 'tasks.follow', { id, offset }, { idleTimeoutMs });
+    if (mayStream) yield* this.streams.open(aid, 'tasks.follow', { id, offset }, { idleTimeoutMs });
     else yield await this.read(aid, { id, offset, bytesMax, waitMs: LIMITS.waitMsMax }, idleTimeoutMs);
   }
 
