@@ -30,6 +30,15 @@ test('crashes one after the other, a restart and a first start are none', () => 
   expect(find([node('a')], { a: run(MINUTE, { previousRun: null }) })).toBeUndefined();
 });
 
+test.each([2 * MINUTE, 5 * MINUTE + 2_000])(
+  'separate crashes after a restart of all nodes are no blackout, with a last write %i ms ago',
+  (ageMs) => {
+    const crashed = run(MINUTE, { meshUptimeMs: 5 * MINUTE, previousRun: { isClean: false, at: NOW - ageMs } });
+    const stayed = run(5 * MINUTE, { previousRun: { isClean: true, at: NOW - 5 * MINUTE - 3_000 } });
+    expect(find([...pis, node('c')], { a: crashed, b: stayed, c: crashed })).toBeUndefined();
+  },
+);
+
 test('a restart of all nodes is none although one of them was killed and another has a wrong clock', () => {
   const stopped = (wall) => run(MINUTE, { wall, previousRun: { isClean: true, at: wall - 2 * MINUTE } });
   expect(find([...pis, node('c')], { a: stopped(NOW + 100 * DAY), b: run(MINUTE), c: stopped(NOW) })).toBeUndefined();

@@ -49,17 +49,21 @@ export function findBlackout(
   const runs = reports.flatMap(({ previousRun, ...report }) =>
     previousRun === null ? [] : [{ ...report, ...previousRun }],
   );
-  const dated = runs.filter(({ aid }) => !misdated.has(aid));
+  // A run that was still alive when the first node came back has ended in a later outage of its own node. Each age is
+  // measured on that node's own clock.
+  const endedTogether = runs.filter(
+    ({ aid, wall, at }) => aid === first.aid || wall === null || wall - at > first.uptimeMs + SLACK_MS,
+  );
+  const dated = endedTogether.filter(({ aid }) => !misdated.has(aid));
   const now = reports.find(({ aid }) => !misdated.has(aid))?.wall ?? null;
-  // A run that was alive after the first node came back has ended in a later outage of its node.
   const backAt = now === null ? Infinity : now - first.uptimeMs;
   const lastTimes = dated.map(({ at }) => at).filter((at) => at <= backAt);
   // A power cut ends most runs uncleanly. One node that crashed, or was killed because it stopped too slowly, does not
   // indicate a power cut.
-  const crashed = runs.filter(({ isClean }) => !isClean);
-  const isOrderly = 2 * crashed.length <= runs.length;
+  const crashed = endedTogether.filter(({ isClean }) => !isClean);
+  const isOrderly = 2 * crashed.length <= endedTogether.length;
   // Each downtime is measured on that node's own clock, so a clock offset has no effect.
-  const downtimes = (dated.length > 0 ? dated : runs).map(({ wall, uptimeMs, at }) =>
+  const downtimes = (dated.length > 0 ? dated : endedTogether).map(({ wall, uptimeMs, at }) =>
     wall === null ? 0 : wall - uptimeMs - at,
   );
   if (isOrderly && Math.min(...downtimes) < RESTART_MS) return undefined;
