@@ -1,6 +1,7 @@
 /** Reports the data that a move of a service leaves, or has left, behind. A service's folder stays on its node. */
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { DataFolder } from '../public/schemas.ts';
+import { writtenPathsOf } from '../public/host-data.ts';
 import { refused } from '../public/errors.ts';
 import type { Parts } from '../cluster/parts.ts';
 import type { Item } from '#agent/platform/inventory/item.ts';
@@ -12,7 +13,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
  */
 export function nextStepFor(name: string, node: string, isExcluded: boolean): string {
   if (isExcluded) return `Copy what you need, then run \`robonet service dismiss ${name} --on ${node}\`.`;
-  return `Move it back with \`robonet service update ${name} --on ${node}\`, or copy what you need and run \`robonet service dismiss ${name} --on ${node}\`.`;
+  return `Move it back with \`robonet service update ${name} --on ${node}\`. Or copy what you need and run \`robonet service dismiss ${name} --on ${node}\`.`;
 }
 
 /** The folders with data on members where the service does not run, while it runs elsewhere. */
@@ -46,8 +47,19 @@ export function foldersLeftOn(
     const next =
       definition === undefined || definition.value.spec.on.length === 1
         ? 'Copy what you need.'
-        : `Copy what you need, or keep it there with \`robonet service update ${name} --on ${nodeName}\`.`;
+        : `Copy what you need. Or keep it there with \`robonet service update ${name} --on ${nodeName}\`.`;
     return [{ kind: 'folder', name, holding: { kind: 'service', name, text, blocks: false, folder: path, next } }];
+  });
+}
+
+/** Lists the host folders that apps write to on a node that leaves the mesh. No drain or failover copies them. */
+export function hostFoldersOn({ records }: Parts, { aid, name: node }: NodeView): readonly Item[] {
+  return records.all().flatMap(({ key: name, value: { spec } }): Item[] => {
+    const usesNode = spec.on.includes(aid) || records.placementOf(name).replicas.some((each) => each.node === aid);
+    const paths = writtenPathsOf(spec);
+    if (!usesNode || paths.length === 0) return [];
+    const text = `the files of ${name} in ${paths.join(', ')} stay on ${node}, and no other node gets them`;
+    return [{ kind: 'host-folder', name, impact: 'loses', text, next: 'Copy what you need, or keep that disk.' }];
   });
 }
 

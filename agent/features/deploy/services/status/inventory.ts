@@ -13,7 +13,7 @@ import { followedDevicesOf, lackedDevices } from '../placement/devices.ts';
 import { describeClosedAddress } from '../public/addresses.ts';
 import type { DataFolder } from '../public/schemas.ts';
 import { variablesOn } from '../records/node-selectors.ts';
-import { foldersLeftOn } from '../replicas/left-data.ts';
+import { foldersLeftOn, hostFoldersOn } from '../replicas/left-data.ts';
 import { availabilityOf } from './availability.ts';
 import { failoverItems } from './failover-difference.ts';
 import { type App, type Departure, Forecast, type Forecasts, type Placement } from './forecast.ts';
@@ -37,7 +37,8 @@ export async function serviceInventory(parts: Parts, outlook: Outlook, local: Lo
     }));
   const onNodes = outages
     .filter(({ change }) => change !== 'readdress')
-    .map(async ({ node }) => [
+    .map(async ({ node, change }) => [
+      ...(isPermanent(change) ? hostFoldersOn(parts, node) : []),
       ...foldersLeftOn(parts, node, await local.foldersOn(node.aid)),
       ...(await local.handover.holdings(node.aid)).map(holdingItem),
     ]);
