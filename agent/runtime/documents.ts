@@ -1,4 +1,5 @@
 /** What the general commands print with `--json`. */
+import { errorRemedies } from '#agent/platform/health/remedy-schema.ts';
 import * as z from 'zod';
 import { count, documentOf, flag, text } from '#agent/platform/documents/shared.ts';
 
@@ -38,6 +39,7 @@ export const documents = {
       message: text,
       effect: text.describe('what was left unchanged, or done'),
       next: text.describe('suggested next step'),
+      remedies: errorRemedies,
       retry: z.enum(['never', 'later', 'now']),
       exit: count.describe('exit code of the program'),
       losses: z

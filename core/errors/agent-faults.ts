@@ -63,7 +63,7 @@ export const agentFaults = {
     title: 'the request is invalid',
     why: 'A value is missing, out of range or of the wrong type, or the command line and the agent are different versions.',
     ...NOTHING_CHANGED,
-    next: 'Correct the value (see --help). If it is correct, check that `robonet version` and `robonet status -v` show the same version.',
+    next: 'Correct the value. --help lists the options. If the value is correct, check that `robonet version` and `robonet status -v` show the same version.',
     retry: 'never',
     exit: EXIT.usage,
   },

@@ -1,4 +1,5 @@
 import type { ExitCode } from '#core/errors/exit-codes.ts';
+import type { Remedy } from '#core/errors/remedy.ts';
 
 /** The description of a fault code. */
 export interface FaultEntry {
@@ -12,6 +13,8 @@ export interface FaultEntry {
   readonly changedNothing?: boolean;
   /** What the user should do next. */
   readonly next: string;
+  /** The commands that `next` names, as data. */
+  readonly remedies?: readonly Remedy[] | undefined;
   readonly retry: 'never' | 'later' | 'now';
   readonly exit: ExitCode;
 }

@@ -7,6 +7,7 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
 import { type DataLoss, parseLosses } from '#core/errors/loss.ts';
+import { parseRemedies, type Remedy } from '#core/errors/remedy.ts';
 
 export type FaultCode = keyof typeof catalogue;
 
@@ -35,13 +36,15 @@ export class Fault extends Error {
   readonly effect: string;
   readonly changedNothing: boolean;
   readonly next: string;
+  /** The commands that `next` names, as data. */
+  declare readonly remedies?: readonly Remedy[];
   readonly exit: ExitCode;
   /** The data that the call would lose. Set when the call was refused because it did not accept these losses. */
   declare readonly losses?: readonly DataLoss[];
 
   /**
    * @param message what went wrong, subject first, with the numbers ("frame of 9 437 184 bytes exceeds the limit of …")
-   * @param particulars override the catalogue's general `effect`, `next` and `retry` with what is known here; an `effect` needs its own `changedNothing`
+   * @param particulars override the catalogue's general `effect`, `next` and `retry` with what is known here; an `effect` needs its own `changedNothing`, and a `next` its own `remedies`
    */
   constructor(
     kind: FaultCode | DeclaredError,
@@ -50,6 +53,7 @@ export class Fault extends Error {
       effect?: string;
       changedNothing?: boolean;
       next?: string;
+      remedies?: readonly Remedy[] | undefined;
       retry?: FaultEntry['retry'];
       cause?: unknown;
       losses?: readonly DataLoss[] | undefined;
@@ -64,6 +68,8 @@ export class Fault extends Error {
     this.effect = particulars.effect ?? entry.effect;
     this.changedNothing = (particulars.effect === undefined ? entry : particulars).changedNothing ?? false;
     this.next = particulars.next ?? entry.next;
+    const { remedies = [] } = particulars.next === undefined ? entry : particulars;
+    if (remedies.length > 0) this.remedies = remedies;
     this.exit = entry.exit;
     if (particulars.losses !== undefined) this.losses = particulars.losses;
   }
@@ -108,11 +114,19 @@ export function faultFromReport(report: unknown): Fault {
   const retry = (['never', 'later', 'now'] as const).find((known) => known === fields['retry']);
   const changedNothing = fields['changedNothing'] === true;
   const losses = parseLosses(fields['losses']);
+  const remedies = parseRemedies(fields['remedies']);
   if (isFaultCode(code))
-    return new Fault(code, message, { effect, changedNothing, next, retry: retry ?? catalogue[code].retry, losses });
+    return new Fault(code, message, {
+      effect,
+      changedNothing,
+      next,
+      remedies,
+      retry: retry ?? catalogue[code].retry,
+      losses,
+    });
   if (code.startsWith('RN-') && exit !== undefined && retry !== undefined)
     return new Fault(
-      { code: `RN-${code.slice(3)}`, title: message, why: '', effect, changedNothing, next, retry, exit },
+      { code: `RN-${code.slice(3)}`, title: message, why: '', effect, changedNothing, next, remedies, retry, exit },
       message,
       { losses },
     );

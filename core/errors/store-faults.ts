@@ -39,7 +39,7 @@ export const storeFaults = {
     title: 'the store has no quorum',
     why: 'Writes and up-to-date reads need a leader and a majority of the voters.',
     ...NOTHING_CHANGED,
-    next: 'Run `robonet status` and bring the missing voters back. `robonet kv get --local` reads the copy on this node.',
+    next: 'Bring the missing voters back online. `robonet status` names them. `robonet kv get --local` reads the copy on this node.',
     retry: 'later',
     exit: EXIT.tryAgain,
   },

@@ -90,7 +90,7 @@ test('a re-flashed board is offered its old name and labels', async () => {
   await lan.host('c').powerOn();
   await sh('rm -rf /var/lib/robonet', 'c');
   await adopt(lan.host('laptop'), [lan.host('c')]);
-  await eventually('(robonet status || true) | grep "robonet node restore c"');
+  await eventually('(robonet status --verbose || true) | grep "robonet node restore c"');
   await sh('robonet node restore c --yes');
   await waitForMembers(lan.host('laptop'), ['laptop', 'a', 'b', 'cellar']);
   await eventually('robonet run --needs room=cellar -- uname -n | grep -x c');

@@ -1,4 +1,5 @@
 /** A feature's part of the web page, as data. It may run on an operator's laptop, so it uses only the API. */
+import type { Remedy } from '#core/errors/remedy.ts';
 import type { Signer } from '#mesh/driver/operator/signer.ts';
 import type { Api, ApiCaller, CallOptions, InputOf, OutputOf, StreamingMethod } from './contract.ts';
 import type { Call, OperateOptions, OperationKind } from './operation.ts';
@@ -296,6 +297,10 @@ export interface Notice<Button = Action> {
   readonly tone: Tone;
   readonly text: string;
   readonly next: string;
+  /** The remedies that `next` and the consequences name. The page calls each by the label of its button or link. */
+  readonly remedies?: readonly Remedy[] | undefined;
+  /** The sentences of `next` that need a terminal. The page moves them here, and shows them in a collapsed section. */
+  readonly inTerminal?: string | undefined;
   /** What the request in this notice would do. These lines are never collapsed. */
   readonly effects?: readonly string[];
   /** A problem's full text and then its consequences, shown in a collapsed section. */

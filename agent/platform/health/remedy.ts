@@ -1,31 +1,10 @@
-/** A problem's next step as data. The terminal prints its command, and the web page calls its method. */
+/** Builds the next steps of problems and faults, as text and as data (docs/internals/health.md#remedies). */
+import { mentionOf, type Remedy, type RemedyPage } from '#core/errors/remedy.ts';
 import type { Api, InputOf } from '../contract/contract.ts';
 
-/**
- * What a remedy does. `dismisses` only clears the problem's report. `discards` may give up a node, a definition or
- * data.
- */
-export const REMEDY_EFFECTS = ['reads', 'repairs', 'dismisses', 'discards'] as const;
-/**
- * The roles that a remedy can require: those of API methods, and `admin-key`, for which access to a node's socket is
- * not enough.
- */
-export const REMEDY_ROLES = ['viewer', 'user', 'admin', 'admin-key', 'local'] as const;
+export type { Remedy };
 
-export interface Remedy {
-  /** The complete command line, without placeholders. */
-  readonly command: string;
-  /** The API method that does the same as the command, or null if there is none. */
-  readonly method: string | null;
-  readonly input: Readonly<Record<string, unknown>>;
-  readonly effect: (typeof REMEDY_EFFECTS)[number];
-  readonly role: (typeof REMEDY_ROLES)[number];
-  /** The name of the node on which the remedy must run, or null for any node. */
-  readonly node: string | null;
-  /** Names of the nodes that the owner must first switch off, or know to be lost. */
-  readonly assumesOff: readonly string[];
-}
-
+/** A next step. Spread it into a problem, a declared error or the particulars of a `Fault`. */
 export interface Advice {
   readonly next: string;
   /** The commands that `next` names, in the same order. Those that keep the most data come first. */
@@ -40,7 +19,7 @@ export function remedy<Method extends keyof Api>(
   effect: Remedy['effect'],
   words: string,
   call: readonly [method: Method, input: InputOf<Api[Method]>] | null,
-  options: Partial<Pick<Remedy, 'role' | 'node' | 'assumesOff'>> = {},
+  options: Partial<Pick<Remedy, 'role' | 'node' | 'assumesOff' | 'page'>> = {},
 ): Remedy {
   return {
     command: `robonet ${words}`,
@@ -52,6 +31,11 @@ export function remedy<Method extends keyof Api>(
     assumesOff: [],
     ...options,
   };
+}
+
+/** Creates a remedy for a command that only reads, or that asks for choices, and whose counterpart is a page. */
+export function pageRemedy(words: string, page: RemedyPage): Remedy {
+  return remedy('reads', words, null, { page });
 }
 
 /** A template tag that makes the text and the data from one source: advise`Run ${restart}.` */
@@ -66,5 +50,5 @@ export function advise(texts: TemplateStringsArray, ...parts: readonly (Advice |
 function adviceOf(part: Advice | Remedy | string): Advice {
   if (typeof part === 'string') return { next: part };
   if ('next' in part) return part;
-  return { next: `\`${part.command}\`${part.node === null ? '' : ` on ${part.node}`}`, remedies: [part] };
+  return { next: mentionOf(part), remedies: [part] };
 }

@@ -18,7 +18,7 @@ const FEATURES: Readonly<Record<WorkloadKind, string>> = {
   backup: 'objects',
 };
 
-const NOT_NAMED = 'is a remote device, and not named by --on';
+const NOT_NAMED = 'is a remote device, and not chosen for it';
 
 export interface Constraints {
   /** The kind of workload. Defaults to `service`. */
@@ -87,7 +87,7 @@ export function eligibility(
       : terms.value.flatMap((term) => (term.what === 'trust' ? (term.miss(facts) ?? []) : []))),
     ...given,
   ];
-  if (on.length > 0 && !on.includes(node.aid)) return { obstacles: ['not named by --on'], prohibitions };
+  if (on.length > 0 && !on.includes(node.aid)) return { obstacles: ['not chosen for it'], prohibitions };
   // The right to host replaces the asking node's own trust, so that every node reaches the same verdict.
   const misses = terms.kind === 'problem' ? [terms.problem] : missesOf({ ...facts, trusted: true }, terms.value);
   return { obstacles: [...new Set([...misses, ...prohibitions])], prohibitions };

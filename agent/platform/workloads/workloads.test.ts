@@ -60,7 +60,7 @@ describe('eligibility', () => {
       obstacles: ['out of service'],
       prohibitions: [],
     });
-    expect(eligibility(node, { ...any, on: ['b'] })).toEqual({ obstacles: ['not named by --on'], prohibitions: [] });
+    expect(eligibility(node, { ...any, on: ['b'] })).toEqual({ obstacles: ['not chosen for it'], prohibitions: [] });
   });
 
   test('a node without the right to host gives its work up', () => {

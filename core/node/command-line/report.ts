@@ -5,6 +5,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { DataLoss } from '#core/errors/loss.ts';
+import type { Remedy } from '#core/errors/remedy.ts';
 
 /**
  * An error as it is sent to clients of the local socket and to other nodes. `--json` prints the same object without
@@ -16,6 +17,7 @@ export interface ErrorReport {
   readonly effect: string;
   readonly changedNothing: boolean;
   readonly next: string;
+  readonly remedies?: readonly Remedy[];
   readonly retry: string;
   readonly exit: ExitCode;
   readonly losses?: readonly DataLoss[];
@@ -26,8 +28,18 @@ export function errorReport(error: unknown): ErrorReport {
   const fault = isFault(error)
     ? error
     : new Fault(ERROR_CODE.unexpectedError, `unexpected: ${messageOf(error)}`, { cause: error });
-  const { code, message, effect, changedNothing, next, retry, exit, losses } = fault;
-  return { code, message, effect, changedNothing, next, retry, exit, ...(losses !== undefined && { losses }) };
+  const { code, message, effect, changedNothing, next, retry, exit, losses, remedies } = fault;
+  return {
+    code,
+    message,
+    effect,
+    changedNothing,
+    next,
+    retry,
+    exit,
+    ...(losses !== undefined && { losses }),
+    ...(remedies !== undefined && { remedies }),
+  };
 }
 
 /** Prints an error as text or JSON, according to the output mode, and returns its exit code. */

@@ -87,7 +87,7 @@ test("a record is read back from the same address when the app's node loses powe
   await lan.host(holder).powerCut();
   expect(await read()).toBe('hunter1 one');
   const survivor = NODES.find((node) => node !== holder);
-  expect(await sh('robonet status', survivor)).toContain('failed over and has everything that it had synced');
+  expect(await sh('robonet status --verbose', survivor)).toContain('failed over and has everything that it had synced');
   expect(await write('two')).toBe('hunter1 one two');
 
   await lan.host(holder).powerOn();

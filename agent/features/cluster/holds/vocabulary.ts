@@ -24,6 +24,7 @@ export const vocabulary: Vocabulary = {
       isUnspoken: true,
       slots: { node: { type: 'node', isRequired: true } },
       command: ({ node }) => ['node', 'holds', 'override', node],
+      page: ({ node }) => ({ panel: 'nodes', item: node }),
     }),
   ],
 };

@@ -1,5 +1,4 @@
 /** Operations as clients and `status` see them. */
-import { withoutJargon } from '#agent/features/cluster/status/public/plain.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
@@ -101,7 +100,7 @@ export function problemsOf(platform: Platform, operation: Operation): Problem[] 
         ? advise`End it with ${cancel}, and start it again if it is still needed.`
         : advise`Once that is fixed, continue with ${resume}. Otherwise end it with ${cancel}.`;
     const cause = (error?.message ?? '').replace(/^stopped, /, '');
-    const plain = { headline: withoutJargon(`roboNet could not finish ${title}: ${gistOf(cause)}`, []) };
+    const plain = { headline: `roboNet could not finish ${title}: ${gistOf(cause)}` };
     return [{ ...common, code: 'OPERATION_STOPPED', text: `${title} has stopped: ${cause}`, plain, ...advice }];
   }
   // The feature whose work it watches reports that work.

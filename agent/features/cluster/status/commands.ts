@@ -12,7 +12,7 @@ export const commands: readonly CommandGroup[] = [
         summary: 'show the nodes, current problems and how to fix them',
         examples: [
           ['robonet status', 'problems first, then every node'],
-          ['robonet status --verbose', 'a line for each app'],
+          ['robonet status --verbose', 'also every consequence and notice, and a line for each app'],
           ['robonet status --json | jq .problems', 'for scripts'],
         ],
         exits: [

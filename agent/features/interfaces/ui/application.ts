@@ -21,13 +21,13 @@ import { Jobs } from './jobs.ts';
 import { UI_LIMITS } from './limits.ts';
 import { pageFiles } from './page-files.ts';
 import { Pages } from './pages.ts';
-import type { Challenge, Hello } from './panels/protocol.ts';
+import { type Challenge, type Hello, VERBATIM_PANELS } from './panels/protocol.ts';
 import { planSentence, runSentence } from './sentences.ts';
 import type { Session } from './session.ts';
 import { destinationOf, Downloads, upload, uploadEnd, uploadStep } from './transfers.ts';
 import { formatDate, knownTimeZone } from './panels/dates.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { forPage } from './panels/wording.ts';
+import { withReadableValues } from './panels/readable-values.ts';
 import { operateFor } from './operate.ts';
 import { freeName } from './pairing.ts';
 import { devicePairing } from './pairing-kind.ts';
@@ -77,8 +77,6 @@ const click = z.object({
 });
 
 const LARGE_BODIES = ['preview', 'action', 'upload-complete'];
-/** The panels whose text is sent unchanged: what a person approves, wrote or searches for must never be reworded. */
-const VERBATIM_PANELS = ['approvals', 'logs', 'tasks', 'files'];
 
 const NONE = ["'none'"];
 const SELF = ["'self'"];
@@ -107,13 +105,11 @@ export async function createApplication(features: readonly Feature[], logins: Lo
   for (const [path, { type, body }] of Object.entries(await pageFiles()))
     app.get(path, (c) => send(c, 200, type, body));
   addLoginRoutes(app, logins);
-  const contracts = await Promise.all(features.map(async (feature) => (await feature.contract?.())?.contract));
-  const methods = new Set(contracts.flatMap((each) => Object.keys({ ...each?.api, ...each?.rpc, ...each?.streams })));
-  addSessionRoutes(app, features, logins, methods);
+  addSessionRoutes(app, features, logins);
   app.onError((error, c) => {
     if (error instanceof HTTPException)
       return sendJson(c, error.status, { error: { message: error.message, next: '' } });
-    return sendJson(c, isFault(error) ? 422 : 500, { error: forPage(errorReport(error), methods) });
+    return sendJson(c, isFault(error) ? 422 : 500, { error: errorReport(error) });
   });
   // Replacing the global Request and Response would affect every other user of fetch in the process.
   return getRequestListener(app.fetch, { overrideGlobalObjects: false });
@@ -146,12 +142,7 @@ function addLoginRoutes(app: Hono<HttpEnv>, logins: Logins): void {
   });
 }
 
-function addSessionRoutes(
-  app: Hono<HttpEnv>,
-  features: readonly Feature[],
-  logins: Logins,
-  methods: Set<string>,
-): void {
+function addSessionRoutes(app: Hono<HttpEnv>, features: readonly Feature[], logins: Logins): void {
   const visitors = new WeakMap<Session, Promise<Visitor>>();
   const downloads = new Downloads();
   const visitorOf = (c: Context<HttpEnv>): Promise<Visitor> => {
@@ -171,15 +162,17 @@ function addSessionRoutes(
     app.post(`/api/${name}`, async (c) => {
       const visitor = await visitorOf(c);
       const input = await readJson(c, schema, bytesMax);
-      const response = await handle(input, visitor, c.req.raw.signal);
       const { panel, timeZone } = route.safeParse(input).data ?? click.safeParse(input).data?.route ?? {};
       const local = (at: number): string => formatDate(at, systemClock.wall(), knownTimeZone(timeZone), 'medium');
       const formatTime = timeZone === undefined ? undefined : local;
-      return sendJson(
-        c,
-        200,
-        VERBATIM_PANELS.includes(panel ?? '') ? response : forPage(response, methods, formatTime),
-      );
+      try {
+        const response = await handle(input, visitor, c.req.raw.signal);
+        const isVerbatim = VERBATIM_PANELS.includes(panel ?? '');
+        return sendJson(c, 200, isVerbatim ? response : withReadableValues(response, formatTime));
+      } catch (error) {
+        if (!isFault(error)) throw error;
+        return sendJson(c, 422, withReadableValues(visitor.pages.failureOf(error), formatTime));
+      }
     });
   };
   post('page', route, (input, { pages }, signal) => pages.render(input, signal));
@@ -193,7 +186,10 @@ function addSessionRoutes(
   });
   post('action', click, (input, { session, pages, jobs }, signal) =>
     jobs.start(async (browser) => {
-      const performed = pages.findAction(input, signal).then((action) => perform(session, action, input, browser));
+      const performed = pages.findAction(input, signal).then((action) => {
+        pages.withdrawFailure();
+        return perform(session, action, input, browser);
+      });
       const { download, ...outcome } = await session.protect(performed);
       return { ...outcome, url: download && downloads.offer(session, download) };
     }),

@@ -6,9 +6,10 @@ import { authorize } from '#agent/platform/policy/roles.ts';
 import { readCheckedStatus } from '#agent/features/cluster/status/public/read-status.ts';
 import type { ApiCaller, ApiMethodSpec } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
-import type { Action } from '#agent/platform/contract/panel.ts';
+import type { Action, Notice } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { errorReport } from '#core/node/command-line/report.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
 import { appsPanel } from './apps/apps-panel.ts';
 import { catalogPanel } from './apps/catalog-panel.ts';
@@ -16,6 +17,7 @@ import { withProgress } from './checklist.ts';
 import { devicesPanel } from './devices-panel.ts';
 import { lockOutWarning } from './device-actions.ts';
 import { errors } from './errors.ts';
+import { controlsFor, withPageAdvice } from './panels/advice.ts';
 import { alertsPanel } from './panels/alerts.ts';
 import { approvalsPanel } from './panels/approvals.ts';
 import { logsPanel, timelinePanel } from './panels/logs.ts';
@@ -29,11 +31,13 @@ import { noticeOf, problemNotices } from './panels/problems.ts';
 import {
   ADVANCED_PANEL,
   type Button,
+  type Failure,
   MORE_PANEL,
   type Page,
   type PageBlock,
   type Route,
   START_PANEL,
+  VERBATIM_PANELS,
 } from './panels/protocol.ts';
 import { FLEET_PANELS } from './panels/nearby.ts';
 import { recent } from './recent.ts';
@@ -77,6 +81,8 @@ export class Pages {
   readonly #nearbyHealth = recent(3 * SECOND, () => this.#session.client.call('status.checked', { skipRemote: true }));
   readonly #health = recent(3 * SECOND, () => readCheckedStatus(this.#session.client));
   readonly #alerts = recent(SECOND, () => this.#session.client.call('alerts.list', {}));
+  /** The buttons of the latest failure that had any. No panel has them, and they last until an action begins. */
+  #ofFailure: readonly Action[] = [];
 
   private constructor(session: Session, panels: readonly CorePanel[], methods: ReadonlyMap<string, ApiMethodSpec>) {
     this.#session = session;
@@ -120,19 +126,36 @@ export class Pages {
         text: plain?.headline ?? text,
       })),
       blocks: [...problemBlocks(this.#session.client, route, snapshot, hidden), ...blocks].map((block) =>
-        this.#withButtons(block),
+        this.#withButtons(VERBATIM_PANELS.includes(route.panel) ? block : this.#withAdvice(block)),
       ),
     };
   }
 
+  /** Returns an error as the page shows it, with the buttons of those remedies that the role may use. */
+  failureOf(error: unknown): Failure {
+    const { remedies, ...report } = errorReport(error);
+    const { actions = [], link } = controlsFor(this.#session.client, remedies);
+    const permitted = actions.filter(({ method }) => this.#mayCall(method));
+    if (permitted.length > 0) this.#ofFailure = permitted;
+    const { next, inTerminal } = this.#advised({ tone: 'critical', text: report.message, next: report.next, remedies });
+    return { error: { ...report, next, inTerminal, link, actions: permitted.map(buttonOf) } };
+  }
+
+  /** Withdraws the buttons of the latest failure, because an action is about to change what they refer to. */
+  withdrawFailure(): void {
+    this.#ofFailure = [];
+  }
+
   /**
    * Returns the action of a clicked button. It loads the panel again, so the browser can run only what the panel offers
-   * now.
+   * now, and the remedies of the latest failure.
    */
   async findAction(
     { route, id }: { readonly route: Route; readonly id: string },
     signal: AbortSignal,
   ): Promise<Action> {
+    const remedy = this.#ofFailure.find((each) => idOf(each) === id && this.#mayCall(each.method));
+    if (remedy !== undefined) return remedy;
     const snapshot = await this.#snapshot(route);
     const blocks = [
       ...problemBlocks(this.#session.client, route, snapshot),
@@ -188,6 +211,14 @@ export class Pages {
     const blocks = await found.load({ ...request, tiles, checklist });
     const mayBeLockedOut = isByAddress === true && this.#mayCall('ui.add-device');
     return mayBeLockedOut ? [...(await lockOutWarning(api)), ...blocks] : blocks;
+  }
+
+  #withAdvice(block: PageBlock<Action>): PageBlock<Action> {
+    return block.kind === 'notices' ? { ...block, notices: block.notices.map((each) => this.#advised(each)) } : block;
+  }
+
+  #advised(notice: Notice): Notice {
+    return withPageAdvice(this.#session.client, notice, (method) => this.#mayCall(method));
   }
 
   #withButtons(block: PageBlock<Action>): PageBlock {

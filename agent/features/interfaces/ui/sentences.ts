@@ -7,7 +7,6 @@ import { Fault } from '#core/errors/fault.ts';
 import { awaitRequest, perform } from './actions.ts';
 import { errors } from './errors.ts';
 import type { Browser } from './jobs.ts';
-import { placeOf } from './panels/places.ts';
 import type { Outcome, Plan } from './panels/protocol.ts';
 import type { Session } from './session.ts';
 import type { Interpretation } from '#agent/features/interfaces/language/contract.ts';
@@ -47,9 +46,6 @@ export async function planSentence({ client }: Session, sentence: string, featur
     const { panel, item } = plan.page;
     return { kind: 'unclear', message: 'This page has the button for that.', choices: [], link: { panel, item } };
   }
-  const place = plan.kind === 'refusal' && plan.command !== undefined ? placeOf(plan.command.join(' ')) : undefined;
-  if (place !== undefined)
-    return { kind: 'unclear', message: `${place.verb} ${place.words}.`, choices: [], link: place.link };
   if (plan.kind !== 'plan')
     return { kind: 'unclear', message: plan.message, choices: plan.kind === 'choices' ? plan.choices : [] };
   const steps = plan.steps.map((step, index) => {

@@ -15,6 +15,7 @@ const reservation = (verb: string, synonyms: string, ...flags: readonly string[]
     also: 'for admins, for administrators, only, again',
     slots: { app: { type: APP, isRequired: true } },
     command: ({ app }) => ['ui', 'reserve', app, ...flags],
+    page: ({ app }) => ({ panel: 'apps', item: app }),
   });
 
 export const vocabulary: Vocabulary = {

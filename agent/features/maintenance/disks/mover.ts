@@ -64,7 +64,7 @@ export class Mover {
     const { dataDisk } = this.#platform;
     if (this.progress()?.failure === null) {
       if ((dataDisk.move?.to?.path ?? null) === request.path) return;
-      throw refusal('this node is already moving its data', 'Wait, or run `robonet store disk --cancel`.');
+      throw refusal('this node is already moving its data', 'Wait. Or run `robonet store disk --cancel`.');
     }
     await this.#starts.runExclusive(async () => {
       await this.#queue.runExclusive(() => this.#store(request, device));

@@ -70,7 +70,7 @@ export function start(platform: Platform): Service<'disks'> {
     if (usable?.uuid == null) throw refusal(`${device} did not keep its new file system`, 'Use another disk.');
     const { uuid } = usable;
     if (mounts.withUuid(uuid).length > 1)
-      throw refusal(`${device} is a clone of another disk that is plugged in`, 'Unplug that one, or add --erase.');
+      throw refusal(`${device} is a clone of another disk that is plugged in`, 'Unplug that one. Or add --erase.');
     const target = { path: mountPointOf(uuid), device: { uuid, name: disk.name } };
     await machine.use(DISKS).mount(target.path, usable.device);
     return target;

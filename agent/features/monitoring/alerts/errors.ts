@@ -7,7 +7,7 @@ export const errors = defineErrors({
     title: 'the alert rules were refused',
     why: 'The file cannot be read, or a rule or receiver in it is invalid.',
     effect: 'The previous rules stay in effect.',
-    next: 'Correct the file; `robonet alerts apply --help` shows its format.',
+    next: 'Correct the rules or the receiver. `robonet alerts apply --help` shows its format.',
     retry: 'never',
     exit: EXIT.badInput,
   },

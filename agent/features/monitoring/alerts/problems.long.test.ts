@@ -53,7 +53,7 @@ test("another node's problem is in status, doctor, a sentence and an alert, unti
   await eventually(async () =>
     expect(await b.robonet(['status'])).toMatchObject({
       code: 1,
-      out: expect.stringMatching(/c: the card is loose\n +On c: Push it in/),
+      out: expect.stringMatching(/c: the card is loose\n.*\n +On c: Push it in/),
     }),
   );
   expect((await b.robonet(['doctor'])).out).toContain('c: the card is loose');

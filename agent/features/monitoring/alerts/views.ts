@@ -1,6 +1,7 @@
 /** What `status` and watchers see of alerts. */
+import { SETUP_PAGE } from '#agent/platform/health/common-remedies.ts';
 import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
-import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { advise, type Remedy, remedy, pageRemedy } from '#agent/platform/health/remedy.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -9,6 +10,8 @@ import { BLACKOUT_RULE } from './blackout.ts';
 import type { AlertView } from './contract.ts';
 import { receiverKey, receiverName } from './engine.ts';
 import type { Alert, AlertSettings } from './records.ts';
+
+const RECEIVERS = pageRemedy('alerts apply --help', SETUP_PAGE);
 
 /** The rules whose alerts `status` does not list, because it already reports their conditions as problems. */
 const COVERED_RULES = new Set(['node-down', 'quorum-at-risk', 'quorum-lost', 'heat', 'under-voltage']);
@@ -25,7 +28,7 @@ export function missingReceiver(platform: Platform, { receivers }: AlertSettings
   const code = 'ALERT_RECEIVER_MISSING';
   if (receivers.length > 0 || acceptedRisks(platform, code).length > 0) return [];
   if (platform.node.ownStatus().state !== 'member' || hidesReceivers(platform)) return [];
-  const advice = advise`Add one (\`robonet alerts apply --help\`), or accept that with ${acceptance(code)}.`;
+  const advice = advise`To add one, see ${RECEIVERS}. Or accept that with ${acceptance(code)}.`;
   const text = 'no alert receiver is set, so nobody hears of a failure';
   return [{ code, severity: 'notice', scope: 'mesh', text, risks: ['mesh'], ...advice }];
 }
@@ -70,7 +73,7 @@ export function problemsOf(
       scope: 'mesh',
       severity: 'warning',
       text: `${others.length === 0 ? 'an alert was' : `${String(others.length + 1)} alerts were`} not delivered to ${receiver}: ${first?.error ?? ''}`,
-      next: 'Delivery is retried for a day. Check the receiver, or change it with `robonet alerts apply`.',
+      ...advise`Delivery is retried for a day. Check the receiver. To change it, see ${RECEIVERS}.`,
     })),
   ];
 }

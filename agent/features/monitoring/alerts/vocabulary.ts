@@ -372,6 +372,7 @@ export const vocabulary: Vocabulary = {
       nouns: [ALERTS],
       also: 'receiver, delivery, setup',
       command: () => ['alerts', 'test'],
+      page: () => ({ panel: 'receivers' }),
     }),
   ],
 };

@@ -40,7 +40,7 @@ function poolTable(pools: readonly PoolView[]): Table {
         ...JOB_STATES.map((state) => jobs[state]),
       ],
     })),
-    empty: 'No pools. Start one with `robonet worker start POOL --all -- COMMAND`.',
+    empty: 'No pools. Start one in a terminal, with `robonet worker start`.',
   };
 }
 
@@ -82,7 +82,7 @@ async function detailsOf(api: ApiCaller, { name: pool, jobs, workers }: PoolView
         ],
         actions: [changeAction(api, drainWorkers, { pool, worker: name }, { label: 'Drain' })],
       })),
-      empty: `No workers. Start one with \`robonet worker start ${pool} -- COMMAND\`.`,
+      empty: `No workers. Start one in a terminal, with \`robonet worker start ${pool}\`.`,
     },
     {
       kind: 'table',

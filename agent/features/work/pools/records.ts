@@ -1,7 +1,7 @@
 /** What pools keep in the store besides the journal. */
 import { createHash, hash } from 'node:crypto';
 import * as z from 'zod';
-import { remedySchema } from '#agent/features/cluster/status/public/report.ts';
+import { remedySchema } from '#agent/platform/health/remedy-schema.ts';
 import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import type { Problem } from '#agent/platform/feature.ts';

@@ -35,7 +35,7 @@ export const scenarios: Record<string, Scenario> = {
     a.powerOn();
     await sleep(90_000);
     const { out } = await world.robonet('status', a);
-    assert.match(out, /b is offline, so c cannot be reached through it, and meter is out of reach/);
+    assert.match(out, /b is offline.*\s+As a result, c cannot be reached through it, and meter is out of reach/);
     assert.doesNotMatch(out, /is down|1 down|forget c|backup restore/);
     const notices = await noticesOn(a);
     assert.equal(notices.filter(({ text }) => /\b[bc]\b/.test(text)).length, 1);
@@ -46,7 +46,7 @@ export const scenarios: Record<string, Scenario> = {
     b.powerOn();
     await sleep(60_000);
     const own = (await world.robonet('status', a)).out;
-    assert.match(own, /c is offline, so meter is out of reach/);
+    assert.match(own, /c is offline.*\s+As a result, meter is out of reach/);
     assert(!labelsOf(await noticesOn(a)).includes('Restore the backup'));
   },
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { features } from '#agent/features.ts';
 import { Pages } from '#agent/features/interfaces/ui/pages.ts';
-import { forPage } from '#agent/features/interfaces/ui/panels/wording.ts';
+import { withReadableValues } from '#agent/features/interfaces/ui/panels/readable-values.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { formatPublicKey } from '#mesh/driver/operator-key.ts';
 import { inject } from '../faults.ts';
@@ -34,14 +34,14 @@ function partsWith(field: string, value) {
   return [...(field in value ? [value] : []), ...Object.values(value).flatMap((each) => partsWith(field, each))];
 }
 
-async function linesOf(action): Promise<string[]> {
+async function linesOf(action, pages): Promise<string[]> {
   const fields = (await action.form?.()) ?? action.fields ?? [];
   const values = Object.fromEntries(
     fields.map(({ name, value, choices }) => [name, value ?? choices?.[0]?.value ?? '']),
   );
   // A dialog that needs typed text shows an error instead of its plan.
-  const plan = await action.preview?.(values).catch(({ message, next }) => ({ message, next }));
-  const { steps = [], losses = [], warnings = [], details = [], message, next } = forPage(plan ?? {}, new Set());
+  const plan = await action.preview?.(values).catch((error) => pages.failureOf(error).error);
+  const { steps = [], losses = [], warnings = [], details = [], message, next } = withReadableValues(plan ?? {});
   const labels = fields.flatMap(({ label, hint, choices = [] }) => [label, hint, ...choices.map((each) => each.label)]);
   return [action.confirm, ...labels, ...losses, ...steps, ...warnings, ...details, message, next].filter(Boolean);
 }
@@ -66,14 +66,14 @@ function readPages(machine): Promise<Dialog[]> {
         if (section !== undefined && route.section === undefined)
           routes.set(`${place}/${section}`, { ...route, section });
       for (const notice of partsWith('notices', blocks).flatMap(({ notices }) => notices)) {
-        const { text, next, effects = [], details = [] } = place === 'approvals' ? notice : forPage(notice, new Set());
+        const { text, next, effects = [], details = [] } = place === 'approvals' ? notice : withReadableValues(notice);
         // The last detail of a request is the ID that the terminal shows for it.
         const lines = [text, next, ...effects, ...details.slice(0, -1)];
         dialogs.set(lines.join(), { title: `${place}: notice`, lines });
       }
       for (const { id, label } of partsWith('hasPreview', blocks).filter((button) => !dialogs.has(button.id))) {
         const action = await pages.findAction({ route, id }, signal);
-        dialogs.set(id, { title: `${place}: ${label}`, lines: await linesOf(action) });
+        dialogs.set(id, { title: `${place}: ${label}`, lines: await linesOf(action, pages) });
       }
     }
     return [...dialogs.values()];

@@ -22,7 +22,7 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(15_000);
     assert.equal((await world.must('app spread --dry-run')).match(/would move app\d from [bc] to a$/gm)?.length, 2);
     assert.deepEqual(appsPerNode(world), [0, 3, 3]);
-    assert.equal((await world.robonet('status')).out.match(/robonet app spread/g)?.length, 1);
+    assert.equal((await world.robonet('status --verbose')).out.match(/robonet app spread/g)?.length, 1);
     await world.must('app spread');
     assert.deepEqual(appsPerNode(world), [2, 2, 2]);
     assert.match(await world.must('app spread'), /No move/);
@@ -32,7 +32,7 @@ export const scenarios: Record<string, Scenario> = {
     const owner = await Owner.setUp(world, 1, 0);
     for (const name of ['one', 'two']) await world.must(`service run ${name} -- serve`);
     assert((await owner.addNode()) && (await owner.addNode()));
-    const offersSpread = async () => (await world.robonet('status')).out.includes('app spread');
+    const offersSpread = async () => (await world.robonet('status --verbose')).out.includes('app spread');
     assert(await world.until(offersSpread, 20_000, 2_000));
     void inject(world, 'power-cut', world.machines[2], 600_000);
     await sleep(20_000);

@@ -87,7 +87,7 @@ export const scenarios: Record<string, Scenario> = {
     world.faults.begin([device]);
     device.powerCut();
     await sleep(150_000);
-    assert.match((await world.robonet('status')).out, /b is offline, so sensor is out of reach/);
+    assert.match((await world.robonet('status')).out, /b is offline.*\s+As a result, sensor is out of reach/);
     await assert.rejects(world.must(`${restore} --yes`), /the remote device b, which is offline/);
     await printed(world, 'app down sensor', 75);
     const { out, err } = await world.robonet(`${restore} --dry-run`);

@@ -164,7 +164,7 @@ export const scenarios: Record<string, Scenario> = {
     const assertStopped = async ({ err }) => {
       assert.match(err, /its disk is not mounted/);
       assert.deepEqual(await second.api('backups.list'), []);
-      assert.match((await world.robonet('status')).out, /has stopped.*\n.*--resume/);
+      assert.match((await world.robonet('status')).out, /has stopped.*\n.*\n.*--resume/);
     };
 
     const { read } = LocalStorage.prototype;

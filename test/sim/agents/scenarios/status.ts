@@ -82,8 +82,8 @@ export const scenarios: Record<string, Scenario> = {
     await checkSurvival(world, owner, dead);
     const out = await statusWithin(world, 25);
     assert.equal(out.match(/^(critical|warning)/gm).length, 1, out);
-    assert.match(out, new RegExp(`^${dead.name} is offline, so .* moved to another node`));
-    await world.must(/`robonet (volume dismiss [^`]+)`/.exec(out)[1]);
+    assert.match(out, new RegExp(`${dead.name} is offline.*\\s+As a result, .* moved to another node`));
+    await world.must(/`robonet (volume dismiss [^`]+)`/.exec((await world.robonet('status --verbose')).out)[1]);
     assert.doesNotMatch(await statusWithin(world, 25), /failed over/);
   },
 

@@ -1,4 +1,5 @@
 /** The problems that follow from a node's view of itself, of the mesh and of each member. Pure. */
+import { doctorOn, pageOfNode, rebootOf } from '#agent/platform/health/common-remedies.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { withPublicEffects } from '#agent/lib/requests/for-caller.ts';
 import type { OnlyCopies } from '../plain/data-safety.ts';
@@ -7,7 +8,7 @@ import { isRemote } from '#agent/platform/peers/remote.ts';
 import { isTooOld, OLDEST_SUPPORTED } from '#agent/platform/peers/supported-releases.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
-import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { type Advice, advise, type Remedy, remedy, pageRemedy } from '#agent/platform/health/remedy.ts';
 import { followRemedy } from '#agent/features/cluster/status/public/follow-remedy.ts';
 import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import type { RepairAdvice } from '#mesh/node/state/repair-views.ts';
@@ -88,7 +89,7 @@ function stateProblems(
         'NO_INTERFACE',
         'critical',
         'no usable LAN interface',
-        'Run `robonet doctor` to see why each interface was skipped.',
+        advise`Run ${doctorOn(status.self.name)} to see why each interface was skipped.`,
       ),
     );
   const behind = status.mesh?.repairs.find(({ kind }) => kind === 'behind');
@@ -111,7 +112,7 @@ function stateProblems(
         'STATE_DEGRADED',
         'critical',
         `stored state is degraded: ${flag}`,
-        'The node fetches what it can from its peers. Check its disk, then run `sudo systemctl restart robonet` on it to clear this.',
+        advise`The node fetches what it can from its peers. Check its disk, then run ${rebootOf(status.self.name)} to clear this. On that node, \`sudo systemctl restart robonet\` also clears it.`,
       ),
     );
   if (status.startReason === 'restore' && status.state === 'member')
@@ -311,6 +312,7 @@ export function memberProblems(
 ): readonly Problem[] {
   const problems: Problem[] = [];
   const drain = node.capabilities?.drain;
+  const doctorHere = { ...doctorOn(status.self.name), node: null };
   const offline = { explains: [fact('online', node.aid)], dependsOn: [fact('connected')] };
   if (lostRelay !== undefined) problems.push({ ...cutOffProblem(node, lostRelay), explains: offline.explains });
   else if (drain !== undefined) problems.push({ ...drainProblem(node, drain), ...(isGone(node) && offline) });
@@ -347,7 +349,7 @@ export function memberProblems(
         'AGENT_TOO_OLD',
         'warning',
         `${node.name} runs roboNet ${version}, and this release works only beside ${OLDEST_SUPPORTED} or newer; apps and data on it may not work`,
-        `Update it with \`robonet update start\`. If that skips it, run \`sudo robonet update --file FILE\` on ${node.name}.`,
+        advise`Update it with ${remedy('repairs', 'update start', ['update.start', {}], { role: 'admin-key' })}. If that skips it, run \`sudo robonet update --file FILE\` on ${node.name}.`,
       ),
     );
   if (node.trust?.standing === 'frozen')
@@ -388,7 +390,7 @@ export function memberProblems(
         'NODE_UNSTABLE',
         'warning',
         `${node.name} keeps disconnecting`,
-        'Check its cable, Wi-Fi signal and power supply, and run `robonet doctor` on it.',
+        advise`Check its cable, Wi-Fi signal and power supply, and run ${doctorOn(node.name)}.`,
       ),
     );
   else if (!node.self && node.liveness === 'up' && node.link === 'failing' && node.access?.suspended !== 'quarantine')
@@ -397,7 +399,7 @@ export function memberProblems(
         'NODE_NOT_REACHED',
         'notice',
         `${node.name} is online, but not reachable from here`,
-        'Run `robonet doctor` to find what blocks the connection.',
+        advise`Run ${doctorHere} to find what blocks the connection.`,
       ),
     );
   else if (node.via !== undefined && !isRemote(node) && !isRemote(status.self))
@@ -406,7 +408,7 @@ export function memberProblems(
         'NODE_NOT_REACHED',
         'notice',
         `${node.name} is reachable from here only through ${node.via}`,
-        'If it is at another site, make it a remote device. Otherwise run `robonet doctor` to find what blocks the connection.',
+        advise`If it is at another site, make it a remote device. Otherwise run ${doctorHere} to find what blocks the connection.`,
       ),
     );
   for (const condition of node.conditions) {
@@ -417,7 +419,7 @@ export function memberProblems(
         condition.kind.toUpperCase().replaceAll('-', '_'),
         condition.severity,
         `${node.name}: ${condition.text}`,
-        `Run \`robonet node ${node.name}\` for details.`,
+        advise`Run ${pageRemedy(`node ${node.name}`, pageOfNode(node.name))} for details.`,
       ),
     });
   }
@@ -520,22 +522,27 @@ function drainProblem(node: NodeView, stage: DrainStage): Problem {
   const { name } = node;
   const undo = remedy('repairs', `node drain ${name} --undo`, ['drain', { node: name, isOver: true }]);
   const next = advise`To return it to service: ${undo}. To replace it: \`robonet approve FINGERPRINT --replaces ${name}\`. To remove it: ${forget(name, [])}.`;
+  const look = pageRemedy(`node drain ${name}`, pageOfNode(name));
   if (stage === 'done')
     return problem(
       'DRAINED',
       'notice',
       isGone(node) ? `${name} is drained and offline` : `${name} is drained`,
-      advise`\`robonet node drain ${name}\` lists any data that stays on it. ${next}`,
+      advise`${look} lists any data that stays on it. ${next}`,
     );
-  const look = `\`robonet node drain ${name}\` lists`;
   return isGone(node)
     ? problem(
         'UNPLUGGED_EARLY',
         'warning',
         `${name} went offline before it was safe to unplug`,
-        `${look} the affected work. Power the node on again if you can.`,
+        advise`${look} lists the affected work. Power the node on again if you can.`,
       )
-    : problem('DRAINING', 'notice', `${name} is draining: do not unplug it yet`, `${look} the remaining work.`);
+    : problem(
+        'DRAINING',
+        'notice',
+        `${name} is draining: do not unplug it yet`,
+        advise`${look} lists the remaining work.`,
+      );
 }
 
 export function isGone({ self, liveness }: NodeView): boolean {
@@ -566,13 +573,14 @@ function settleAdvice(node: NodeView, lead: string): Advice {
 function waiting({ requests }: StatusView): readonly Problem[] {
   const [first] = requests;
   if (first === undefined) return [];
+  const list = pageRemedy('requests', { panel: 'approvals', title: 'Approvals' });
   const who = requests.length === 1 ? `${first.name} (${first.fingerprint}) asks` : `${requests.length} machines ask`;
   return [
     problem(
       'REQUESTS_WAITING',
       'notice',
       `${who} to join`,
-      "Compare the fingerprint with the machine's own screen, then `robonet approve FINGERPRINT`.",
+      advise`Run ${list}, and compare the fingerprint with the machine's own screen before you approve it.`,
     ),
   ];
 }

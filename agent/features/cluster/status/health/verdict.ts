@@ -148,7 +148,7 @@ export function verdictOf(
     const root = first.causes?.at(-1);
     const nodes = [...new Set([first, ...others].flatMap(({ node }) => node?.name ?? []))];
     const needsName = first.isNamed !== true && nodes.length > 0 && members.length > 1;
-    const saysWhere = (remedies ?? []).length > 0 || code === 'HEALTH_UNKNOWN';
+    const saysWhere = (remedies ?? []).some(({ page }) => page === undefined) || code === 'HEALTH_UNKNOWN';
     const isElsewhere = needsName && !nodes.includes(status.self.name) && !saysWhere;
     return [
       {
@@ -164,6 +164,7 @@ export function verdictOf(
         isOutage,
         isUnreachable,
         plain: first.plain,
+        effects: first.effects,
         cause: root && keys.indexOf(wordingOf(root)),
       },
     ];

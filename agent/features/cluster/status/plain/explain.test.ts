@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { plainText, withoutJargon } from '#agent/features/cluster/status/public/plain.ts';
+import { plainText } from '#agent/features/cluster/status/public/plain.ts';
 import { withPlainWords } from './explain.ts';
 import { WORDINGS } from './sentences.ts';
 import { UNAFFECTED, UNKNOWN } from './wording.ts';
@@ -78,12 +78,6 @@ test('data is unaffected only if that holds for every consequence', () => {
 test('a report that lacks a value of the wording keeps its own text', () => {
   expect(explained({ code: 'BACKUP_FAILED', text: 'the {backup} failed' }).headline).toBe(
     'On attic, the {backup} failed.',
-  );
-});
-
-test('a quoted error loses its jargon, but no name or command', () => {
-  expect(withoutJargon('lease has no quorum on replica-1: `robonet voters`', ['lease'])).toBe(
-    'lease has no majority on replica-1: `robonet voters`',
   );
 });
 

@@ -5,6 +5,11 @@ import { fact } from '#agent/platform/health/obligation.ts';
 import { dataSafetyOf, type Knowledge, withoutDoubtfulAssurances } from './data-safety.ts';
 import { appsOf, fill, listOf, sentencesOf } from './sentences.ts';
 
+interface Explanation {
+  readonly plain: Plain;
+  readonly effects: string | undefined;
+}
+
 type Effect = readonly [template: string, applies: (problem: Problem) => boolean];
 
 /**
@@ -38,12 +43,12 @@ const isCause = ({ causes = [] }: Located): boolean => causes.length === 0;
 export function withPlainWords(reported: readonly Located[], knowledge: Knowledge): readonly Located[] {
   const problems = withoutDoubtfulAssurances(reported);
   const families = Map.groupBy(problems, (each) => entryOf(each.causes?.at(-1) ?? each));
-  const ofEntries = new Map<string, Plain>();
+  const ofEntries = new Map<string, Explanation>();
   return problems.map((each) => {
-    if (!isCause(each)) return { ...each, plain: explain(each, [each], [], knowledge) };
+    if (!isCause(each)) return { ...each, ...explain(each, [each], [], knowledge) };
     const entry = entryOf(each);
     const family = families.get(entry) ?? [];
-    const plain =
+    const explanation =
       ofEntries.get(entry) ??
       explain(
         each,
@@ -51,8 +56,8 @@ export function withPlainWords(reported: readonly Located[], knowledge: Knowledg
         family.filter((other) => !isCause(other)),
         knowledge,
       );
-    ofEntries.set(entry, plain);
-    return { ...each, plain };
+    ofEntries.set(entry, explanation);
+    return { ...each, ...explanation };
   });
 }
 
@@ -61,16 +66,17 @@ function explain(
   causes: readonly Located[],
   consequences: readonly Located[],
   knowledge: Knowledge,
-): Plain {
+): Explanation {
   const { headline, step } = sentencesOf(first, causes, knowledge.self);
   const family = [...causes, ...consequences];
   const down = appsOf(family.filter(({ problem }) => problem.isOutage === true));
-  const effects = effectsOf(causes, consequences, headline);
-  return {
-    headline: effects.length === 0 ? `${headline}.` : `${headline}, so ${effects.join(', and ')}.`,
+  const effects = effectsOf(causes, consequences, headline).join(', and ') || undefined;
+  const plain = {
+    headline: effects === undefined ? `${headline}.` : `${headline}, so ${effects}.`,
     data: dataSafetyOf(family, down, knowledge),
     step: step === null ? null : step + alternativeOf(first, consequences),
   };
+  return { plain, effects };
 }
 
 function effectsOf(causes: readonly Located[], consequences: readonly Located[], headline: string): readonly string[] {

@@ -1,5 +1,4 @@
 /** Fills in the wording of problems that have one code. Pure. */
-import { withoutJargon } from '#agent/features/cluster/status/public/plain.ts';
 import { type Located, namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Plain } from '#agent/platform/health/health.ts';
 import { UNKNOWN, type Wording } from './wording.ts';
@@ -72,7 +71,7 @@ export function fill(template: string, values: Readonly<Record<string, readonly 
 
 function ownText({ problem, isNamed }: Located, nodes: readonly string[], apps: readonly string[]): string {
   const isShared = apps.length > 1 && problem.summary !== undefined;
-  const whole = withoutJargon(isShared ? `${listOf(apps)}: ${problem.summary}` : problem.text, [...nodes, ...apps]);
+  const whole = isShared ? `${listOf(apps)}: ${problem.summary}` : problem.text;
   const text =
     whole.length > TEXT_CHARACTERS_MAX ? `${whole.slice(0, TEXT_CHARACTERS_MAX)}…` : whole.replace(/\.$/, '');
   if (isNamed === true || nodes.length === 0)

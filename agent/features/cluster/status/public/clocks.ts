@@ -8,7 +8,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 const TOLERANCE_MS = 2 * MINUTE;
 const CRITICAL_MS = HOUR;
 const NEXT =
-  'Set the time under Time on the web page, or with `robonet node time set` on a computer whose clock is right.';
+  'Set the time under Time on the web page. Or run `robonet node time set` on a computer whose clock is right.';
 
 /** One node's wall-clock time. Readings that are compared must be of the same instant. */
 export interface ClockReading {

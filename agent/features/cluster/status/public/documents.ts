@@ -1,4 +1,5 @@
 /** What the status commands print with `--json`, and what the API returns. */
+import { remedySchema } from '#agent/platform/health/remedy-schema.ts';
 import { plainSchema } from './plain-schema.ts';
 import * as z from 'zod';
 import { barred, closed, mesh } from '#agent/platform/documents/mesh.ts';
@@ -8,7 +9,7 @@ import { count, documentOf, fieldsOf, flag, name, text, wall } from '#agent/plat
 import { overviewItem, serviceAvailability } from '#agent/platform/documents/status.ts';
 import { command, pending, request } from '#agent/platform/documents/waiting.ts';
 import { agent, doctorReport, raft, sandbox } from './outputs.ts';
-import { OBLIGATION_STATES, remedySchema, expectedAbsences } from './report.ts';
+import { OBLIGATION_STATES, expectedAbsences } from './report.ts';
 
 const availability = z.array(serviceAvailability);
 
@@ -35,6 +36,7 @@ const problem = z.strictObject({
   text,
   next: text.describe('suggested fix'),
   plain: plainSchema.optional().describe("in the owner's words; that of a cause covers its consequences"),
+  effects: text.optional().describe('what has stopped because of it, such as `notes is down`'),
   isUnreachable: z
     .boolean()
     .optional()

@@ -9,15 +9,28 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import { federatedLines } from './federated.ts';
 import type { StatusAnswer } from './status-answer.ts';
 import { quorumWords } from './quorum-text.ts';
-import { plainText } from './plain.ts';
-import { entriesOf } from './entries.ts';
-import { namesOf, uncheckedText, unconfirmedText } from './verdict.ts';
+import { type Detail, isAbridged, problemLines } from './summary-lines.ts';
+import { namesOf, type Unchecked, uncheckedText, unconfirmedText } from './verdict.ts';
 
-const INDENT = ' '.repeat('critical '.length);
 /** The most lines about services' availability that are printed without `--verbose`. */
 const AVAILABILITY_LINES_MAX = 3;
-const CONSEQUENCES_MAX = 6;
-const LEADS_MAX = 5;
+/** The most words before the table of nodes, without `--verbose`. The causes themselves are never left out. */
+const WORDS_MAX = 150;
+
+interface Layout extends Detail {
+  /** Whether the lines on what each app survives and on backups are printed. */
+  readonly hasDetails: boolean;
+}
+
+const VERBOSE: Layout = { consequences: 'steps', notices: 'steps', hasDetails: true };
+const BRIEFEST: Layout = { consequences: 'none', notices: 'count', hasDetails: false };
+/** The layouts to try before `BRIEFEST`, longest first. */
+const LAYOUTS: readonly Layout[] = [
+  { consequences: 'steps', notices: 'texts', hasDetails: true },
+  { consequences: 'steps', notices: 'texts', hasDetails: false },
+  { consequences: 'texts', notices: 'texts', hasDetails: false },
+  { consequences: 'none', notices: 'texts', hasDetails: false },
+];
 
 /** Prints the status, as JSON or as text. `init` and `join` also end with it. */
 export function printStatus(
@@ -40,13 +53,18 @@ export function printStatus(
     ...availabilityLines(availability, output.verbose),
     ...listed.flatMap(({ text, lines = [] }) => (output.verbose ? lines : [text])).filter((line) => line !== ''),
   ];
-  output.line(
-    ...leadLines(status, output).map(inLocalTime),
-    headline(status),
-    ...problemLines(status, output).map(inLocalTime),
-    ...figures,
-    ...details.map((line) => printable(`  ${line}`)),
-  );
+  const linesOf = (layout: Layout): readonly string[] => {
+    const hasMore = isAbridged(status.problems, layout) || (!layout.hasDetails && details.length > 0);
+    return [
+      headline(status),
+      ...healthLines(status, layout, output).map(inLocalTime),
+      ...figures,
+      ...(layout.hasDetails ? details.map((line) => printable(`  ${line}`)) : []),
+      ...(hasMore ? [paint.dim('More: `robonet status --verbose`')] : []),
+    ];
+  };
+  const fits = (layout: Layout): boolean => wordsIn(linesOf(layout)) <= WORDS_MAX;
+  output.line(...linesOf(output.verbose ? VERBOSE : (LAYOUTS.find(fits) ?? BRIEFEST)));
   if (status.nodes.length > 0)
     output.line('', ...nodeTable(status, output), ...federatedLines(status.federated, paint.dim));
   if (output.verbose) {
@@ -62,16 +80,7 @@ export function printStatus(
 
 const inLocalTime = (line: string): string => withLocalTimes(line, (at) => formatLocal(at).slice(0, 19));
 
-/**
- * Returns the plain sentences about problems that the web page's cards also show. Notices are included only with
- * `--verbose`.
- */
-function leadLines({ problems }: StatusAnswer, { verbose }: Output): readonly string[] {
-  const entries = entriesOf(problems);
-  const shown = verbose ? entries : entries.filter(({ severity }) => severity !== 'notice').slice(0, LEADS_MAX);
-  const lines = new Set(shown.flatMap(({ plain }) => (plain === undefined ? [] : printable(plainText(plain)))));
-  return lines.size === 0 ? [] : [...lines, ''];
-}
+const wordsIn = (lines: readonly string[]): number => lines.flatMap((line) => line.split(' ')).filter(Boolean).length;
 
 /**
  * Returns the lines on which node failures each service survives, weakest first. Unless `isFull`, services with the
@@ -103,8 +112,12 @@ function headline(status: StatusAnswer): string {
   return `mesh ${printable(mesh.name)}${state}: ${nodes}; leader ${printable(leader)}; ${quorumWords(status)}`;
 }
 
-/** Returns the lines that list the problems. */
-function problemLines({ problems, unchecked, nodes, obligations }: StatusAnswer, output: Output): readonly string[] {
+/** Returns the lines that list the problems, and what could not be checked. */
+function healthLines(
+  { problems, unchecked, nodes, obligations }: StatusAnswer,
+  detail: Detail,
+  output: Output,
+): readonly string[] {
   const paint = output.palette;
   const unknown = uncheckedText(unchecked);
   const unconfirmed = unconfirmedText(obligations);
@@ -112,20 +125,12 @@ function problemLines({ problems, unchecked, nodes, obligations }: StatusAnswer,
     const checked = `${String(nodes.length - unchecked.length)} of ${String(nodes.length)} nodes checked and healthy`;
     return [unknown === null ? paint.good('no problems') : printable(`${checked}; ${unknown}`)];
   }
-  const colours = { critical: paint.bad, warning: paint.warn, notice: paint.accent };
-  const step = (indent: string, next: string): readonly string[] =>
-    next === '' ? [] : [indent + paint.dim(printable(next))];
-  const lines = entriesOf(problems, output.verbose).flatMap(({ severity, text, next, consequences }) => {
-    const shown = output.verbose ? consequences : consequences.slice(0, CONSEQUENCES_MAX);
-    const hidden = consequences.length - shown.length;
-    return [
-      `${colours[severity](severity.padEnd(8))} ${printable(text)}`,
-      ...step(INDENT, next),
-      ...shown.flatMap((each) => [`${INDENT}- ${printable(each.text)}`, ...step(`${INDENT}  `, each.next)]),
-      ...(hidden === 0 ? [] : [`${INDENT}- ${String(hidden)} more with \`robonet status --verbose\``]),
-    ];
-  });
-  return [...lines, ...step('', [unknown, unconfirmed].filter((text) => text !== null).join('; '))];
+  // An offline node is among the problems.
+  const isNamed = ({ node, reason }: Unchecked): boolean =>
+    reason === 'offline' && problems.some((each) => each.nodes.includes(node));
+  const others = output.verbose ? unknown : uncheckedText(unchecked.filter((each) => !isNamed(each)));
+  const gaps = [others, unconfirmed].filter((text) => text !== null).join('; ');
+  return [...problemLines(problems, detail, paint), ...(gaps === '' ? [] : [paint.dim(printable(gaps))])];
 }
 
 /** Returns the CONDITION column of a node. A node is not "ok" while it has a problem. */

@@ -1,7 +1,7 @@
 /** What a node tells the others about its own health. */
 import * as z from 'zod';
 import type { Problem } from '#agent/platform/health/health.ts';
-import { REMEDY_EFFECTS, REMEDY_ROLES } from '#agent/platform/health/remedy.ts';
+import { remedySchema } from '#agent/platform/health/remedy-schema.ts';
 
 const TEXT_MAX = 1000;
 const WITNESSED_SHARE_MAX = 0.6;
@@ -10,16 +10,6 @@ export const SEVERITIES = ['critical', 'warning', 'notice'] as const;
 export const OBLIGATION_STATES = ['met', 'pending', 'unknown', 'failed'] as const;
 
 const words = z.array(z.string()).readonly();
-
-export const remedySchema = z.object({
-  command: z.string(),
-  method: z.string().nullable().describe('the API method; null if only the command can do it'),
-  input: z.record(z.string(), z.unknown()),
-  effect: z.enum(REMEDY_EFFECTS).describe('`discards` may give up a node, a definition or data'),
-  role: z.enum(REMEDY_ROLES).describe("who may run it; with `admin-key`, access to a node's socket is not enough"),
-  node: z.string().nullable().describe('where it must run; null for anywhere'),
-  assumesOff: words.describe('nodes that must first be switched off, or be lost'),
-});
 
 const sentence = z.string().max(TEXT_MAX).optional();
 /** A time or duration in milliseconds, up to the year 9999. */

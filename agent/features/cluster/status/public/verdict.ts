@@ -19,6 +19,7 @@ export interface Located {
   /** The chain of causes: the problem that this one follows from, then that problem's cause, and so on. */
   readonly causes?: readonly Located[];
   readonly plain?: Plain;
+  readonly effects?: string | undefined;
 }
 
 export interface Unchecked {
@@ -32,6 +33,8 @@ export interface ListedProblem extends Pick<
 > {
   /** The problem in plain words. For a cause, it also covers the consequences. */
   readonly plain?: Plain | undefined;
+  /** What has stopped because of it, as a clause such as "notes is down". The plain headline ends with it. */
+  readonly effects?: string | undefined;
   /** For a consequence, the position in the list of its root cause. */
   readonly cause?: number | undefined;
   /** The name of the node that has the problem, or null unless exactly one node has it. */

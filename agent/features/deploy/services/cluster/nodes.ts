@@ -173,7 +173,7 @@ export class Nodes {
         }),
     );
     const gone = spec.on.filter((id) => !this.#platform.members.list().some(({ aid }) => aid === id));
-    reasons.push(...gone.map((id) => `${this.nameOf(id)}: named by --on, but no longer a member`));
+    reasons.push(...gone.map((id) => `${this.nameOf(id)}: chosen for it, but no longer a member`));
     return reasons.includes(null) ? null : reasons.slice(0, 8).join('; ') || 'each node runs at most one replica';
   }
 

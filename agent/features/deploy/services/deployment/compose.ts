@@ -156,7 +156,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const { name, current } = draft;
   if (current !== undefined && current.containers === undefined)
     throw new Fault(errors.invalidComposeFile, `${name} is the name of a service that is not an app`, {
-      next: 'Choose another name with --name.',
+      next: 'Choose another name. In a terminal, use --name.',
     });
   const volumes = await volumesOf(draft);
   const translation = translatePrivately(draft, source, volumes);
@@ -231,7 +231,7 @@ function withUsableMode(draft: Draft, { app }: Translation): Translation['app'][
   const [seeded] = app.seeds.keys();
   if (!exists && seeded === undefined) return app.spec;
   const reason = exists
-    ? `${name} or its volumes exist without it. Choose another name with --name.`
+    ? `${name} or its volumes exist without it. Choose another name. In a terminal, use --name.`
     : `each node's volume would start empty, but the folder of ${String(seeded)} has files. Mount it with :ro, or add \`volumes: {${String(seeded)}: {empty: true}}\` under x-robonet.`;
   const text = `\`deploy.mode: global\` is not applied: ${reason}`;
   if (current?.mode === 'global') throw new Fault(errors.invalidComposeFile, text);

@@ -194,6 +194,6 @@ const originOf = ({ host, directory }: AppSource): string =>
 
 function otherOrigin(name: string, { source, earlierSource }: PlannedChange): readonly Effect[] {
   if (source === undefined || earlierSource === undefined || originOf(source) === originOf(earlierSource)) return [];
-  const text = `This replaces the app deployed from ${originOf(earlierSource)}, and takes over its data. To keep both, choose another name with --name.`;
+  const text = `This replaces the app deployed from ${originOf(earlierSource)}, and takes over its data. To keep both, give this one another name.`;
   return [{ kind: 'other-origin', level: 'confirm', subject: name, text }];
 }

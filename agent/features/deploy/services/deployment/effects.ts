@@ -122,7 +122,7 @@ function excessMemory({ name, parts, newSecret }: Draft, { spec }: PlannedChange
     return memoryBytes < reservedBytes ? [`${parts.nodes.nameOf(id)} has only ${formatBytes(memoryBytes)}`] : [];
   });
   if (small.length === 0) return [];
-  const text = `${name} reserves ${formatBytes(reservedBytes)} of memory, but ${small.join(', and ')}. It may be killed there. Choose another node with --on, or lower the reservation.`;
+  const text = `${name} reserves ${formatBytes(reservedBytes)} of memory, but ${small.join(', and ')}. It may be killed there. Choose another node, or lower the reservation.`;
   return [{ kind: 'source', level: 'notice', subject: name, text }];
 }
 
@@ -142,7 +142,7 @@ export function floatingAddress({ name, current }: Draft, { spec }: PlannedChang
 function fallback({ name, current }: Draft, { spec }: PlannedChange): readonly Effect[] {
   if (current === undefined || !isPrivileged(current) || !withdraws(spec, current)) return [];
   if (spec.containers !== undefined && spec.replicas > 0) {
-    const text = `This takes a grant, a secret or a node away. If the update fails, the earlier version returns with it; \`robonet app down ${name}\` beforehand prevents that.`;
+    const text = `This takes a grant, a secret or a node away. If the update fails, the earlier version returns with it; removing the app beforehand prevents that.`;
     return [{ kind: 'fallback', level: 'notice', subject: name, text }];
   }
   const text =

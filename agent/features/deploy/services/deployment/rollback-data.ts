@@ -1,4 +1,6 @@
 /** Plans what a rollback does with the volumes. */
+import { startApp } from '../public/remedies.ts';
+import { advise } from '#agent/platform/health/remedy.ts';
 import { refused } from '../public/errors.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { versionOf, isGlobal } from '../public/versions.ts';
@@ -34,18 +36,21 @@ export async function planKeptData(
 ): Promise<void> {
   if (!hasVolumes(wanted) || wanted.containers === undefined) return;
   const isOnTrial = (await acting.use('volumes')).versionsOf(name)?.onTrial !== undefined;
-  const text = isOnTrial
+  const statement = isOnTrial
     ? 'An update is under way. Unless it first becomes healthy or exchanges data with the outside, the data returns to the state before it.'
-    : `The data stays as it is. To take it back too, run \`robonet app rollback ${name} ${earlier.slice(0, 7)} --with-data\`.`;
-  effects.push({ kind: 'data-stays', level: 'notice', subject: name, text });
+    : 'The data stays as it is.';
+  const hint = ` To take it back too, run \`robonet app rollback ${name} ${earlier.slice(0, 7)} --with-data\`.`;
+  const text = isOnTrial ? statement : statement + hint;
+  effects.push({ kind: 'data-stays', level: 'notice', subject: name, text, statement });
 }
 
 /** Adds the question for a start that would make the choice that a failed update has left to the owner. */
 export function planStartAfterFailure({ parts, name, effects }: Draft): void {
   const kept = parts.volumes.keptUpdateOf(name);
   if (kept?.hasFailed !== true) return;
-  const text = `${name} will start on the data that a failed version (${kept.to.slice(0, 7)}) left. To use the data from before that update, first run \`robonet volume restore ${name} --snapshot ${kept.snapshot}\`.`;
-  effects.push({ kind: 'data-stays', level: 'confirm', subject: name, text });
+  const statement = `${name} will start on the data that a failed version (${kept.to.slice(0, 7)}) left.`;
+  const text = `${statement} To use the data from before that update, first run \`robonet volume restore ${name} --snapshot ${kept.snapshot}\`.`;
+  effects.push({ kind: 'data-stays', level: 'confirm', subject: name, text, statement });
 }
 
 /**
@@ -64,7 +69,7 @@ export async function planRestoredData(draft: Draft, earlier: string, wanted: Se
   if (wanted.replicas === 0)
     throw refused(
       `${name} is stopped`,
-      `Run \`robonet app start ${name}\` first. To return only its data, run \`robonet volume restore ${name} --snapshot ${snapshot.id}\`.`,
+      advise`Run ${startApp(name)} first. To return only its data, run \`robonet volume restore ${name} --snapshot ${snapshot.id}\`.`,
     );
   const { committed, onTrial } = (await acting.use('volumes')).versionsOf(name) ?? {};
   const running = onTrial ?? committed ?? parts.records.placementOf(name).proven[0] ?? '';

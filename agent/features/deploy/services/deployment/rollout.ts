@@ -3,6 +3,9 @@ import { describeWait } from '#agent/features/cluster/holds/public/describe-wait
 import { MAIN_CONTAINER } from '../public/containers.ts';
 import type { DeploymentView } from '../public/deployment.ts';
 import { errors } from '../public/errors.ts';
+import { appLog, choiceOfData, goBack, keepVersion } from '../public/remedies.ts';
+import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
+import { STATUS } from '#agent/platform/health/common-remedies.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import type { ServiceView } from '../public/schemas.ts';
@@ -65,7 +68,7 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
   const culprit = view.replicas.find(({ failedVersion }) => failedVersion === version);
   const isHealthy = isComplete === true || isRolledOut(view);
   const unhealthy = (text: string, effect: string = errors.serviceUnhealthy.effect): Fault =>
-    new Fault(errors.serviceUnhealthy, text, { effect, next: adviceFor(deployment, view, failing) });
+    new Fault(errors.serviceUnhealthy, text, { effect, ...adviceFor(deployment, view, failing) });
 
   // Until the scheduler has undone the deployment or given it up, the choices would not do what they say.
   if (stopped !== undefined && (undo !== undefined || !canUndo || view.spec.mode === 'global'))
@@ -112,11 +115,11 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
 /** Returns the error of a failed version whose data was kept, with the owner's choices. */
 function stoppedFault({ version, undo }: Deployment, { name, spec }: ServiceView): Fault {
   const cause = undo === undefined ? '' : `: ${undo.reason}`;
-  const rollback = `robonet app rollback ${name}`;
-  const restore = spec.mode === 'global' ? 'see `robonet status`' : `run \`${rollback} --with-data\``;
+  // Each node of a global app has its own snapshot, which that node's problem names.
+  const withEarlierData = spec.mode === 'global' ? STATUS : goBack(name, true);
   return new Fault(errors.serviceUnhealthy, `the new version (${version.slice(0, 7)}) of ${name} failed${cause}`, {
     effect: 'It may have exchanged data with the outside, so it was stopped, and its data was kept.',
-    next: `To run the earlier version on the present data, run \`${rollback}\`. To return to the data from before the update, and set the newer data aside, ${restore}. Or deploy a corrected version.`,
+    ...choiceOfData(goBack(name, false), withEarlierData),
   });
 }
 
@@ -124,18 +127,29 @@ function adviceFor(
   { kind, undo }: Deployment,
   { name, spec, previous }: ServiceView,
   failing: ServiceView['replicas'][number] | undefined,
-): string {
-  if (failing?.isBlocked === true) return 'Remove that cause; `robonet status` has the next step.';
+): Advice {
+  if (failing?.isBlocked === true) return advise`Remove that cause; ${STATUS} has the next step.`;
   const isApp = spec.containers !== undefined && !(MAIN_CONTAINER in spec.containers);
   const canRollBack = previous !== null && kind !== 'rollback';
-  const otherwise = (command: string): string => (undo === undefined ? `, or run \`robonet ${command}\`.` : '.');
   if (isApp && kind === 'rollback' && undo !== undefined && spec.volumes !== undefined)
-    return `Read \`robonet app logs ${name}\`. If it cannot use the newer data, run \`robonet app rollback ${name} --with-data\`.`;
-  if (isApp)
-    return `Read \`robonet app logs ${name}\`. Then correct the file and run \`robonet app up\`${otherwise(`app ${canRollBack ? 'rollback' : 'down'} ${name}`)}`;
+    return advise`Read ${appLog(name)}. If it cannot use the newer data, run ${goBack(name, true)}.`;
+  const rollback = remedy('repairs', isApp ? `app rollback ${name}` : `service update ${name} --rollback`, [
+    'services.rollback',
+    { name },
+  ]);
+  const stop = remedy('repairs', `${isApp ? 'app' : 'service'} stop ${name}`, [
+    'services.deploy',
+    { name, target: { kind: 'stop' } },
+  ]);
+  const otherwise =
+    undo === undefined
+      ? advise` Or run ${canRollBack ? rollback : stop}.`
+      : advise` To keep the present version, run ${keepVersion(name)}.`;
+  if (isApp) return advise`Read ${appLog(name)}. Then correct the file, and deploy it again.${otherwise}`;
+  const log = remedy('reads', `service logs ${name}`, ['services.logs', { name }], { role: 'user' });
   const hint =
     failing?.exitCode === 0
       ? 'A service must stay in the foreground; for a command that ends, use `robonet run`.'
-      : `Read \`robonet service logs ${name}\`.`;
-  return `${hint} Correct it with \`robonet service update ${name}\`${otherwise(canRollBack ? `service update ${name} --rollback` : `service stop ${name}`)}`;
+      : advise`Read ${log}.`;
+  return advise`${hint} Correct it with \`robonet service update ${name}\`.${otherwise}`;
 }

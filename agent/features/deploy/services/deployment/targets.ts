@@ -2,6 +2,8 @@
  * Computes the service definition for each kind of deployment target. The Compose parser is loaded only for a target
  * with a source.
  */
+import { appLog, startApp } from '../public/remedies.ts';
+import { advise } from '#agent/platform/health/remedy.ts';
 import { editSource } from '../public/compose/edit-source.ts';
 import { bundlesOf, imagesOf } from '../public/containers.ts';
 import type { Target } from '../public/deployment.ts';
@@ -176,7 +178,7 @@ async function updated(
   if (pins !== undefined && present.stopped !== undefined)
     throw refused(
       `${name} is not updated while its container ${present.stopped.join(', ')} is stopped`,
-      `Run \`robonet app start ${name}\`.`,
+      advise`Run ${startApp(name)}.`,
     );
   // A standing approval covers only images.
   const next = pins === undefined ? withImageVolumes(draft, { ...spec, containers }) : { ...spec, containers };
@@ -189,7 +191,7 @@ async function updated(
     throw new Fault(errors.serviceUnhealthy, `${name} has no newer images than those of the version that failed`, {
       effect: 'Nothing was changed.',
       changedNothing: true,
-      next: `Read \`robonet app logs ${name}\`. Then run \`robonet app up\` to correct or retry it.`,
+      ...advise`Read ${appLog(name)}. Then run \`robonet app up\` to correct or retry it.`,
     });
   const pushed = (await acting.api.call('images.list', {})).filter(({ isPushed, tags }) => isPushed && tags.length > 0);
   for (const [image, pin] of new Map(Object.values(spec.containers).map((each) => [each.image, each.pin]))) {
@@ -217,10 +219,11 @@ async function rollback(
     const next = `To go further back, name a version from \`robonet app history ${name}\`.`;
     if (withData) throw refused(`the last update of ${name} has been undone already`, next);
     const isStopped = draft.parts.volumes.keptUpdateOf(name) !== undefined;
-    const text = isStopped
+    const statement = isStopped
       ? 'The earlier version starts on the data that the failed version left.'
-      : `The last update has been undone already, and the data stays as it is. ${next}`;
-    draft.effects.push({ kind: 'data-stays', level: 'notice', subject: name, text });
+      : 'The last update has been undone already, and the data stays as it is.';
+    const text = isStopped ? statement : `${statement} ${next}`;
+    draft.effects.push({ kind: 'data-stays', level: 'notice', subject: name, text, statement });
     return wanted;
   }
   if (withData) await planRestoredData(draft, versionOf(earlier), wanted);

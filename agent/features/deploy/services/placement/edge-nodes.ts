@@ -4,7 +4,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { devicesOf, lackedDevices } from './devices.ts';
 
-export const NOT_FOR_EDGE = 'is an edge node, and not named by --on';
+export const NOT_FOR_EDGE = 'is an edge node, and not chosen for it';
 
 /** Whether the definition chooses the node: by its name, its labels or its devices, or by running on every node. */
 export function isMeantFor(node: NodeView, spec: ServiceSpec): boolean {

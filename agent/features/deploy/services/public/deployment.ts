@@ -1,4 +1,5 @@
 /** The input, plan and progress of a deployment (docs/internals/deployments.md). */
+import { errorRemedies } from '#agent/platform/health/remedy-schema.ts';
 import * as z from 'zod';
 import type { Immutable } from '#agent/platform/contract/contract.ts';
 import { approvalReason } from '#agent/platform/contract/inputs.ts';
@@ -127,6 +128,7 @@ const effect = z.object({
     .describe('a `change` is also in `lines`; ask the user before deploying with `confirm`'),
   subject: z.string(),
   text: z.string(),
+  statement: z.string().optional().describe('for a `text` that names a command: what it says, without that command'),
 });
 export type Effect = z.infer<typeof effect>;
 
@@ -168,6 +170,7 @@ export const deploymentView = z.object({
       effect: z.string(),
       changedNothing: z.boolean(),
       next: z.string(),
+      remedies: errorRemedies,
       retry: z.string(),
       exit: z.int(),
     })

@@ -1,3 +1,4 @@
+import type { Advice } from '#agent/platform/health/remedy.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
@@ -43,5 +44,5 @@ export const errors = defineErrors({
   },
 });
 
-export const refused = (text: string, next?: string): Fault =>
-  new Fault(errors.serviceDefinitionRefused, text, next === undefined ? {} : { next });
+export const refused = (text: string, next?: Advice | string): Fault =>
+  new Fault(errors.serviceDefinitionRefused, text, typeof next === 'string' ? { next } : next);

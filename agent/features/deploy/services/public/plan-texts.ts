@@ -27,8 +27,8 @@ const RETRY_SENTENCES: Readonly<Record<string, string>> = {
   start: 'It starts again, after it was stopped for its disk space.',
 };
 
-const effectSentence = ({ kind, text }: Effect): string =>
-  (kind === 'retry' ? RETRY_SENTENCES[text.split(':')[0] ?? ''] : EFFECT_SENTENCES[kind]) ?? text;
+const effectSentence = ({ kind, text, statement }: Effect): string =>
+  statement ?? (kind === 'retry' ? RETRY_SENTENCES[text.split(':')[0] ?? ''] : EFFECT_SENTENCES[kind]) ?? text;
 
 export const textsOf = ({ effects }: DeploymentPlan, level: Effect['level']): string[] =>
   effects.filter((effect) => effect.level === level).map(({ text }) => printable(text));

@@ -387,7 +387,7 @@ export class LocalReplicas {
     const count = records.placementOf(name).replicas.filter((replica) => replica.version === version).length;
     const why = isSelected(platform.members.self(), spec)
       ? permissions.refusal(name, spec, author, isGlobal(spec) ? 1 : count)
-      : 'it is not named by --on';
+      : 'this node is not chosen for it';
     // A replica whose removal waits for a hold is still repaired.
     const isRunning = this.#replicas.get(name)?.started?.version === version;
     if (isGlobal(spec) && !isRunning && !matches(platform.members.self(), spec))

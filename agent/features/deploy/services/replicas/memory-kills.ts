@@ -64,7 +64,7 @@ export class MemoryKills {
         isAtLimit !== false
           ? `${subject} ran out of memory, and the kernel killed a process in it`
           : `the node ran out of memory, and ${isByGuard === true ? 'roboNet' : 'the kernel'} killed ${subject}`;
-      const next = `${isAtLimit === true ? 'Raise its limit' : 'Check `robonet top`, and adjust the limits'} with \`mem_limit\` or --memory. This is listed for a day.`;
+      const next = `${isAtLimit === true ? 'Raise its limit' : 'Check which apps use the memory, and adjust their limits'} with \`mem_limit\`. For a service, use --memory. This is listed for a day.`;
       return [{ code: 'OUT_OF_MEMORY', severity: 'warning', subject, text, next }];
     });
   }

@@ -16,7 +16,7 @@ export type Verdict =
   | { readonly state: 'passed' }
   | { readonly state: 'waiting' | 'failed' | 'overdue'; readonly detail: string };
 
-const MORE_TIME = 'if it needs more time, raise start_period in x-robonet, or --start-period';
+const MORE_TIME = 'if it needs more time, raise its start_period';
 
 export class Trial {
   /** True if a failure restores all of the app's data to its state before the update. */

@@ -1,4 +1,6 @@
 /** Makes the moves that even out the nodes' memory, one app at a time. */
+import { startApp } from '../public/remedies.ts';
+import { advise } from '#agent/platform/health/remedy.ts';
 import { interruptionByMove } from '#agent/features/cluster/holds/public/interruptions.ts';
 import { resultOf } from '#agent/features/cluster/operations/public/client.ts';
 import type { Api, ApiContext, ParsedInputOf } from '#agent/platform/contract/contract.ts';
@@ -85,7 +87,7 @@ async function planChosenMove(
   if (second !== undefined) throw refused(`${name} runs on several nodes`, choose);
   if (replica?.node === to.aid) return [];
   if (!isSelected(to, spec)) throw refused(`${name} is tied to ${nodes.withNames(spec).on.join(' or ')}`, choose);
-  if (replica === undefined) throw refused(`${name} is not running`, `Run \`robonet app start ${name}\` first.`);
+  if (replica === undefined) throw refused(`${name} is not running`, advise`Run ${startApp(name)} first.`);
   if (!nodes.isOnline(replica.node))
     throw refused(`${nodes.nameOf(replica.node)} is offline`, `${name} moves by itself if that lasts.`);
   if (!hasVolumes(spec) && records.hasFolder(replica.node, name))

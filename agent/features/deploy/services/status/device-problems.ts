@@ -22,7 +22,7 @@ export function outOfReach(
   return {
     text: `service ${name} is out of reach, and may still be running on ${host}`,
     summary: `out of reach, and may still be running on ${host}`,
-    next: `Bring ${host} back. If it has failed, plug ${device} into another node, and confirm the move that \`robonet status\` then offers.`,
+    next: `Bring ${host} back. If it has failed, plug ${device} into another node, and confirm the move that is then offered here.`,
     remedies: [],
   };
 }

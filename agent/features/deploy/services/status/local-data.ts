@@ -4,7 +4,7 @@ import type { Parts } from '../cluster/parts.ts';
 import { hasWritableCopy } from '../public/implied-volumes.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 
-const NEXT = 'Run `robonet app up` in its folder, or apply its Compose file on the web page. That keeps the data.';
+const NEXT = 'Deploy its Compose file again. That keeps the data.';
 
 export function localData({ records, nodes }: Parts, name: string, spec: ServiceSpec): readonly Problem[] {
   const problem = { code: 'SERVICE_DATA_LOCAL', subject: name, next: NEXT } as const;

@@ -53,7 +53,7 @@ export class Recovery {
       severity: 'warning',
       subject: folder,
       text: describeOldFolder(this.#parts.platform, folder),
-      ...advise`Run ${recover}; with --dry-run it only lists them.`,
+      ...advise`Run ${recover}. With --dry-run, it only lists them.`,
     }));
   }
 

@@ -18,14 +18,11 @@ export const restoreVolumes = methodChange({
   ],
   outcome(restored) {
     const { service, isAbandoned, undo } = restored;
-    const details =
-      undo === null
-        ? []
-        : [
-            `Set aside ${describeSetAside(service, isAbandoned)}.`,
-            `To undo it, run \`robonet volume restore ${service} --snapshot ${undo}\`.`,
-          ];
-    return { message: `Restored ${describeRestore(restored)}.`, details, result: restored };
+    const message = `Restored ${describeRestore(restored)}.`;
+    if (undo === null) return { message, result: restored };
+    const details = [`Set aside ${describeSetAside(service, isAbandoned)}.`];
+    const hints = [`To undo it, run \`robonet volume restore ${service} --snapshot ${undo}\`.`];
+    return { message, details, hints, result: restored };
   },
 });
 

@@ -37,7 +37,7 @@ export const errors = defineErrors({
     title: 'the data of the volume is not available on its holder',
     why: 'Its disk is missing, full or damaged, or has older data than a standby.',
     effect: 'The service does not start there. The copies on other nodes are unchanged.',
-    next: 'Repair the disk, or use another copy with `robonet volume move SERVICE --to NODE --accept-loss`.',
+    next: 'Repair the disk. Or use another copy with `robonet volume move SERVICE --to NODE --accept-loss`.',
     retry: 'never',
     exit: EXIT.failed,
   },

@@ -84,7 +84,7 @@ export class Requests {
     // The holder may have failed since the policy listed the losses.
     const unaccepted = lostChangesOf({ ...result, lostSince: at }).find(({ id }) => !acceptLosses.includes(id));
     if (!acceptLoss && unaccepted !== undefined)
-      throw refused(unaccepted.text, `Bring ${result.from} back, or add --accept-loss.`);
+      throw refused(unaccepted.text, `Bring ${result.from} back. Or add --accept-loss.`);
     if (dryRun) return { ...result, lostSince: at, behindMs, warnings };
     const lostSince = await this.#peers.rpc.call(to, 'volumes.take-over', { service, epoch: record.epoch });
     this.#record(`the volumes of ${service} were failed over to ${name}`);

@@ -166,6 +166,6 @@ export function asidePathOf({ parts }: LocalSet, path: string, at = parts.platfo
 export function missing(service: string, what: string): Error {
   return unavailable(
     `${service} cannot run, because its holder has lost ${what}`,
-    `Connect the data disk, or use another copy with \`robonet volume move ${service} --to NODE --accept-loss\`, or run \`robonet volume import\`.`,
+    `Connect the data disk. Or use another copy with \`robonet volume move ${service} --to NODE --accept-loss\`, or run \`robonet volume import\`.`,
   );
 }

@@ -60,7 +60,7 @@ async function overview(request: Request, app: ServiceView): Promise<Blocks> {
       kind: 'details',
       ...subjectOf(app, status),
       entries: [
-        ['Cause', troubleOf(app) ?? null],
+        ['Cause', troubleOf(app, status) ?? null],
         ['CPU', cpu],
         ['Memory', memory],
         ...facts.entriesOf(app),
@@ -123,6 +123,8 @@ function noticesOf(
   const own = status.problems.filter(({ service }) => service === name).map((problem) => noticeOf(api, problem));
   // An undone change is among the problems until someone has dealt with it.
   if (deployment === null || deployment.phase === 'done' || deployment.phase === 'undone') return own;
+  const isReported = status.problems.some(({ service, severity }) => service === name && severity !== 'notice');
+  if (deployment.phase === 'failed' && isReported && replicas.some(({ state }) => state !== 'healthy')) return own;
   const isOnTrial = deployment.phase === 'rolling-out' && replicas.some(({ isUpdating }) => isUpdating === true);
   const actions = isOnTrial ? [endUpdateAction(api, { name })] : [];
   return [{ ...describeDeployment(deployment), next: `Begun ${formatDate(deployment.startedAt)}.`, actions }, ...own];

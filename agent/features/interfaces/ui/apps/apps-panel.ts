@@ -29,7 +29,7 @@ export const appsPanel: CorePanel = {
     const cardOf = (app: ServiceView): Card => ({
       ...subjectOf(app, request.status),
       link: { panel: START_PANEL, item: app.name },
-      note: troubleOf(app),
+      note: troubleOf(app, request.status),
       // Open leads to an app's web address, so only another kind of address is listed.
       entries: [
         ['Link', app.links?.some((link) => link.startsWith('http')) === true ? null : linkOf(app)],

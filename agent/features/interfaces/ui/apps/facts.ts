@@ -8,7 +8,6 @@ import type { ServiceView } from '#agent/features/deploy/services/public/schemas
 import { backupDateCell } from '#agent/features/maintenance/backups/public/panel-parts.ts';
 import type { Cell, Entries, PanelRequest, Subject } from '#agent/platform/contract/panel.ts';
 import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
-import { withoutJargon } from '#agent/features/cluster/status/public/plain.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 
 export interface Facts {
@@ -102,11 +101,17 @@ function addressOf({ spec, replicas }: ServiceView, { nodes, self }: StatusAnswe
   return typeof port === 'number' && isIPv4(host) ? `http://${host}:${port}` : undefined;
 }
 
-/** Returns why an app is not running as defined, or undefined if it is healthy or the cause is unknown. */
-export function troubleOf({ name, state, stalled, unplaced, replicas }: ServiceView): string | undefined {
-  if (state === 'healthy') return undefined;
-  const cause = stalled ?? unplaced ?? replicas.find((replica) => replica.state !== 'healthy')?.detail;
-  return cause == null ? undefined : withoutJargon(cause, [name]);
+/**
+ * Returns why an app is not running as defined. Returns undefined if it is healthy, if the cause is unknown, or if the
+ * notice of a failed update gives it.
+ */
+export function troubleOf(
+  { name, state, stalled, unplaced, replicas }: ServiceView,
+  { problems }: Verdict,
+): string | undefined {
+  const hasFailedUpdate = problems.some(({ code, service }) => code === 'SERVICE_UPDATE_FAILED' && service === name);
+  if (state === 'healthy' || hasFailedUpdate) return undefined;
+  return stalled ?? unplaced ?? replicas.find((replica) => replica.state !== 'healthy')?.detail ?? undefined;
 }
 
 /**

@@ -34,6 +34,8 @@ export async function versionsTable(request: PanelRequest, app: ServiceView): Pr
     const changes = changeSentences(before, after);
     const more = changes.length > CHANGES_SHOWN ? [`And ${changes.length - CHANGES_SHOWN} more.`] : [];
     const canReturn = state !== 'current' && state !== 'failed';
+    // After a failed update, the version from before it is current again, but its data is not.
+    const awaitsChoice = state === 'current' && app.replicas.some((each) => each.awaitsChoiceAfter !== undefined);
     return {
       cells: [
         { value: at, unit: 'date' },
@@ -45,7 +47,7 @@ export async function versionsTable(request: PanelRequest, app: ServiceView): Pr
       actions: [
         ...(before?.spec == null || after === undefined ? [] : [showChangesAction(api, before, after)]),
         ...(canReturn ? [rollBackAction(request, app, view, null)] : []),
-        ...(canReturn && snapshot !== null ? [rollBackAction(request, app, view, snapshot.at)] : []),
+        ...((canReturn || awaitsChoice) && snapshot !== null ? [rollBackAction(request, app, view, snapshot.at)] : []),
       ],
     };
   });

@@ -1,9 +1,10 @@
-/** Buttons, and the message with their progress and result. */
-import { type ComponentChildren, createContext, type JSX } from 'preact';
-import { useContext, useEffect, useRef, useState } from 'preact/hooks';
-import type { LabelledLink, Preview, Values } from '#agent/platform/contract/panel.ts';
-import type { Button, Message, Outcome, Route } from '../panels/protocol.ts';
+/** Runs the actions of buttons, and shows the message with their progress and result. */
+import type { ComponentChildren, JSX } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import type { Preview, Values } from '#agent/platform/contract/panel.ts';
+import type { Button, Message, Route } from '../panels/protocol.ts';
 import { noticeOf, runJob } from './api.ts';
+import { Controls, Remedies, type Track } from './buttons.tsx';
 import { ActionDialog } from './dialog.tsx';
 import { NoticeView } from './notice.tsx';
 import { hrefOf } from './route.ts';
@@ -11,47 +12,6 @@ import { hrefOf } from './route.ts';
 const MESSAGE_MS = 8_000;
 /** The longest message that disappears by itself. A longer message stays until it is dismissed. */
 const BRIEF_CHARACTERS_MAX = 80;
-
-/** Runs `work`, and shows its progress and outcome. Resolves to false if the work failed. */
-type Track = (text: string, work: (progress: (text: string) => void) => Promise<Outcome>) => Promise<boolean>;
-
-export const Controls = createContext<{ press: (button: Button) => void; track: Track }>({
-  press: () => undefined,
-  track: () => Promise.resolve(false),
-});
-
-/** Renders buttons for actions. `subject` names their table row for screen readers. */
-export function Buttons({
-  buttons = [],
-  subject,
-}: {
-  buttons: readonly Button[] | undefined;
-  subject?: string | undefined;
-}): JSX.Element {
-  const { press } = useContext(Controls);
-  return (
-    <span class="row">
-      {buttons.map((button, index) => (
-        <button
-          key={button.label + index}
-          class={button.danger ? 'danger' : button.primary ? 'primary' : undefined}
-          aria-label={subject && `${button.label} ${subject}`}
-          onClick={() => press(button)}
-        >
-          {button.label}
-        </button>
-      ))}
-    </span>
-  );
-}
-
-export function LinkButton({ link }: { link: LabelledLink }): JSX.Element {
-  return (
-    <a class={link.method ? 'button primary' : 'button'} href={hrefOf(link)}>
-      {link.label}
-    </a>
-  );
-}
 
 interface Props {
   route: Route;
@@ -120,10 +80,11 @@ export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.El
     else void run(route, button, {});
   };
   return (
-    <Controls.Provider value={{ press, track }}>
+    <Controls.Provider value={{ press, track, remedies: message?.actions ?? [] }}>
       {children}
       {asking && (
         <ActionDialog
+          key={asking.button.id}
           hasLeft={asking.route !== route}
           {...asking}
           onConfirm={(values, plan) => void run(asking.route, asking.button, values, plan)}
@@ -134,6 +95,7 @@ export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.El
         {message && (
           <NoticeView {...message}>
             {message.code && <pre class="copyable">{message.code}</pre>}
+            <Remedies {...message} />
             <button onClick={() => setMessage(undefined)}>Dismiss</button>
           </NoticeView>
         )}

@@ -18,13 +18,18 @@ const LOGIN_ATTEMPTS = 2;
 const REPEATABLE = ['page', 'icon', 'form', 'paired', 'recovery-keys'];
 
 export class RequestError extends Error {
-  readonly next: string;
+  /** The failure as the page shows it. */
+  readonly notice: Message;
   /** The HTTP status, or 0 if the server did not respond. */
   readonly status: number;
 
-  constructor({ message, next, effect = '', changedNothing }: Failure['error'], status: number) {
+  constructor(
+    { message, next, effect = '', changedNothing, inTerminal, actions, link }: Failure['error'],
+    status: number,
+  ) {
     super(message);
-    this.next = changedNothing === true ? next : `${effect} ${next}`.trim();
+    const advice = changedNothing === true ? next : `${effect} ${next}`.trim();
+    this.notice = { tone: 'critical', text: message, next: advice, inTerminal, actions: actions ?? [], link };
     this.status = status;
   }
 }
@@ -43,7 +48,7 @@ export function takeTokenFromAddress(): void {
 }
 
 export function noticeOf(error: unknown): Message {
-  return { tone: 'critical', text: (error as Error).message, next: error instanceof RequestError ? error.next : '' };
+  return error instanceof RequestError ? error.notice : { tone: 'critical', text: (error as Error).message, next: '' };
 }
 
 /**

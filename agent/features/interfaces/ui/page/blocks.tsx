@@ -1,7 +1,7 @@
 /** Draws the blocks of a panel. */
 import { Fragment, type JSX } from 'preact';
 import type { PageBlock, Route } from '../panels/protocol.ts';
-import { Buttons, LinkButton } from './actions.tsx';
+import { Buttons, LinkButton } from './buttons.tsx';
 import { CardsView, DetailsView } from './cards.tsx';
 import { CellView } from './cell.tsx';
 import { ChartView } from './chart.tsx';

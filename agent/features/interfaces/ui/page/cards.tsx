@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Cards, Details, Entries, Subject } from '#agent/platform/contract/panel.ts';
 import type { Button } from '../panels/protocol.ts';
-import { Buttons } from './actions.tsx';
+import { Buttons } from './buttons.tsx';
 import { post } from './api.ts';
 import { CellView, Prose } from './cell.tsx';
 import { isEmpty, textOf } from './format.ts';

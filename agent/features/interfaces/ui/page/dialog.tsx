@@ -4,6 +4,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Field, FieldError, Preview, Values } from '#agent/platform/contract/panel.ts';
 import type { Button, Message, Route } from '../panels/protocol.ts';
 import { noticeOf, post } from './api.ts';
+import { Remedies } from './buttons.tsx';
 import { Prose } from './cell.tsx';
 import { leaveNode } from './connection.ts';
 import { Differences } from './difference.tsx';
@@ -165,7 +166,11 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, newPlan, onCo
         )}
         <footer>
           <div role="status">
-            {message && <NoticeView {...message} />}
+            {message && (
+              <NoticeView {...message}>
+                <Remedies {...message} />
+              </NoticeView>
+            )}
             {unplaced.map(({ text }, index) => (
               <NoticeView key={index} tone="critical" text={text} next="" />
             ))}

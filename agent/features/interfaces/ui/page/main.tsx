@@ -1,4 +1,5 @@
 /** The entry of the browser code, and the frame around every page. */
+import { noticeOf } from './api.ts';
 import { type JSX, render } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { ADVANCED_PANEL, MORE_PANEL, type Route } from '../panels/protocol.ts';
@@ -89,9 +90,7 @@ function App(): JSX.Element {
           )}
         </div>
         {route.item === undefined && panel?.summary && <p class="note lead">{panel.summary}</p>}
-        <div role="alert">
-          {error && <NoticeView tone="critical" text={`Not updating: ${error.message}`} next={error.next} />}
-        </div>
+        <div role="alert">{error && <NoticeView {...noticeOf(error)} text={`Not updating: ${error.message}`} />}</div>
         <Actions route={route} onDone={refresh} onFocusLost={() => heading.current?.focus({ preventScroll: true })}>
           {blocks ? (
             <Blocks

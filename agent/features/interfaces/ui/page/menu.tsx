@@ -2,7 +2,7 @@
 import { Fragment, type JSX } from 'preact';
 import { useContext } from 'preact/hooks';
 import { ADVANCED_PANEL, MAIN_PANELS, MORE_PANEL, type Page } from '../panels/protocol.ts';
-import { Controls } from './actions.tsx';
+import { Controls } from './buttons.tsx';
 import { post } from './api.ts';
 import { isByAddress } from './by-address.ts';
 import { connection, isServedByMesh } from './connection.ts';

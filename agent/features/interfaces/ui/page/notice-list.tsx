@@ -1,8 +1,9 @@
 /** A list of notices, which leaves most of a phone's screen to what follows it. */
 import type { JSX } from 'preact';
+import { useContext } from 'preact/hooks';
 import type { Notice } from '#agent/platform/contract/panel.ts';
 import type { Button } from '../panels/protocol.ts';
-import { Buttons, LinkButton } from './actions.tsx';
+import { Buttons, Controls, LinkButton } from './buttons.tsx';
 import { Prose } from './cell.tsx';
 import { Consequences, Folded, NoticeView } from './notice.tsx';
 
@@ -13,7 +14,11 @@ const HEADLINES_SHOWN = 2;
 
 type List = readonly Notice<Button>[];
 
-export function Notices({ notices }: { notices: List }): JSX.Element {
+export function Notices({ notices: all }: { notices: List }): JSX.Element {
+  // While the message of a failed action offers a problem's buttons, it stands for that problem.
+  const { remedies } = useContext(Controls);
+  const isInMessage = ({ id }: Button): boolean => remedies.some((remedy) => remedy.id === id);
+  const notices = all.filter(({ actions = [] }) => actions.length === 0 || !actions.every(isInMessage));
   const major = notices.filter(({ isMinor }) => isMinor !== true);
   const minor = notices.filter(({ isMinor }) => isMinor === true);
   const areProblems = notices.some(({ consequences }) => consequences !== undefined);

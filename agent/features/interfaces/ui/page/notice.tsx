@@ -3,7 +3,13 @@ import type { Notice } from '#agent/platform/contract/panel.ts';
 import type { Message } from '../panels/protocol.ts';
 import { Prose } from './cell.tsx';
 
-export function NoticeView({ tone, text, next, children }: Message & { children?: ComponentChildren }): JSX.Element {
+export function NoticeView({
+  tone,
+  text,
+  next,
+  inTerminal,
+  children,
+}: Message & { children?: ComponentChildren }): JSX.Element {
   return (
     <div class={`notice ${tone}`}>
       <p>
@@ -13,6 +19,14 @@ export function NoticeView({ tone, text, next, children }: Message & { children?
         <Prose text={next} />
       </p>
       {children}
+      {inTerminal && (
+        <details class="consequences">
+          <summary>In a terminal</summary>
+          <p>
+            <Prose text={inTerminal} />
+          </p>
+        </details>
+      )}
     </div>
   );
 }

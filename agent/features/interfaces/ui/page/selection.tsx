@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Row } from '#agent/platform/contract/panel.ts';
 import type { Button } from '../panels/protocol.ts';
-import { Buttons } from './actions.tsx';
+import { Buttons } from './buttons.tsx';
 
 interface Selection {
   /** The ids of the rows that match the filters, on all pages. */

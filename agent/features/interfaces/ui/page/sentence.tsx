@@ -2,7 +2,8 @@
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Outcome, Plan } from '../panels/protocol.ts';
-import { post, type RequestError, runJob } from './api.ts';
+import { noticeOf, post, type RequestError, runJob } from './api.ts';
+import { Remedies } from './buttons.tsx';
 import { Prose } from './cell.tsx';
 import { GraphView } from './graph.tsx';
 import { Icon } from './icon.tsx';
@@ -93,7 +94,11 @@ export function Sentence({ isOpen, onRun }: { isOpen: boolean; onRun: () => void
           {!isQuestion && graph}
           <div role="status">
             {isBusy && <NoticeView tone="active" text={plan === undefined ? 'Planning…' : 'Running…'} next="" />}
-            {error && <NoticeView tone="critical" text={error.message} next={error.next} />}
+            {error && (
+              <NoticeView {...noticeOf(error)}>
+                <Remedies {...noticeOf(error)} />
+              </NoticeView>
+            )}
             {outcome && !isQuestion && <NoticeView tone="active" text={outcome.message} next="" />}
             {outcome && isQuestion && (
               <p class="answer">

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Cell, Table } from '#agent/platform/contract/panel.ts';
 import type { Button } from '../panels/protocol.ts';
-import { Buttons } from './actions.tsx';
+import { Buttons } from './buttons.tsx';
 import { CellView, Prose } from './cell.tsx';
 import { capitalized, isEmpty, textOf } from './format.ts';
 import { SelectAll, SelectionBar, SelectRow, useSelection } from './selection.tsx';

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useContext, useRef } from 'preact/hooks';
 import type { Outcome } from '../panels/protocol.ts';
-import { Controls } from './actions.tsx';
+import { Controls } from './buttons.tsx';
 import { noticeOf, post, RequestError } from './api.ts';
 import { pause } from './connection.ts';
 

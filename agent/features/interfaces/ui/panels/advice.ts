@@ -1,51 +1,104 @@
-/** What the page offers for a command in a problem's advice that has no button of its own. */
-import type { ListedProblem } from '#agent/features/cluster/status/public/verdict.ts';
-import { checkAction } from '#agent/features/maintenance/support/public/actions.ts';
-import { startUpdateAction } from '#agent/features/maintenance/update/public/actions.ts';
+/**
+ * Presents a next step on the page. Its buttons and links come only from its remedies, never from its text. A sentence
+ * is shown whole or not at all.
+ */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { Action, LabelledLink } from '#agent/platform/contract/panel.ts';
-import { powerAction } from './power-actions.ts';
+import type { LabelledLink, Notice } from '#agent/platform/contract/panel.ts';
+import { mentionOf, type Remedy } from '#core/errors/remedy.ts';
+import { actionsFor } from './problem-actions.ts';
+import { pageOf } from './remedy-pages.ts';
 
-type Advised = Pick<ListedProblem, 'code' | 'next' | 'node'>;
+/** Whether the session's role may call an API method. */
+export type MayCall = (method: string) => boolean;
 
-/** The codes of problems whose node is unreachable, so that no button can act on that node. */
-const OUT_OF_REACH = /^(?:NODE_|HEALTH_UNKNOWN$)/;
-
-/** For each command pattern, the panel that has the command's button or shows what it prints. */
-const PAGES: readonly (readonly [command: RegExp, panel: string, title: string])[] = [
-  [/^backup key/, 'recovery', 'Recovery'],
-  [/^backup (?:drill|restore .*--resume|run .*--(?:keep-by-time|include|exclude))/, 'backups', 'Backups'],
-  [/^(?:backup run .*--(?:every|help)|alerts apply)/, 'setup', 'Set-up'],
-  [/^config set/, 'config', 'Configuration'],
-  [/^store disk/, 'disks', 'Disks'],
-  [/^node time/, 'time', 'Time'],
-  [/^node network/, 'network', 'Network'],
-  [/^(?:approve|deny|requests)\b/, 'approvals', 'Approvals'],
-  [/^workflow approve/, 'workflows', 'Workflows'],
-  [/^node (?:drain|forget|remote|verify)\b/, 'nodes', 'Nodes'],
-  [/^logs/, 'logs', 'Logs'],
-];
-
-const commandsIn = (advice: string): readonly string[] => advice.match(/`[^`]+`/g) ?? [];
-const wordsOf = (command: string): string => command.slice(1, -1).replace(/^(?:sudo )?(?:robonet )?/, '');
-
-/** Returns buttons for the commands in a problem's advice, keyed by the command's text with its backticks. */
-export function adviceActions(api: ApiCaller, { code, next, node }: Advised): ReadonlyMap<string, Action> {
-  const actions = new Map<string, Action>();
-  for (const command of commandsIn(next)) {
-    const words = wordsOf(command);
-    if (/^update(?: start| --everywhere)?$/.test(words)) actions.set(command, startUpdateAction(api, undefined));
-    if (node === null || OUT_OF_REACH.test(code)) continue;
-    if (words === 'doctor') actions.set(command, checkAction(node));
-    if (words === 'systemctl restart robonet')
-      actions.set(command, powerAction(api, 'reboot', [node], `Restart ${node}`));
-  }
-  return actions;
+/** How the page offers a remedy. */
+interface Offer {
+  /** The text that stands for the remedy in the terminal. */
+  readonly mention: string;
+  /** The label of its button or the title of its page, in quotes. */
+  readonly name: string;
+  readonly verb: 'choose' | 'open';
+  readonly isPermitted: boolean;
 }
 
-export function adviceLink({ next, node }: Advised): LabelledLink | undefined {
-  const pages = commandsIn(next).flatMap((command) => PAGES.filter(([pattern]) => pattern.test(wordsOf(command))));
-  const [, panel, title = ''] = pages[0] ?? [];
-  if (panel === 'nodes' && node !== null) return { panel, item: node, label: `Show ${node}` };
-  return panel === undefined ? undefined : { panel, label: `Open ${title}` };
+/** A sentence that contains one of these is about a command, a flag or an environment variable. */
+const TERMINAL_MARKS = ['`robonet ', '`sudo ', '`provision ', ' --', '(--', '`--', 'ROBONET_', 'In a terminal'];
+const NOT_PERMITTED = 'Your role may not do that. Ask an admin.';
+
+/** Returns the buttons of the remedies, and a link to the page of the first remedy that has a page instead. */
+export function controlsFor(api: ApiCaller, remedies: readonly Remedy[] = []): Pick<Notice, 'actions' | 'link'> {
+  const [link] = remedies.flatMap((remedy): LabelledLink[] => {
+    const page = actionsFor(api, remedy).length === 0 ? pageOf(remedy) : undefined;
+    return page === undefined
+      ? []
+      : [{ panel: page.panel, item: page.item, section: page.section, label: `Open ${page.title}` }];
+  });
+  return { actions: remedies.flatMap((remedy) => actionsFor(api, remedy)), link };
+}
+
+/**
+ * Returns a notice as a role reads it on the page. A sentence about a button that the role lacks is left out, and one
+ * that needs a terminal moves to `inTerminal`.
+ */
+export function withPageAdvice(api: ApiCaller, { remedies = [], ...notice }: Notice, mayCall: MayCall): Notice {
+  const offers = remedies.flatMap((remedy) => offerOf(api, remedy, mayCall) ?? []);
+  const { next, inTerminal } = adviceOf(notice.next, offers);
+  const hasNoButton = offers.every(({ verb, isPermitted }) => verb !== 'choose' || !isPermitted);
+  const isForOthers = hasNoButton && offers.some(({ isPermitted }) => !isPermitted);
+  return {
+    ...notice,
+    next: isForOthers ? `${next} ${NOT_PERMITTED}`.trim() : next,
+    ...(inTerminal !== '' && { inTerminal }),
+    ...(notice.consequences && {
+      consequences: notice.consequences.map((line) => ({ ...line, next: adviceOf(line.next, offers).next })),
+    }),
+  };
+}
+
+function offerOf(api: ApiCaller, remedy: Remedy, mayCall: MayCall): Offer | undefined {
+  const mention = mentionOf(remedy);
+  const [action] = actionsFor(api, remedy);
+  if (action !== undefined)
+    return { mention, name: `“${action.label}”`, verb: 'choose', isPermitted: mayCall(action.method) };
+  const page = pageOf(remedy);
+  return page && { mention, name: `“${page.title}”`, verb: 'open', isPermitted: true };
+}
+
+function adviceOf(text: string, offers: readonly Offer[]): { next: string; inTerminal: string } {
+  const onPage: string[] = [];
+  const inTerminal: string[] = [];
+  for (const sentence of sentencesOf(text)) {
+    const mentioned = offers.filter(({ mention }) => sentence.includes(mention));
+    if (mentioned.some(({ isPermitted }) => !isPermitted)) continue;
+    const named = mentioned.reduce(withName, sentence);
+    if (TERMINAL_MARKS.some((mark) => ` ${named}`.includes(mark))) inTerminal.push(sentence);
+    else onPage.push(named);
+  }
+  return { next: onPage.join(' '), inTerminal: inTerminal.join(' ') };
+}
+
+/** Calls a remedy by its name on the page. A command is run, but a button is chosen and a page is opened. */
+function withName(sentence: string, { mention, name, verb }: Offer): string {
+  const capitalised = verb.charAt(0).toUpperCase() + verb.slice(1);
+  return sentence
+    .split(`Run ${mention}`)
+    .join(`${capitalised} ${name}`)
+    .split(`run ${mention}`)
+    .join(`${verb} ${name}`)
+    .split(mention)
+    .join(name);
+}
+
+/** Splits a text after each full stop that is followed by a space, except inside backticks. */
+function sentencesOf(text: string): readonly string[] {
+  const sentences: string[] = [];
+  let start = 0;
+  let isInCode = false;
+  for (let index = 0; index < text.length; index += 1) {
+    if (text[index] === '`') isInCode = !isInCode;
+    if (isInCode || !text.startsWith('. ', index)) continue;
+    sentences.push(text.slice(start, index + 1));
+    start = index + 2;
+  }
+  return [...sentences, text.slice(start)].filter((sentence) => sentence !== '');
 }

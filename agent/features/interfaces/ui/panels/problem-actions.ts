@@ -2,6 +2,7 @@
  * The buttons for the remedies of problems. Any node can report a remedy, so this file decides which methods get a
  * button, and words the confirmation.
  */
+import { describeSnapshot } from '#agent/features/deploy/volumes/public/describe-snapshot.ts';
 import { acceptRisk } from '#agent/features/cluster/changes/public/changes.ts';
 import { changeSettings } from '#agent/features/cluster/config/public/changes.ts';
 import { settleIdentity } from '#agent/features/cluster/identity/public/changes.ts';
@@ -16,11 +17,16 @@ import { resumePlugin } from '#agent/features/work/plugins/public/changes.ts';
 import { stopWorkers } from '#agent/features/work/pools/public/stop-change.ts';
 import { drainNode } from '#agent/features/maintenance/nodes/public/drain-changes.ts';
 import { adoptWorkflow, removeWorkflow } from '#agent/features/work/workflows/public/saved-changes.ts';
-import { adoptRules } from '#agent/features/monitoring/alerts/public/changes.ts';
-import { endBackups, restoreApp } from '#agent/features/maintenance/backups/public/changes.ts';
+import { acknowledge, adoptRules, unsilence } from '#agent/features/monitoring/alerts/public/changes.ts';
+import { backUpNow, endBackups, restoreApp } from '#agent/features/maintenance/backups/public/changes.ts';
 import { freeSpace } from '#agent/features/storage/objects/public/changes.ts';
 import { interfaceActionFor } from '#agent/features/maintenance/board/public/actions.ts';
-import { cancelUpdateAction, retryUpdateAction } from '#agent/features/maintenance/update/public/actions.ts';
+import {
+  cancelUpdateAction,
+  retryUpdateAction,
+  startUpdateAction,
+} from '#agent/features/maintenance/update/public/actions.ts';
+import { checkAction } from '#agent/features/maintenance/support/public/actions.ts';
 import { diskActionFor } from '#agent/features/maintenance/disks/public/actions.ts';
 import { overrideHolds } from '#agent/features/cluster/holds/public/changes.ts';
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
@@ -30,7 +36,7 @@ import { pruneImages } from '#agent/features/deploy/images/public/changes.ts';
 import { removeName, renewCertificate } from '#agent/features/deploy/ingress/public/changes.ts';
 import { dismissData, moveApp, spreadApps } from '#agent/features/deploy/services/public/changes.ts';
 import { restartContainers } from '#agent/features/deploy/services/public/replica-changes.ts';
-import { deployAction, startAction } from '#agent/features/deploy/services/public/panel-parts.ts';
+import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import {
   dismissLosses,
   moveVolumes,
@@ -46,7 +52,7 @@ import { forgetAction, prepareAction, rejoinAction, restoreAction, takeOverActio
 import { cancelRequestAction, powerAction } from './power-actions.ts';
 import { systemUpdateAction } from './system-update-action.ts';
 import { deployService } from '#agent/features/deploy/services/public/deploy-change.ts';
-import type { DeployRequest } from '#agent/features/deploy/services/public/deployment.ts';
+import { type DeployRequest, deployTarget, type Target } from '#agent/features/deploy/services/public/deployment.ts';
 
 /**
  * Builds the button for a remedy, or returns undefined for none. `names` holds the string fields of the remedy's input.
@@ -61,17 +67,14 @@ type Button<Method extends keyof Api> = (
 const EARLIER_DATA = 'Go back with the earlier data';
 
 const nodeAction = z.object({ action: z.enum(['reboot', 'update-packages']), on: z.tuple([z.string().min(1)]) });
-const start = z.object({ kind: z.literal('start') });
-const dataChoice = z.object({ kind: z.literal('rollback'), withData: z.boolean() });
 const chosenMove = z.object({ name: z.string(), to: z.string() });
-const placement = z.object({ kind: z.literal('place'), node: z.string() });
 const preparation = z.object({ name: z.literal('services.prepare-node'), input: z.object({ name: z.string() }) });
 
 const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
   'operations.resume': ({ id = '' }, _, api) => resumeAction(api, id),
   'operations.cancel': ({ id = '' }, _, api) => cancelAction(api, id),
-  'alerts.acknowledge': ({ alert = '' }) => ({ label: 'Acknowledge', input: { alert } }),
-  'alerts.unsilence': ({ id = '' }) => ({ label: 'End the silence', input: { id } }),
+  'alerts.acknowledge': ({ alert = '' }, _, api) => changeAction(api, acknowledge, { alert }, { label: 'Acknowledge' }),
+  'alerts.unsilence': ({ id = '' }, _, api) => changeAction(api, unsilence, { id }, { label: 'End the silence' }),
   'status.accept': ({ code = '' }, _, api) => changeAction(api, acceptRisk, { code }, { label: 'Accept' }),
   'volumes.dismiss': ({ volume = '' }, input, api) => {
     const more = Array.isArray(input['more']) ? input['more'].map(String) : [];
@@ -101,12 +104,8 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     const look = service === undefined ? { label: 'Recover' } : { label: 'Use the old copy', danger: true };
     return changeAction(api, recoverVolumes, { on, service }, look);
   },
-  'backups.run': ({ path = '', node }) => ({
-    label: 'Back up now',
-    input: { path, node },
-    confirm: 'Run this backup now?',
-    done: 'The backup has started.',
-  }),
+  'backups.run': ({ path = '', node }, _, api) =>
+    changeAction(api, backUpNow, { path, node }, { label: 'Back up now' }),
   'backups.forget': ({ path = '', node }, _, api) =>
     changeAction(api, endBackups, { path, node }, { label: 'End this backup', danger: true }),
   'backups.cancel-restore': ({ id = '' }) => ({
@@ -143,14 +142,9 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     return changeAction(api, moveApp, move, { label: `Move back to ${move.to}` });
   },
   'services.deploy': ({ name = '' }, { adopt, target }, api) => {
-    const { data } = placement.safeParse(target);
-    if (data !== undefined) return placeAction(api, name, data.node);
     if (adopt === true) return adoptAction(api, name);
-    const { withData } = dataChoice.safeParse(target).data ?? {};
-    if (withData !== undefined) return goBackAction(api, name, withData);
-    if (start.safeParse(target).success) return startAction(api, { name });
-    // After a change was undone, a rollback changes nothing and only clears the problem.
-    return deployAction(api, name, { kind: 'rollback' }, { label: 'Keep this version' });
+    const { data } = deployTarget.safeParse(target);
+    return data && deployActionFor(api, name, data);
   },
   'ingress.set-https': (_names, _input, api) =>
     changeAction(api, renewCertificate, {}, { label: 'Renew the certificate', after: () => ({ tone: 'active' }) }),
@@ -198,7 +192,9 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     restore === undefined
       ? changeAction(api, changeSettings, { rollBackTo: Number(rollBackTo) }, { label: 'Roll back' })
       : restoreAction(api, restore),
-  'update.start': (_, input, api) => retryUpdateAction(api, input['source']),
+  'update.start': (_, { source }, api) =>
+    source === undefined ? startUpdateAction(api, undefined) : retryUpdateAction(api, source),
+  'support.check': ({ node = '' }) => checkAction(node),
   'update.cancel': (_names, _input, api) => cancelUpdateAction(api),
   'update.follow': (_names, _input, api) =>
     changeAction(api, followChannel, { isOff: true }, { label: 'Stop looking' }),
@@ -237,6 +233,19 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
   }),
 };
 
+/** Returns the button that deploys exactly this target. A remedy cannot bring a definition of its own. */
+function deployActionFor(api: ApiCaller, name: string, target: Target): Action | undefined {
+  if (target.kind === 'place') return placeAction(api, name, target.node);
+  if (target.kind === 'start') return deployAction(api, name, target, { label: 'Start', primary: true });
+  if (target.kind === 'stop') return deployAction(api, name, target, { label: 'Stop', danger: true });
+  if (target.kind === 'restart') return deployAction(api, name, target, { label: 'Restart' });
+  if (target.kind === 'update') return target.pins ? undefined : deployAction(api, name, target, { label: 'Update' });
+  if (target.kind !== 'rollback') return undefined;
+  if (target.withData !== undefined) return goBackAction(api, name, target);
+  // After a change was undone, a rollback changes nothing and only clears the problem.
+  return deployAction(api, name, target, { label: target.version === undefined ? 'Keep this version' : 'Roll back' });
+}
+
 function placeAction(api: ApiCaller, name: string, node: string): Action {
   const warnings = [
     `It uses the data that it left on ${node}. What it has written to folders on other nodes stays there.`,
@@ -245,12 +254,22 @@ function placeAction(api: ApiCaller, name: string, node: string): Action {
 }
 
 /** Returns one of the two buttons of an app that a failed update has stopped. */
-function goBackAction(api: ApiCaller, name: string, withData: boolean): Action {
-  const label = withData ? EARLIER_DATA : 'Go back with the present data';
-  const warnings = [
-    `The earlier version of ${name} starts on ${withData ? 'the data from before the update' : 'the present data'}.`,
-  ];
-  return deployAction(api, name, { kind: 'rollback', withData }, { label, danger: withData, warnings });
+function goBackAction(api: ApiCaller, name: string, target: Extract<Target, { kind: 'rollback' }>): Action {
+  const { withData } = target;
+  if (withData !== true) {
+    const warnings = [`The earlier version of ${name} starts on the present data.`];
+    return deployAction(api, name, target, { label: 'Go back with the present data', warnings });
+  }
+  return deployAction(api, name, target, {
+    label: EARLIER_DATA,
+    danger: true,
+    // The dialog names the snapshot that the agent has chosen.
+    show: ({ resolved: { effects } }) => ({
+      losses: effects
+        .filter(({ kind, subject }) => kind === 'writes-set-aside' && subject !== name)
+        .map(({ subject }) => `The data of ${name} returns to ${describeSnapshot(subject)}.`),
+    }),
+  });
 }
 
 function adoptAction(api: ApiCaller, name: string): Action {
@@ -279,6 +298,8 @@ export function actionsFor(
   const names = Object.entries(input).flatMap(([key, value]) =>
     typeof value === 'string' ? [[key, value] as const] : [],
   );
-  const action = node === null ? button?.(Object.fromEntries(names), input, api) : undefined;
+  // `doctor` runs on its node, but the page can ask any node to check another.
+  const action =
+    node === null || method === 'support.check' ? button?.(Object.fromEntries(names), input, api) : undefined;
   return action === undefined ? [] : [{ method, ...action } as Action];
 }

@@ -1,5 +1,4 @@
 /** The mesh's problems: one notice for each cause, with its consequences and the buttons of its remedies. */
-import { withoutJargon } from '#agent/features/cluster/status/public/plain.ts';
 import { entriesOf } from '#agent/features/cluster/status/public/entries.ts';
 import {
   type ListedProblem,
@@ -9,10 +8,8 @@ import {
 } from '#agent/features/cluster/status/public/verdict.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { LabelledLink, Notice } from '#agent/platform/contract/panel.ts';
-import { namesFlag } from './wording.ts';
-import { actionsFor } from './problem-actions.ts';
 import { SEVERITY_TONES } from './shared.ts';
-import { adviceActions, adviceLink } from './advice.ts';
+import { controlsFor } from './advice.ts';
 
 /** The codes of the notices about a request that waits for the owner's answer. */
 const AWAITS_ANSWER = /^(?:APPROVAL_WANTED|REQUESTS_WAITING)$/;
@@ -52,6 +49,7 @@ export function problemNotices(
         link: notice.link ?? linkOf(entry),
         consequences: [...(notice.consequences ?? []), ...consequences.map(({ text, next }) => ({ text, next }))],
         actions: [notice, ...consequences].flatMap(({ actions = [] }) => actions),
+        remedies: [notice, ...consequences].flatMap(({ remedies = [] }) => remedies),
       };
     });
   // The cards of the apps show what is not confirmed yet.
@@ -68,42 +66,18 @@ export function problemNotices(
 /** Returns the notice of a single problem, without its consequences, for the page of its app or node. */
 export function noticeOf(api: ApiCaller, problem: ListedProblem): Notice {
   const full = inFull(api, problem);
-  const { plain, nodes, service = '' } = problem;
+  const { plain } = problem;
   if (plain === undefined) return full;
   return {
     ...full,
     text: plain.headline,
-    next: `${plain.data} ${plain.step ?? withoutJargon(full.next, [...nodes, service])}`,
+    next: `${plain.data} ${plain.step ?? full.next}`,
     consequences: [{ text: full.text, next: full.next }],
   };
 }
 
-function inFull(api: ApiCaller, { code, node, severity, text, next, remedies = [] }: ListedProblem): Notice {
-  let advice = next
-    .replace(/^(On [^:]+: )?(robonet .*)/, '$1Run `$2`.')
-    .replace(/ \(`[^`]*--help`\)| In a terminal, that takes an admin\./g, '');
-  const actions = remedies.flatMap((remedy) => {
-    const buttons = actionsFor(api, remedy);
-    const command = `\`${remedy.command}\`${remedy.node === null ? '' : ` on ${remedy.node}`}`;
-    for (const { label } of buttons) advice = advice.replaceAll(command, () => `“${label}”`);
-    if (remedy.method === 'services.logs') advice = advice.replace(command, 'its log');
-    return buttons;
-  });
-  for (const [command, action] of adviceActions(api, { code, node, next: advice })) {
-    advice = advice.replaceAll(command, () => `“${action.label}”`);
-    actions.push(action);
-  }
-  // Without a quorum, the advice names this command but has no remedy for it.
-  advice = advice.replace(/`robonet status accept \w+`/g, '“Accept”');
-  advice = advice.replaceAll('Run “', 'Choose “').replace(/(?:run|accept \w+ with) “/g, 'choose “');
-  if (namesFlag(advice)) advice += ' In a terminal, `robonet status` names further steps.';
-  return {
-    tone: SEVERITY_TONES[severity],
-    text,
-    next: advice,
-    actions,
-    link: adviceLink({ code, node, next: advice }),
-  };
+function inFull(api: ApiCaller, { severity, text, next, remedies }: ListedProblem): Notice {
+  return { tone: SEVERITY_TONES[severity], text, next, remedies, ...controlsFor(api, remedies) };
 }
 
 function linkOf({ code, service, node }: ListedProblem): LabelledLink | undefined {

@@ -15,6 +15,8 @@ export const MORE_PANEL = 'more';
 export const ADVANCED_PANEL = 'advanced';
 /** The IDs of the panels in the main menu, in order. */
 export const MAIN_PANELS: readonly string[] = [START_PANEL, 'files', 'backups', 'nodes', MORE_PANEL];
+/** The panels whose text is sent unchanged: what a person approves, wrote or searches for must never be reworded. */
+export const VERBATIM_PANELS: readonly string[] = ['approvals', 'logs', 'tasks', 'files'];
 
 /** An action without its method and input, which stay on the server. */
 export interface Button extends ActionLook {
@@ -73,7 +75,7 @@ export interface ChecklistProgress {
   readonly total: number;
 }
 
-export type Message = Pick<Notice, 'tone' | 'text' | 'next'>;
+export type Message = Pick<Notice<Button>, 'tone' | 'text' | 'next' | 'inTerminal' | 'actions' | 'link'>;
 
 export type PageBlock<Action = Button> = Block<Action> | MeshMap | ChecklistProgress;
 
@@ -121,7 +123,7 @@ export type Plan =
   | { readonly kind: 'unclear'; readonly message: string; readonly choices: readonly string[]; readonly link?: Link };
 
 export interface Failure {
-  readonly error: {
+  readonly error: Pick<Message, 'inTerminal' | 'actions' | 'link'> & {
     readonly message: string;
     readonly next: string;
     /** What has happened despite the failure, such as that an update was undone. */

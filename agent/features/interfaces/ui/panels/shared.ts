@@ -42,8 +42,8 @@ export const SEVERITY_TONES = {
 } as const satisfies Record<string, Tone>;
 
 export function failureBlock(error: unknown): Notices {
-  const { message, next } = errorReport(error);
-  return { kind: 'notices', notices: [{ tone: 'critical', text: message, next }] };
+  const { message, next, remedies } = errorReport(error);
+  return { kind: 'notices', notices: [{ tone: 'critical', text: message, next, remedies }] };
 }
 
 export function time(value: number | null): Cell {

@@ -37,7 +37,7 @@ export const tasksPanel: CorePanel = {
         title: 'Recent tasks',
         columns,
         rows,
-        empty: 'No tasks yet. Start one with `robonet run -- uptime`.',
+        empty: 'No tasks yet. Start one in a terminal, with `robonet run`.',
       },
     ];
   },

@@ -42,7 +42,7 @@ export const trustPanel: CorePanel = {
         title: `Peers of ${status.self.name}`,
         columns: ['Node', 'Trust', 'Admission', 'Sentinel'],
         rows,
-        empty: 'This node has no peers yet. Add some with `provision --scan`.',
+        empty: 'This node has no peers yet. Add a node under Nodes.',
       },
       sentinelHistory(peers),
     ];

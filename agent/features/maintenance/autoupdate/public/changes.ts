@@ -55,7 +55,7 @@ export const changes = [scheduleApp, scheduleNodes];
 
 async function planOf({ description, warnings }: Scheduled, choices: Choices, api: ApiCaller): Promise<Plan<null>> {
   const isUnheard = !choices.isOff && (await api.call('alerts.rules', {})).receivers.length === 0;
-  const unheard = 'Alerts have no receiver, so nobody is notified of the results. See `robonet alerts apply --help`.';
+  const unheard = 'Alerts have no receiver, so nobody is notified of the results.';
   return {
     steps: [`${description}${choices.now ? ', starting now' : ''}`],
     warnings: isUnheard ? [...warnings, unheard] : warnings,

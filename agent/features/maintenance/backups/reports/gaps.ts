@@ -10,7 +10,7 @@ import { includeOfSchedule, undecidedOfRun } from '../public/migrations.ts';
 import { labelOf, runOf, titleOf } from './report.ts';
 
 export const TORN_ADVICE =
-  'A database in those files may not open after a restore. Keep it in a volume with copies, which has snapshots, or leave files that you can do without out with --exclude.';
+  'A database in those files may not open after a restore. Keep it in a volume with copies, which has snapshots. Or leave files that you can do without out with --exclude.';
 
 export function gapProblems(backup: Destination): Problem[] {
   const { host, path, lastGood } = backup;

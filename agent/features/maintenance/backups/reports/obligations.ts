@@ -1,9 +1,10 @@
 /** All data must be in a current backup, unless the owner has accepted the risk, and every schedule must have run. Pure. */
+import { SETUP_PAGE } from '#agent/platform/health/common-remedies.ts';
 import { acceptance } from '#agent/features/cluster/status/public/risks.ts';
 import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact, met, type Obligation } from '#agent/platform/health/obligation.ts';
-import { type Advice, advise } from '#agent/platform/health/remedy.ts';
+import { type Advice, advise, pageRemedy } from '#agent/platform/health/remedy.ts';
 import type { Millis } from '#core/time/time.ts';
 import { FILES } from '../model/holds.ts';
 import type { Destination } from '../model/schemas.ts';
@@ -72,18 +73,18 @@ export function missingProblem(holdings: Holdings, now: Millis): readonly Proble
       text: `${namesOf(risks)} ${risks.length === 1 ? 'has' : 'have'} data and no ${hasOldBackup ? 'recent ' : ''}backup`,
       explains: uncovered.map(({ subject }) => fact('backed-up', subject)),
       risks,
-      ...advise`${firstStep(holdings, uncovered)}, or accept that with ${acceptance(BACKUP_MISSING)}.`,
+      ...advise`${firstStep(holdings, uncovered)}. Or accept that with ${acceptance(BACKUP_MISSING)}.`,
     },
   ];
 }
 
 function firstStep({ backups, offline = [] }: Holdings, uncovered: readonly Coverage[]): Advice | string {
   if (uncovered.every(({ subject, gap }) => gap !== subject))
-    return 'Include what `robonet status --verbose` lists as not in any backup';
+    return advise`Include what ${pageRemedy('status --verbose', { panel: 'backups', title: 'Backups' })} lists as not in any backup`;
   const reachable = backups.filter(({ host }) => !offline.some(({ name }) => name === host));
   const candidates = reachable.length > 0 ? reachable : backups;
   const known = candidates.find(({ schedule }) => schedule !== null) ?? candidates[0];
-  if (known === undefined) return 'Set one up (`robonet backup run --help`)';
+  if (known === undefined) return advise`To set one up, see ${pageRemedy('backup run --help', SETUP_PAGE)}`;
   const needed = offline
     .filter(({ name, apps }) => name === known.host || uncovered.some(({ subject }) => apps.includes(subject)))
     .map(({ name }) => name);

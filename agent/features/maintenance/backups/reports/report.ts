@@ -108,7 +108,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
     const every = formatLimit(schedule.everyMs);
     const advice =
       schedule.ended === NODE_GONE
-        ? advise`Wait if that node is being restored. Otherwise end it with ${off}, then schedule another with \`robonet backup run FOLDER --on NODE --every ${every}\`.`
+        ? advise`Wait if that node is being restored. Otherwise end it with ${off}. Then schedule another with \`robonet backup run FOLDER --on NODE --every ${every}\`.`
         : advise`Become its author with ${remedy('repairs', `${words} --every ${every}`, null, { role: 'admin-key' })}.`;
     return {
       ...base,

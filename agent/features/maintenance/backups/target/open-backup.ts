@@ -23,7 +23,7 @@ export function requireBackup({ found, isNested }: Target, typed: string, keyFil
         next:
           keyFile !== undefined
             ? 'Compare it with the printed key of the mesh that made the backup.'
-            : 'Add --key-file FILE with the recovery key, or the `store.key`, of the mesh that made it. After `backup key --rotate`, that is the old key.',
+            : 'Give the recovery key, or the `store.key`, of the mesh that made it. In a terminal, use --key-file FILE. After `backup key --rotate`, that is the old key.',
       },
     );
   if (found !== 'ours')

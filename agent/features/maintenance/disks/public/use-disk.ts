@@ -63,7 +63,7 @@ export function findDisk({ node, disks }: NodeDisks, device: string): Device {
 export function describeUse(report: NodeDisks, { disk: device, erase, replace }: UseRequest): string {
   const { node, problem, move } = report;
   if (move?.failure === null)
-    throw refusal(`${node} is already moving its data`, `Wait, or run \`robonet store disk --cancel --on ${node}\`.`);
+    throw refusal(`${node} is already moving its data`, `Wait. Or run \`robonet store disk --cancel --on ${node}\`.`);
   // Without a recorded UUID, any disk that keeps its contents may be the missing disk.
   const mayBeMissingOne =
     erase === undefined &&
@@ -86,7 +86,7 @@ export function describePreparation(report: NodeDisks, device: string, erase: st
   const { node, problem } = report;
   const disk = findDisk(report, device);
   const title = `the disk ${disk.name} at ${device}`;
-  if (isSystemDisk(disk)) throw refusal(`${title} holds the system`, 'Choose another disk, or use --system.');
+  if (isSystemDisk(disk)) throw refusal(`${title} holds the system`, 'Choose another disk. Or use --system.');
   if (erase === undefined) {
     if (usableOn(disk) !== undefined) return `keep the files on ${title}`;
     throw refusal(`${title} has ${describeContents(disk)}, and needs ext4, XFS or btrfs`, 'To format it, add --erase.');

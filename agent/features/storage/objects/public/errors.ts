@@ -102,7 +102,7 @@ export const errors = defineErrors({
     title: 'the backup or recovery key cannot be used',
     why: 'A backup is encrypted with the key of the store that it was made from.',
     ...NOTHING_CHANGED,
-    next: 'Pass the folder that `robonet backup run` wrote, and the recovery key of that mesh.',
+    next: 'Give the folder of the backup, and the recovery key of the mesh that made it.',
     retry: 'never',
     exit: EXIT.badInput,
   },

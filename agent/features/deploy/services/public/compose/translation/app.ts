@@ -123,7 +123,7 @@ export function appOf(
 
   const name = appName(textOf(child(model, 'name')));
   if (!serviceName.safeParse(name).success)
-    findings.error(model.at, `the name ${name} is longer than 40 characters; choose another with --name`);
+    findings.error(model.at, `the name ${name} is longer than 40 characters; choose another`);
   const volumeSettingsOf: App['volumeSettingsOf'] = (volume) => {
     const { copies = settings.copies, windowMs = settings.windowMs } = settings.volumes.get(volume) ?? {};
     return { copies, ...(windowMs !== undefined && { windowMs }) };
