@@ -7,6 +7,7 @@ import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { features } from '#agent/features.ts';
 import { createApplication } from '#agent/features/interfaces/ui/application.ts';
 import { bodyOf } from '#agent/features/monitoring/alerts/formats.ts';
+import { faultFromReport } from '#core/errors/fault.ts';
 import { accessibilityViolations, launchBrowser, openPage, PHONE } from '#test/kit/browser.ts';
 import { Simulator } from '../launch.ts';
 import { adminSession, keyOf, RECORDING } from './recording.ts';
@@ -33,6 +34,48 @@ function isOnScreen(element) {
   return [top + 2, bottom - 2].every((y) => element.contains(document.elementFromPoint(left + width / 2, y)));
 }
 
+/** Causes a problem in the simulator, and opens the start page on the recorded responses. */
+async function open(name) {
+  const { violation, history } = await simulator.run({ seed: 1, scenario: `situations: ${name}` });
+  expect(violation, history.join('\n')).toBeUndefined();
+  const recording = JSON.parse(history.find((line) => line.includes(RECORDING)).split(RECORDING)[1]);
+  session = adminSession(async (method, input) => recording.responses[keyOf(method, input)] ?? null);
+  const { page, faults } = await openPage(browser, `http://127.0.0.1:${server.address().port}/#token=test`, SCREEN);
+  onTestFinished(() => page.close());
+  return { ...recording, page, faults };
+}
+
+async function save(page, name, terminal) {
+  if (!process.env.SCREENSHOTS) return;
+  const path = join(process.env.SCREENSHOTS, name.replaceAll(' ', '-'));
+  await page.screenshot({ path: `${path}.png` });
+  if (terminal !== undefined) writeFileSync(`${path}.txt`, terminal);
+}
+
+test('a failed update appears once on the page of its app, with both buttons in its message', async () => {
+  const { page, responses } = await open('an update fails after it has fetched data');
+  const earlier = page.getByRole('button', { name: 'Go back with the earlier data' });
+  await page.getByRole('link', { name: 'inbox', exact: true }).click();
+  await page.getByRole('link', { name: 'Settings' }).waitFor();
+  await save(page, 'failed update on its page');
+  expect.soft((await page.locator('body').innerText()).match(/failed/g)).toHaveLength(1);
+
+  await earlier.click();
+  await page.getByText(/The data of inbox returns to the snapshot of/).waitFor();
+  await save(page, 'failed update dialog');
+
+  // The action fails with the error of the recorded deployment.
+  const { error } = responses[keyOf('services.deployment', { name: 'inbox' })];
+  session.record = () => undefined;
+  session.protect = (work) => Promise.allSettled([work]).then(() => Promise.reject(faultFromReport(error)));
+  await page.locator('dialog button.primary').click();
+  await page.locator('.toast').getByRole('button', { name: 'Go back with the present data' }).waitFor();
+  await save(page, 'failed update message');
+  expect(await earlier.count()).toBe(1);
+  expect(await earlier.evaluate(isOnScreen)).toBe(true);
+  expect(await page.locator('.toast').innerText()).not.toContain('robonet ');
+});
+
 test.each([
   [
     'one of two nodes is dead',
@@ -47,26 +90,17 @@ test.each([
   ['the data disk is unplugged', /^a cannot find its data disk, so app1 is down[^]*out of reach/, /system disk/],
   ['a backup fails', /^The backup to [^/]+ on a has failed\.\s+Changes since .* \d\d:\d\d/, /Back up now/],
   ['an update fails', /^The update of app1 failed, and was undone/, /Keep this version/],
+  ['an update fails after it has fetched data', /^The update of inbox failed/, /present data,.*earlier data/],
+  ['one of three nodes is dead under five apps', /^a is offline, so camera is down/, /Dismiss/],
   ['an app keeps crashing', /^app1 is failing on a, so it is down/, /Show app1/],
   ['an app fills its disk', /^app1 took too much disk space/, /Start/],
   ['a stick is unplugged', /is not plugged in, so app1 is down/, /Show app1/],
   ['a clock is wrong', /^On c, the clock is 40 d ahead/, /Open Time/],
 ])('%s', async (name, sentences, label) => {
-  const { violation, history } = await simulator.run({ seed: 1, scenario: `situations: ${name}` });
-  expect(violation, history.join('\n')).toBeUndefined();
-  const { responses, terminal, alerts } = JSON.parse(
-    history.find((line) => line.includes(RECORDING)).split(RECORDING)[1],
-  );
-  session = adminSession(async (method, input) => responses[keyOf(method, input)] ?? null);
-  const { page, faults } = await openPage(browser, `http://127.0.0.1:${server.address().port}/#token=test`, SCREEN);
-  onTestFinished(() => page.close());
+  const { page, faults, terminal, alerts } = await open(name);
   const card = page.locator('.notices .notice').first();
   const headline = await card.locator('strong').innerText();
-  if (process.env.SCREENSHOTS) {
-    const path = join(process.env.SCREENSHOTS, name.replaceAll(' ', '-'));
-    await page.screenshot({ path: `${path}.png` });
-    writeFileSync(`${path}.txt`, terminal);
-  }
+  await save(page, name, terminal);
 
   expect.soft(await card.innerText()).toMatch(sentences);
   expect.soft(await page.locator('body').innerText()).not.toMatch(/\b(?:voter|quorum|replica|lease)|:\d\dZ/i);
@@ -76,11 +110,19 @@ test.each([
     expect.soft(await part.evaluate(isOnScreen)).toBe(true);
   if (headline.endsWith('is down.')) expect.soft(await page.locator('.status').allInnerTexts()).toContain('down');
 
-  expect.soft(terminal.slice(0, headline.length)).toBe(headline);
+  expect
+    .soft(
+      terminal
+        .split(/^NAME /m)[0]
+        .trim()
+        .split(/\s+/).length,
+      terminal,
+    )
+    .toBeLessThanOrEqual(150);
   const leads = alerts.map((alert) => bodyOf({ mesh: 'home', alert }).slice(0, headline.length));
   if (/^critical/m.test(terminal)) expect.soft(leads).toContain(headline);
 
-  await card.locator('summary').click();
+  await card.locator('summary', { hasText: 'Details' }).click();
   expect(await card.locator('li').first().isVisible()).toBe(true);
   expect(faults).toEqual([]);
   // All cards have the same structure.

@@ -1,0 +1,130 @@
+/** An owner takes the first remedy of each problem, by its button. The problem ends, and nothing unannounced is lost. */
+import assert from 'node:assert/strict';
+import { actionsFor } from '#agent/features/interfaces/ui/panels/problem-actions.ts';
+import { newestCopyOf } from '../advice.ts';
+import { writesMissingFrom } from '../app.ts';
+import { inject } from '../faults.ts';
+import { sleep } from '../os/time.ts';
+import { Owner } from '../owner.ts';
+import { press } from '../page.ts';
+import { TROUBLES } from '../trouble/troubles.ts';
+import type { Scenario, World } from '../world.ts';
+
+const END_MS = 180_000;
+const ROUNDS_MAX = 8;
+const WORDS_MAX = 150;
+const ANNOUNCES_LOSS = /\blos[et]|\black|set aside/;
+
+/** By trouble, the codes that it must produce. Every other problem that appears must end too. */
+const EXPECTED = {
+  'one of two nodes is dead': ['NODE_DOWN', 'VOLUME_WAITING'],
+  'the spare node is dead': ['NODE_DOWN'],
+  'one of three nodes is dead': ['NODE_DOWN', 'VOLUME_CHANGES_LOST'],
+  'a disk is full': ['VOLUME_UNAVAILABLE'],
+  'a backup fails': ['BACKUP_FAILED'],
+  'an update fails': ['SERVICE_STALLED', 'BACKUP_MISSING', 'ALERT_RECEIVER_MISSING'],
+  'an update fails after it has fetched data': ['SERVICE_UPDATE_FAILED'],
+  'an app keeps crashing': ['SERVICE_FAILING'],
+  'a stick is unplugged': ['SERVICE_FAILING'],
+  'a clock is wrong': ['CLOCK_WRONG'],
+  'all nodes have lost power': ['MESH_BLACKOUT'],
+  'a node is drained': ['DRAINED'],
+};
+
+const keyOf = ({ code, service, node }) => `${code} ${service} ${node}`;
+const problemsOf = async (world: World) => (await world.terminal().api('status.checked')).problems;
+const firstRemedyOf = ({ remedies = [] }) => remedies.find(({ effect }) => effect !== 'reads');
+
+/** Presses the remedy's button, and returns what its dialog announced. */
+async function take(world: World, remedy): Promise<string> {
+  const [button] = actionsFor({}, remedy);
+  assert(button !== undefined, `${remedy.command} has no button`);
+  if (button.run === undefined) {
+    await world.terminal().api(button.method, button.input);
+    return button.confirm ?? '';
+  }
+  const { steps, warnings } = await press(world, (api) => actionsFor(api, remedy)[0], {}, world.terminal());
+  return [steps, ...warnings].join(' ');
+}
+
+async function followFirstRemedy(world: World, problem): Promise<void> {
+  const remedy = firstRemedyOf(problem);
+  const newest = world.apps.map((app) => newestCopyOf(world, app));
+  world.history.note(`${problem.code}: ${remedy.command}`);
+  const announced = await take(world, remedy);
+  const hasEnded = async () => (await problemsOf(world)).every((each) => keyOf(each) !== keyOf(problem));
+  assert(await world.until(hasEnded, END_MS, 5_000), `${remedy.command} does not end ${problem.code}`);
+  for (const [index, app] of world.apps.entries()) {
+    const kept = world.serves(app) ? app.head : newestCopyOf(world, app, newest[index]);
+    if (writesMissingFrom(newest[index], kept).length === 0) continue;
+    assert(remedy.effect === 'discards' && ANNOUNCES_LOSS.test(announced), `${app.name} lost writes: ${announced}`);
+  }
+}
+
+function following(trouble: string): Scenario {
+  return async (world) => {
+    const removeCause = await TROUBLES[trouble](world);
+    const codes = (await problemsOf(world)).map(({ code }) => code);
+    for (const code of EXPECTED[trouble]) assert(codes.includes(code), `no ${code} among ${codes}`);
+    await removeCause?.();
+    if (removeCause !== undefined) await sleep(30_000);
+    for (let round = 0; round < ROUNDS_MAX; round += 1) {
+      const open = (await problemsOf(world)).filter(firstRemedyOf);
+      // The advice removes a node only after its apps have been dealt with.
+      const problem = open.find(({ cause }) => cause !== undefined) ?? open[0];
+      if (problem !== undefined) await followFirstRemedy(world, problem);
+    }
+    const remaining = async () => {
+      const problems = await problemsOf(world);
+      // No remedy removes an offline node that may have the only copy of a write.
+      const awaitsNode = (each) => (problems[each.cause] ?? each).code === 'NODE_DOWN' && !firstRemedyOf(each);
+      return problems.filter((each) => each.severity !== 'notice' && !awaitsNode(each));
+    };
+    await world.until(async () => (await remaining()).length === 0, 2 * END_MS, 10_000);
+    assert.deepEqual(
+      (await remaining()).map(({ text }) => text),
+      [],
+    );
+    for (const app of world.apps) assert(await world.until(() => world.serves(app)), `${app.name} does not serve`);
+  };
+}
+
+export const scenarios: Record<string, Scenario> = {
+  ...Object.fromEntries(Object.keys(EXPECTED).map((name) => [`the first remedies work when ${name}`, following(name)])),
+
+  async 'status fits a screen while one of three nodes is dead under five apps'(world) {
+    await TROUBLES['one of three nodes is dead under five apps'](world);
+    const { out } = await world.robonet('status');
+    world.history.note(`status:\n${out}`);
+    const [summary] = out.split(/^NAME /m);
+    assert(summary.trim().split(/\s+/).length <= WORDS_MAX, out);
+    assert.equal(summary.match(/a is offline/g).length, 1, out);
+    assert.match(summary, /camera is down[^]*moved to another node[^]*may be lost[^]*Check its power/);
+    assert(summary.match(/^notice/gm).length <= 1, out);
+    assert.match((await world.robonet('status --verbose')).out, /volume dismiss[^]*status accept BACKUP_MISSING/);
+  },
+
+  async 'separate crashes after a restart of all agents are no blackout'(world) {
+    await Owner.setUp(world, 3, 0);
+    const [a, , c] = world.machines;
+    await Promise.all(world.machines.map((machine) => inject(world, 'agent-restart', machine, 8_000)));
+    for (const machine of [a, c]) {
+      await sleep(30_000);
+      await inject(world, 'power-cut', machine, 1_000);
+    }
+    await sleep(90_000);
+    assert(!(await problemsOf(world)).some(({ code }) => code === 'MESH_BLACKOUT'));
+  },
+
+  async 'the plans that remove a node name the host folders that stay on it'(world) {
+    const owner = await Owner.setUp(world, 2, 0);
+    const app = world.addApp();
+    const compose =
+      "services: {web: {image: 'localhost/tiny:1', volumes: ['/srv/photos:/photos']}}\nx-robonet: {on: [b]}";
+    app.nextCompose = () => compose;
+    world.machines[1].workloads.hostFolders.set('/srv/photos', new Uint8Array());
+    await owner.deploy(app);
+    for (const verb of ['retire', 'forget'])
+      assert.match(await world.must(`node ${verb} b --dry-run`), /files of app1 in \/srv\/photos stay on b/);
+  },
+};
