@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { dropLibatomic } from './drop-libatomic.ts';
+import { nodeBase, pinnedNodePackage } from './node-base.ts';
 
 const node = readFileSync(process.execPath);
 
@@ -23,7 +24,7 @@ const PROGRAM = `
   };
   for (let thread = 0; thread < 4; thread++) new Worker('(' + work + ')()', { eval: true });`;
 
-test('this very Node works without libatomic', { timeout: 60_000 }, () => {
+test('the pinned Node runs WebAssembly in four threads without libatomic', { timeout: 60_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'robonet-libatomic-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const changed = join(folder, 'node');
@@ -38,4 +39,16 @@ test('a Node that needs another function of the library is refused', () => {
   const other = Buffer.from(node);
   other.write('__atomic_load_16\0', other.indexOf('__atomic_compare_exchange\0'));
   expect(() => dropLibatomic(other)).toThrow('imports __atomic_load_16 from libatomic.so.1');
+});
+
+// Each row has the end of one call's argument set-up in the pinned Node, and the same with a change.
+test.each([
+  ['x64', 'another size', '48894[5d]..bf08000000(?=4c89f6488d55..488d4d..41b8)', (hex) => hex.replace('bf08', 'bf10')],
+  ['x64', 'a size that is overwritten', 'bf080000004c89f6(?=488d55..488d4d..41b8)', () => 'bf080000004c89f7'],
+  ['arm64', 'another size', '00018052(?=e10314aaa4008052a5008052)', () => '00028052'],
+  ['arm64', 'a size that is overwritten', '00018052e10314aa(?=a4008052a5008052)', () => '00018052e00314aa'],
+])('a Node for %s that passes %s is refused', async (architecture, _, pattern, change) => {
+  const path = await nodeBase(await pinnedNodePackage(join(import.meta.dirname, '../..'), architecture), () => {});
+  const changed = Buffer.from(readFileSync(path, 'hex').replaceAll(new RegExp(pattern, 'g'), change), 'hex');
+  expect(() => dropLibatomic(changed)).toThrow(/may call __atomic_compare_exchange with another size than 8, at 0x/);
 });

@@ -4,16 +4,30 @@
  *
  * Node imports one function from that library, and calls it only for aligned values of 8 bytes:
  * `bool __atomic_compare_exchange(size_t size, void *target, void *expected, void *desired, int, int)`.
- * This appends such a function to the executable's code, and binds the symbol to it. Any other size traps.
+ * This appends such a function to the executable's code, and binds the symbol to it. The build fails if a call does not
+ * pass the size 8, and the function traps on any other size.
  */
-import { chainOf, DYNAMIC, entriesOf, number, SECTION, SYMBOL, type Tables, tablesOf, write } from './elf-tables.ts';
+import {
+  chainOf,
+  DYNAMIC,
+  entriesOf,
+  MACHINE,
+  number,
+  SECTION,
+  SECTION_IS_EXECUTABLE,
+  SYMBOL,
+  type Tables,
+  tablesOf,
+  write,
+} from './elf-tables.ts';
+import { callsOf } from './first-argument.ts';
 
 const LIBRARY = 'libatomic.so.1';
 const FUNCTION = '__atomic_compare_exchange';
+/** The only size of value that the replacement handles. */
+const VALUE_BYTES = 8;
 
-const MACHINE = { x64: 62, arm64: 183 } as const;
 const SEGMENT = { bytes: 56, load: 1, executable: 1 } as const;
-const SECTION_IS_EXECUTABLE = 4;
 const CODE_ALIGNMENT = 16;
 /** The smallest page size. The code goes into the rest of the last page of code, which is mapped anyway. */
 const PAGE_BYTES = 4096;
@@ -58,7 +72,10 @@ const CODE = new Map<number, Buffer>([
   [MACHINE.arm64, Buffer.from(ARM64_CODE.join(''), 'hex').swap32()],
 ]);
 
-/** Returns the 64-bit ELF executable without its need for libatomic. Throws if it imports anything else from there. */
+/**
+ * Returns the 64-bit ELF executable without its need for libatomic. Throws if it imports anything else from there, or
+ * may call the function with another size.
+ */
 export function dropLibatomic(input: Buffer): Buffer {
   const elf = Buffer.from(input);
   const tables = tablesOf(elf);
@@ -67,13 +84,14 @@ export function dropLibatomic(input: Buffer): Buffer {
   const imported = entriesOf(tables.contentOf(SECTION.symbols), SYMBOL.bytes).flatMap((symbol, index) => {
     const version = symbolVersions[index];
     const isFromLibrary = version !== undefined && versions.includes(version.readUInt16LE(0));
-    return isFromLibrary ? [{ symbol, version, name: tables.nameAt(symbol.readUInt32LE(0)) }] : [];
+    return isFromLibrary ? [{ symbol, index, version, name: tables.nameAt(symbol.readUInt32LE(0)) }] : [];
   });
   const [only] = imported;
   if (only?.name !== FUNCTION || imported.length > 1) {
     const names = imported.map(({ name }) => name).join(', ');
     throw new Error(`the executable imports ${names} from ${LIBRARY}, and only ${FUNCTION} can be replaced`);
   }
+  checkSizes(elf, only.index);
   const address = appendCode(elf);
   const codeSection = tables.sections.findLastIndex((section) => number(section, 8) & SECTION_IS_EXECUTABLE);
   // The dynamic linker resolves a hidden symbol within its own file.
@@ -82,6 +100,15 @@ export function dropLibatomic(input: Buffer): Buffer {
   write(only.symbol, 8, address);
   only.version.writeUInt16LE(SYMBOL.unversioned, 0);
   return elf;
+}
+
+function checkSizes(elf: Buffer, symbol: number): void {
+  const others = callsOf(elf, symbol, VALUE_BYTES).filter(({ passesValue }) => !passesValue);
+  if (others.length === 0) return;
+  const addresses = others.map(({ address }) => `0x${address.toString(16)}`).join(', ');
+  throw new Error(
+    `the executable may call ${FUNCTION} with another size than ${VALUE_BYTES}, at ${addresses}. Read that code with objdump -d, and extend the replacement or first-argument.ts`,
+  );
 }
 
 /** Removes the library from the needed libraries and the needed versions. Returns the numbers of its versions. */

@@ -1,5 +1,8 @@
 /** Reads the tables that the dynamic linker uses in a 64-bit little-endian ELF executable. */
 
+export const MACHINE = { x64: 62, arm64: 183 } as const;
+/** A bit of a section's flags. */
+export const SECTION_IS_EXECUTABLE = 4;
 export const SECTION = {
   hashes: 0x6ffffff6,
   relocations: 4,

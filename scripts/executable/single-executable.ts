@@ -120,6 +120,7 @@ export async function executableTemplate(base: NodePackage, progress: (line: str
     './drop-exports.ts',
     './drop-libatomic.ts',
     './elf-tables.ts',
+    './first-argument.ts',
     './icu-data.ts',
   ];
   const { resolve } = createRequire(import.meta.url);
