@@ -10,7 +10,6 @@ import { embedPage, PAGE_MODULE, PAGE_PACKAGES } from '#scripts/executable/embed
 import { embedShellScripts } from '#scripts/executable/embed-shell-scripts.ts';
 import { EAGER_MARK } from '#scripts/executable/piece-archive.ts';
 import { pieceCode } from '#scripts/executable/piece-code.ts';
-import { trim } from '#scripts/executable/trim.ts';
 
 /** A bundled program. */
 export interface Bundle {
@@ -54,7 +53,7 @@ const settings = {
   logOverride: { 'empty-import-meta': 'silent' },
   // Optional native parts of ssh2; its pure JavaScript path is used instead.
   external: ['cpu-features', '*.node'],
-  plugins: [embedPage, embedShellScripts, trim],
+  plugins: [embedPage, embedShellScripts],
 } as const satisfies BuildOptions;
 
 /** Bundle the program whose main file is `entry` (relative to `root`, or absolute). */

@@ -10,7 +10,6 @@ import { apiMethods } from '#scripts/documents/api-schemas.ts';
 import { namedSchemas, openApiText, schemaName } from '#scripts/documents/openapi.ts';
 import { packageVersion } from '#scripts/executable/bundle.ts';
 import { writeNoticesOf } from '#scripts/executable/materials.ts';
-import { trim } from '#scripts/executable/trim.ts';
 
 const PACKAGE_FOLDER = /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^/]+/;
 
@@ -28,7 +27,6 @@ export async function writeClient(root: string, folder: string): Promise<readonl
     legalComments: 'none',
     logLevel: 'warning',
     external: ['cpu-features', '*.node'],
-    plugins: [trim],
     // The bundled CommonJS libraries expect `require` and `__dirname`.
     banner: {
       js: "import { createRequire as requireFrom } from 'node:module';\nconst require = requireFrom(import.meta.url), __dirname = import.meta.dirname;",
