@@ -112,6 +112,34 @@ test('a server that falls silent fails the request, before or in its response', 
   }
 });
 
+test('a large HTTPS response arrives whole, and a reset, silence or an abort fails it', async () => {
+  const { key, cert } = certificateFiles();
+  const body = 'x'.repeat(20_000_000);
+  const server = createTlsServer({ key: readFileSync(key), cert: readFileSync(cert) }, ({ url }, response) =>
+    url === '/whole' ? response.end(body) : response.write('half'),
+  );
+  const connections = [];
+  server.on('connection', (socket) => connections.push(socket));
+  const port = await listening(server);
+  const send = (path, options = {}) =>
+    sendOutgoing(new URL(`https://localhost:${port}/${path}`), {
+      method: 'GET',
+      ca: readFileSync(cert, 'utf8'),
+      signal: AbortSignal.timeout(20_000),
+      ...options,
+    });
+  expect((await text(await send('whole'))).length).toBe(body.length);
+  const reset = await send('half');
+  connections.at(-1).resetAndDestroy();
+  await expect(text(reset)).rejects.toMatchObject({ code: 'ECONNRESET' });
+  await expect(send('half', { idleMs: 500 }).then(text)).rejects.toThrow('no response');
+  const controller = new AbortController();
+  const aborted = await send('half', { signal: controller.signal });
+  controller.abort();
+  await expect(text(aborted)).rejects.toThrow('aborted');
+  await expect.poll(() => connections.filter((socket) => !socket.destroyed)).toEqual([]);
+});
+
 test('the proxy variables are read as curl reads them', () => {
   const variables = {
     ALL_PROXY: 'proxy:3128',

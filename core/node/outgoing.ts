@@ -3,6 +3,7 @@ import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { connect, isIP, type Socket } from 'node:net';
+import { duplexPair } from 'node:stream';
 import type { SecureContext } from 'node:tls';
 import { proxyFor } from './proxy-variables.ts';
 
@@ -85,22 +86,15 @@ async function directRoute(
 ): Promise<{ defaultPort: number; createConnection(): Socket }> {
   const tls = secureContext && (await import('node:tls'));
   const socket = await connectOutgoing(host, port, signal);
-  const secured = tls?.connect({
-    socket,
-    host,
-    secureContext,
-    ...(isIP(host) === 0 && { servername: host }),
-  });
-  if (secured !== undefined) allowPendingHandshake(secured);
-  return { defaultPort: tls === undefined ? 80 : 443, createConnection: () => secured ?? socket };
-}
-
-/**
- * Node's HTTP client drops a socket on which bytes wait to be read, to protect an idle connection from a forged response.
- * On a new TLS connection those bytes are a quick server's handshake, or its session tickets. No option turns this off.
- */
-function allowPendingHandshake(socket: Socket): void {
-  Object.assign(Reflect.get(socket, '_handle') as object, { hasPendingRead: () => false });
+  if (tls === undefined) return { defaultPort: 80, createConnection: () => socket };
+  // Node's HTTP client drops a socket whose kernel buffer holds unread bytes, such as a quick server's handshake. TLS
+  // therefore runs over a stream, which has no such buffer.
+  const [tlsSide, socketSide] = duplexPair();
+  const secured = tls.connect({ socket: tlsSide, host, secureContext, ...(isIP(host) === 0 && { servername: host }) });
+  socket.pipe(socketSide).pipe(socket);
+  for (const stream of [socket, socketSide]) stream.on('error', (error: Error) => secured.destroy(error));
+  secured.once('close', () => socket.destroy());
+  return { defaultPort: 443, createConnection: () => secured };
 }
 
 /** A TCP connection to the first address of `host` that answers. `signal` also ends the connection. */
