@@ -1,6 +1,6 @@
 /**
  * `unit*` are beside the sources, `bin` tests the built executables, and `images` boots whole images. The `lan*` projects run inside
- * `scripts/lab-shell.ts`: `lan-journeys` is part of `npm test`, and `lan` holds the use cases. No suite runs `recorders`, which writes the
+ * `scripts/lab-shell.ts`: `lan-journeys` is part of `npm run test:integration`, and `lan` holds the use cases. No suite runs `recorders`, which writes the
  * fixtures of earlier releases.
  */
 import { globSync, readFileSync } from 'node:fs';
@@ -149,6 +149,8 @@ export default defineConfig({
           exclude: [...isolated, ...skipped],
           isolate: false,
           maxWorkers: availableParallelism(),
+          // Each concurrent simulation of whole agents has a process, which optimises the agent's code anew.
+          maxConcurrency: Math.min(availableParallelism(), 4),
           sequence: { groupOrder: 2 },
           testTimeout: BACKGROUND_TIMEOUT_MS,
           hookTimeout: BACKGROUND_TIMEOUT_MS,

@@ -8,7 +8,7 @@ import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { installDebianPackages, installNodeModules } from './toolchain/install.mjs';
-import { isThere, missingPackages, needsRoot, unfitMachine } from './toolchain/needs.mjs';
+import { isThere, missingPackages, unfitMachine } from './toolchain/needs.mjs';
 
 const exitUsage = 64;
 const exitUnavailable = 69;
@@ -39,7 +39,7 @@ function prepare() {
   if (!Object.hasOwn(needs.verbs, verb))
     return {
       exit: exitUsage,
-      text: `there is no verb "${verb}"; use npm start, npm test, npm run check, npm run build, npm run fuzz, npm run mutate, npm run sim or npm run bench`,
+      text: `there is no verb "${verb}"; use npm start, npm test, npm run test:integration, npm run check, npm run build, npm run fuzz, npm run mutate, npm run sim or npm run bench`,
     };
   const unfit = unfitMachine({
     verb,
@@ -54,6 +54,7 @@ function prepare() {
 
 function prepareSystem() {
   const missing = missingPackages({ needs, verb, words, architecture: process.arch, isThere });
+  const needsRoot = needs.verbs[verb].root;
   const isRoot = process.getuid?.() === 0;
   const names = missing.map((entry) => entry.package).join(' ');
   if (missing.length > 0 && !isThere('apt-get')) {
@@ -63,12 +64,10 @@ function prepareSystem() {
       text: `this is not a Debian or Ubuntu system and these are missing: ${proofs}. Install them with this system's package manager; nothing was changed`,
     };
   }
-  if (!isRoot && (missing.length > 0 || needsRoot({ needs, verb, words }))) {
-    const why = needsRoot({ needs, verb, words })
-      ? 'it builds a virtual LAN out of network namespaces'
-      : 'packages have to be installed';
+  if (!isRoot && (missing.length > 0 || needsRoot)) {
+    const why = needsRoot ? 'it builds a virtual LAN out of network namespaces' : 'packages have to be installed';
     const what = missing.length > 0 ? ` Missing Debian packages: ${names}; the same line installs them.` : '';
-    const line = `sudo env "PATH=$PATH" npm ${verb === 'start' || verb === 'test' ? verb : `run ${verb}`}${words.length > 0 ? ` -- ${words.join(' ')}` : ''}`;
+    const line = `sudo env "PATH=$PATH" ${typedCommand()}${words.length > 0 ? ` -- ${words.join(' ')}` : ''}`;
     return {
       exit: exitUnavailable,
       text: `this needs root, because ${why}.${what} Nothing was changed. Run:\n\n  ${line}\n`,
@@ -77,6 +76,14 @@ function prepareSystem() {
   if (missing.length === 0) return undefined;
   const failure = installDebianPackages(missing, say);
   return failure && { exit: exitUnavailable, text: failure };
+}
+
+/** The command with which a user runs this verb. */
+function typedCommand() {
+  const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  const direct = `node scripts/bootstrap.mjs ${verb}`;
+  const name = Object.keys(scripts).find((each) => scripts[each] === direct);
+  return name === undefined ? direct : `npm run ${name}`;
 }
 
 function prepareModules() {

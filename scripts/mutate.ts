@@ -18,7 +18,7 @@ import { count, isWrong, readFlags, unknownWord, type Wrong } from '#scripts/wor
 const HELP = `npm run mutate -- [options]
 
 Removes guards from the code that protects data or rights, one at a time in a copy of the project, and runs the unit and
-simulator tests of npm test that make each fire. A guard is noticed if one then fails, other than by a TypeError or a timeout.
+simulator tests of CI that make each fire. A guard is noticed if one then fails, other than by a TypeError or a timeout.
 The first run records which tests those are, in several minutes. Later runs record only what has changed.
 
   --seed N        the draw (default: a new one, which the report names)

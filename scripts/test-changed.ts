@@ -20,7 +20,7 @@ const NEAR = 2;
 const USAGE = `usage: npm run test:changed [-- --since COMMIT] [--time-limit TIME]
 
 Runs the checks, and the unit and simulator tests that your change can affect. It skips what has passed on the same inputs, so a second run
-continues the first. npm test also type-checks every file, builds the executables, and runs the journeys on a virtual LAN.
+continues the first. npm test checks every file, and npm run test:integration also builds the executables and uses a virtual LAN.
 
   --since COMMIT       compare with this commit (default: HEAD, which gives the uncommitted change)
   --time-limit TIME    stop after this time, and list what remains with exit code 75 (default: ${DEFAULT_TIME_LIMIT})
@@ -56,7 +56,10 @@ function checksFor(checkout: Checkout, changed: readonly string[]): Check[] {
 
 async function runAffectedTests(run: TestRun, changed: readonly string[]): Promise<void> {
   const distances = affectedTests(run.checkout, changed);
-  const { unit, sim } = suitesOf(false);
+  const suites = suitesOf(run.checkout, false);
+  // These suites have the files of both commands of CI.
+  const unit = { ...suites.unit, includes: (): boolean => true };
+  const sim = { ...suites.sim, includes: (): boolean => true };
   const [unitFiles = [], simFiles = []] = [unit, sim].map((suite) => {
     const affected = filesOf(root, suite).filter((file) => distances.has(file));
     return run.pendingOf(suite, affected);

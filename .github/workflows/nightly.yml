@@ -21,6 +21,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       # Each night gets new seeds, and a rerun repeats them.
       - run: npm run ${{ matrix.script }} --seed "$((GITHUB_RUN_NUMBER * 1000))"

@@ -23,7 +23,7 @@ jobs:
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: npm test
+      - run: bash .ci/run
 
   client:
     strategy:
@@ -41,7 +41,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - run: npm install --global "./$(npm pack --silent)"
       - run: robonet version
       - run: provision --help

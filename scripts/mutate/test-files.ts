@@ -1,4 +1,4 @@
-/** The test files that `npm run mutate` runs. All belong to `npm test`, so leaving one out can only lower the figure. */
+/** The test files that `npm run mutate` runs. CI runs all of them, so leaving one out can only lower the figure. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 

@@ -7,6 +7,8 @@ export interface FileEnd {
   readonly tally: Tally;
   /** Each failed test, with the first lines of its message. */
   readonly failures: readonly string[];
+  /** The name of each skipped test. */
+  readonly skips?: readonly string[];
   readonly ms: number;
 }
 

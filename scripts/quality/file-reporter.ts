@@ -31,6 +31,7 @@ export default class FileReporter implements Reporter {
         skipped: count('skipped'),
       },
       failures,
+      skips: [...file.children.allTests('skipped')].map((test) => `${file.relativeModuleId} > ${test.fullName}`),
       ms: Math.round(file.diagnostic().duration),
     };
     process.stdout.write(`\n${fileEndLine(end)}\n`);

@@ -7,7 +7,7 @@ import { executablesIn, type Suite } from './suites.ts';
 
 /**
  * The kinds of test that `npm run test:images --only` can select. A test belongs to a kind if its name contains `kind
- * NAME`. The last two are stages of `scripts/test.ts`.
+ * NAME`. The last two are stages of `stages.ts`.
  */
 export const KINDS = [
   'arm64',

@@ -1,13 +1,28 @@
-/** The stages of `npm test` and `npm run test:all`. */
+/** The stages of the test commands. */
 import { spawnSync } from 'node:child_process';
 import { join, resolve } from 'node:path';
+import { launcherFor, missingCacheText } from '#scripts/executable/code-cache.ts';
 import { condaProgram, LLAMA_CPP } from '#scripts/toolchain/conda.ts';
 import { s3Server } from '#test/lan/stage/backup-site.ts';
+import type { Checkout } from './checkout.ts';
 import { type Check, checks, runCheck } from './checks.ts';
+import { isQuickUnitTest, SIMULATOR_SAMPLE } from './quick-tests.ts';
 import { executablesIn, type Suite } from './suites.ts';
-import type { TestRun } from './test-run.ts';
+import type { ProgramOptions, TestRun } from './test-run.ts';
 
-export const STAGE_NAMES = ['check', 'sim', 'build', 'bin', 'lan', 'unit', 'fuzz', 'debian-12', 'npm'] as const;
+export const STAGE_NAMES = [
+  'check',
+  'sim-sample',
+  'unit',
+  'sim',
+  'build',
+  'bin',
+  'lan',
+  'integration',
+  'fuzz',
+  'debian-12',
+  'npm',
+] as const;
 export type StageName = (typeof STAGE_NAMES)[number];
 export type SuiteName = Exclude<StageName, 'check' | 'build' | 'fuzz'>;
 
@@ -26,8 +41,8 @@ const FUZZ_SECONDS = 25;
  */
 const LANS_AT_ONCE = 3;
 /**
- * The journeys that also run on Debian 12, because they depend on systemd, sshd, sudo, Podman and btrfs. `npm test`
- * runs every journey on Debian 13.
+ * The journeys that also run on Debian 12, because they depend on systemd, sshd, sudo, Podman and btrfs. CI runs
+ * every journey on Debian 13.
  */
 const SYSTEM_JOURNEYS = ['installation', 'workloads', 'plugins', 'app-failover'].map(
   (name) => `test/lan/journeys/${name}.test.ts`,
@@ -40,17 +55,21 @@ export const TEST_ENVIRONMENT = {
 
 const isLong = (file: string): boolean => file.endsWith('.long.test.ts');
 
-export function suitesOf(all: boolean): Readonly<Record<SuiteName, Suite>> {
+export function suitesOf(checkout: Checkout, all: boolean): Readonly<Record<SuiteName, Suite>> {
   const effort = { ROBONET_SKIP_LONG_TESTS: all ? '0' : '1' };
   const unitSources = ['test/kit/unit-setup.ts', 'test/kit/own-processes.ts'];
   const inputs = (): Readonly<Record<string, string>> => executablesIn(root);
   const onLan = { needsLan: true, sources: ['test/lan/lab/outer-namespace.ts', 'test/lan/global-setup.ts'], inputs };
+  const simulators = { projects: ['unit-sim'], settings: effort, sources: unitSources };
+  const units = { projects: ['unit', 'unit-isolated'], settings: effort, sources: unitSources };
   return {
-    sim: { projects: ['unit-sim'], settings: effort, sources: unitSources },
+    'sim-sample': { ...simulators, includes: (file) => SIMULATOR_SAMPLE.includes(file) },
+    sim: { ...simulators, includes: (file) => !SIMULATOR_SAMPLE.includes(file) },
     bin: { projects: ['bin'], includes: (file) => !isLong(file), inputs },
     // `lab-shell.ts` downloads what the use cases need when it sees the pattern `lan*`.
     lan: { ...onLan, projects: [all ? 'lan*' : 'lan-journeys'] },
-    unit: { projects: ['unit', 'unit-isolated'], settings: effort, sources: unitSources },
+    unit: { ...units, includes: (file) => isQuickUnitTest(checkout, file) },
+    integration: { ...units, includes: (file) => !isQuickUnitTest(checkout, file) },
     'debian-12': {
       ...onLan,
       projects: ['lan-journeys'],
@@ -64,19 +83,25 @@ export function suitesOf(all: boolean): Readonly<Record<SuiteName, Suite>> {
 /** Runs one stage of the tests. Returns false only if the stage is the build and has failed. */
 export async function runStage(run: TestRun, name: StageName, { all, niceness }: StageOptions): Promise<boolean> {
   const options = { env: TEST_ENVIRONMENT, niceness };
-  if (name === 'build') return run.step(name, () => run.checked(process.execPath, ['scripts/build.ts'], options));
+  if (name === 'build') return run.step(name, () => build(run, options));
   if (name === 'check') {
     await runCheckSteps(run, checks, { niceness, isRecorded: true });
   } else if (name === 'fuzz') {
     const words = ['scripts/fuzz.ts', '--seconds', String(FUZZ_SECONDS), '--seed', commitSeed()];
     await run.step(name, () => run.checked(process.execPath, words, options), { isRecorded: true });
   } else {
-    const suite = suitesOf(all)[name];
+    const suite = suitesOf(run.checkout, all)[name];
     const files = run.pendingOf(suite);
     if (name === 'lan' && all && files.length > 0 && !run.isOutOfTime) installUseCasePrograms();
     await run.vitest(name, suite, files, options);
   }
   return true;
+}
+
+/** Builds the executables. A missing emulator is only a warning in `npm run build`, but tests must get a release's bytes. */
+async function build(run: TestRun, options: ProgramOptions): Promise<void> {
+  if (launcherFor('arm64') === undefined) throw new Error(missingCacheText('arm64'));
+  await run.checked(process.execPath, ['scripts/build.ts'], options);
 }
 
 /** Runs checks two at a time, each as a step. */

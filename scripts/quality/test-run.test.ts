@@ -78,6 +78,13 @@ describe('a run of tests', () => {
     expect(small.pending()).toEqual(['good.test.ts', ...failed]);
   });
 
+  test('names each skipped test', async () => {
+    const skipped = "test.runIf(false)('needs root', () => expect(0).toBe(0));";
+    const small = project({ 'some.test.ts': testOf('expect(1).toBe(1);') + skipped });
+    expect(await small.run()).toBe(0);
+    expect(small.output()).toContain('Skipped (1):\n  some.test.ts > needs root\n');
+  });
+
   test('counts no file as passed if vitest fails outside a test', async () => {
     const stray = "void Promise.reject(new Error('stray')); await new Promise((end) => setTimeout(end, 10));";
     const small = project({ 'stray.test.ts': testOf(stray) });

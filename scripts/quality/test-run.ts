@@ -49,7 +49,7 @@ const REPORTER = join(import.meta.dirname, 'file-reporter.ts');
 const PROGRESS_EVERY_MS = 30_000;
 const SLOWEST_FILES = 10;
 const TAIL_LINES = 8;
-const REMAINING_SHOWN = 40;
+const LINES_SHOWN = 40;
 
 export const seconds = (ms: number): string => `${(ms / 1000).toFixed(0)} s`;
 
@@ -216,14 +216,15 @@ export class TestRun {
       .slice(0, SLOWEST_FILES)
       .map(({ file, ms }) => `${seconds(ms).padStart(8)}  ${file}`);
     const remaining = this.#remaining.map((name) => `  ${name}`);
-    this.log(`\nSlowest:\n${slowest.join('\n')}\n\nNot run:\n${remaining.join('\n')}\n`);
+    const skips = this.#ends.flatMap((end) => end.skips ?? []).map((name) => `  ${name}`);
+    for (const [title, lines] of Object.entries({ Slowest: slowest, Skipped: skips, 'Not run': remaining }))
+      this.log(`\n${title}:\n${lines.join('\n')}\n`);
 
     const paragraphs: string[] = [];
     if (failures.length > 0) paragraphs.push('Failed:', ...failures);
+    if (skips.length > 0) paragraphs.push(listing('Skipped', skips));
     if (remaining.length > 0) {
-      const more = remaining.length - REMAINING_SHOWN;
-      const shown = [...remaining.slice(0, REMAINING_SHOWN), ...(more > 0 ? [`  and ${more} more, in the log`] : [])];
-      paragraphs.push(`Not run (${remaining.length}):\n${shown.join('\n')}`);
+      paragraphs.push(listing('Not run', remaining));
       if (this.isOutOfTime) paragraphs.push(`The time limit has ended this run. To continue it: ${continuation}`);
     }
     if (this.#passedBefore.size > 0)
@@ -253,6 +254,12 @@ export class TestRun {
   #record(name: string, key: string, inputs: readonly string[], isPassed: boolean): void {
     if (!this.checkout.hasChanged(inputs)) this.#options.table?.record(name, key, isPassed);
   }
+}
+
+function listing(title: string, lines: readonly string[]): string {
+  const more = lines.length - LINES_SHOWN;
+  const shown = [...lines.slice(0, LINES_SHOWN), ...(more > 0 ? [`  and ${more} more, in the log`] : [])];
+  return `${title} (${lines.length}):\n${shown.join('\n')}`;
 }
 
 function vitestWords(root: string, { needsLan, projects, testNames }: Suite, files: readonly string[]): string[] {

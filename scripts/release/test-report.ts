@@ -22,7 +22,7 @@ export function writeTestReport({ root, folder, version }: Building): void {
   const checkout = new Checkout(root);
   const table = new ResultTable();
   const tests = [
-    ...Object.entries(suitesOf(true)).flatMap(([stage, suite]) =>
+    ...Object.entries(suitesOf(checkout, true)).flatMap(([stage, suite]) =>
       filesOf(root, suite).map((file) => ({ stage, suite, file })),
     ),
     ...imageTestsOf(checkout, KINDS).map(({ suite, file }) => ({ stage: 'images', suite, file })),

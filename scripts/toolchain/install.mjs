@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { staleModules } from './needs.mjs';
+import { isInstalled, staleModules } from './needs.mjs';
 
 const attemptsMax = 3;
 const policyPath = '/usr/sbin/policy-rc.d';
@@ -29,6 +29,9 @@ export function installDebianPackages(entries, say) {
     entries,
   );
   if (!installed) return `apt-get could not install ${names.join(' ')} (its messages are above)`;
+  const lacking = entries.filter((entry) => !isInstalled(entry)).map((entry) => `${entry.proof} (${entry.package})`);
+  if (lacking.length > 0)
+    return `these are still missing after the installation: ${lacking.join(', ')}. Install the packages that provide them on this system`;
   return undefined;
 }
 

@@ -22,11 +22,9 @@ export function missingPackages(question: {
   architecture: string;
   isThere: (proof: string) => boolean;
 }): readonly Need[];
-export function needsRoot(question: { needs: object; verb: string; words: readonly string[] }): boolean;
 export function isThere(proof: string): boolean;
 export function staleModules(question: {
   lock: object;
   installed: object | undefined;
   architecture: string;
 }): readonly string[];
-export function selectedStages(words: readonly string[]): readonly string[];

@@ -27,12 +27,12 @@ export function unfitMachine({ verb, platform, architecture, nodeVersion, glibc 
 export function missingPackages({ needs, verb, words, architecture, isThere }) {
   return wantedGroups({ needs, verb, words, architecture })
     .flatMap((group) => needs[group])
-    .filter((entry) => !isThere(entry.proof) && !(entry.orProof && isThere(entry.orProof)));
+    .filter((entry) => !isInstalled(entry, isThere));
 }
 
-/** Whether the verb, with these arguments, needs root (it makes network namespaces). */
-export function needsRoot({ needs, verb, words }) {
-  return needs.verbs[verb].root && (verb !== 'test' || selectedStages(words).includes('lan'));
+/** Whether the command or file is there that proves a package. */
+export function isInstalled(entry, exists = isThere) {
+  return exists(entry.proof) || (entry.orProof !== undefined && exists(entry.orProof));
 }
 
 /** True when a command is in a system folder or an absolute path exists. */
@@ -69,24 +69,11 @@ function wantedGroups({ needs, verb, words, architecture }) {
   const named = selectedSuites(words);
   if (named.length > 0 && named.every((suite) => Object.hasOwn(suites, suite)))
     return [...new Set(named.flatMap((suite) => suites[suite]))];
-  return groups.filter((group) => {
-    if (group === 'arm64-on-x64')
-      return architecture === 'x64' && (verb !== 'test' || selectedStages(words).includes('bin'));
-    if ((group === 'lab' || group === 'unit') && verb === 'test') return selectedStages(words).includes('lan');
-    return true;
-  });
+  return groups.filter((group) => group !== 'arm64-on-x64' || architecture === 'x64');
 }
 
 /** The words that are neither an option of the benchmarks nor its value. */
 function selectedSuites(words) {
   const takesValue = (word = '') => word.startsWith('--') && !word.includes('=') && word !== '--brief';
   return words.filter((word, index) => !word.startsWith('-') && !takesValue(words[index - 1]));
-}
-
-/** The stages named by `--only a,b`; all of them without it. */
-export function selectedStages(words) {
-  const at = words.findIndex((word) => word === '--only' || word.startsWith('--only='));
-  if (at === -1) return ['check', 'sim', 'unit', 'fuzz', 'build', 'bin', 'lan'];
-  const list = words[at].includes('=') ? words[at].slice('--only='.length) : (words[at + 1] ?? '');
-  return list.split(',');
 }

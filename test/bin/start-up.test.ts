@@ -82,7 +82,7 @@ describe.each([
 ])('V8 accepts the code cache on %s', (architecture, processors) => {
   const executable = join(dist, `robonet-linux-${architecture}`);
   const launcher = launcherFor(architecture);
-  // `npm test` installs the emulator only on x86-64.
+  // `npm run test:integration` installs the emulator only on x86-64.
   const canRun = launcher !== undefined || process.arch === 'x64';
 
   test.runIf(canRun && architecture !== process.arch).each(processors)('with a %s', async (processor) => {

@@ -7,7 +7,7 @@ import { LASTING_MACHINES, setUp } from './set-up.ts';
 import { installStandIns } from './stand-ins.ts';
 import { Trial } from './trial.ts';
 
-/** `npm test` tries these features with one voter, and the others with three. */
+/** CI tries these features with one voter, and the others with three. */
 const WITH_ONE_VOTER = 'access approvals autoupdate config images ingress members objects secrets services ui'.split(
   ' ',
 );

@@ -1,4 +1,4 @@
-/** False in `npm test`, which tries a sample where a test repeats one property over many inputs. */
+/** False in CI, which tries a sample where a test repeats one property over many inputs. */
 export const IS_FULL_RUN = process.env['ROBONET_SKIP_LONG_TESTS'] !== '1';
 
 /** All items in a full run, otherwise the first and every `stride`th after it. */

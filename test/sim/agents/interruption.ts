@@ -28,7 +28,7 @@ interface Options {
 }
 
 interface Sizes {
-  /** The size that `npm test` runs. */
+  /** The size that CI runs. */
   readonly quick?: number;
   /** For a kind that needs a second node: a command, and what it prints on a single one instead of starting. */
   readonly alone?: readonly [line: string, printed: RegExp];

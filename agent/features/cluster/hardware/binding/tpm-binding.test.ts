@@ -74,7 +74,7 @@ function bound(answer: Awaited<ReturnType<typeof tpmBinding>>): HardwareBinding 
   return answer;
 }
 
-// Without the Debian package swtpm there is no TPM to talk to; `npm test` installs it as root.
+// Without the Debian package swtpm there is no TPM to talk to; `npm run test:integration` installs it.
 describe.skipIf(!hasSwtpm)('with a software TPM (skipped where the package swtpm is absent)', () => {
   test('the same TPM gives the same binding, call after call and after a power cycle', async () => {
     const first = await softwareTpm('a');
