@@ -148,6 +148,7 @@ const meshEventCodes: ReadonlyMap<string, string> = new Map([
   ],
   ['ROLLED_BACK', 'a machine returned with an older disk and resumed from the last common entry; it loses some trust'],
   ['BARRED_SEEN', 'a banned identity appeared on this network and was refused'],
+  ['COPIED_KEY_DRILL', 'this node refused the copy of a key in `robonet drill copied-key`; no trust is lost'],
   ['CONTEST_DETAIL', 'the hardware address of a machine with a duplicated identity is now known'],
   [
     'IDENTITY_SETTLED',

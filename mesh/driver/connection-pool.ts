@@ -48,6 +48,10 @@ export class ConnectionPool {
     return this.#listeners[0]?.address.port ?? 0;
   }
 
+  get transport(): Transport {
+    return this.#transport;
+  }
+
   get dialBulk(): Transport['dialBulk'] {
     return this.#transport.dialBulk;
   }

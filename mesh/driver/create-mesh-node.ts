@@ -134,6 +134,14 @@ class RunningNode extends MeshCommands implements MeshNode {
     this.#loop.input({ kind: 'restrict', restrictions });
   }
 
+  async dialAsCopy(host: string, port: number): Promise<void> {
+    const { swarm, pool } = this.#loop;
+    if (swarm?.membership == null) throw new Fault(ERROR_CODE.notInMesh, 'this node belongs to no mesh');
+    const original = { self: swarm.self, ...swarm.membership };
+    const { dialAsCopy } = await import('./key-copy.ts');
+    await dialAsCopy(this.#env, pool.transport, original, { host, port });
+  }
+
   serveOperators(handler: OperatorHandler): void {
     this.#operators.handler = handler;
   }

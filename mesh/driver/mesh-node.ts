@@ -122,6 +122,9 @@ export interface MeshNode extends Pick<MeshCommands, keyof MeshCommands> {
   /** Replaces the restrictions on peers, by identity. They last until the node's next incarnation. */
   restrict(restrictions: ReadonlyMap<string, Restriction>): void;
 
+  /** Dials a member's address with a copy of this node's keys, for a drill. Resolves when the attempt has ended. */
+  dialAsCopy(host: string, port: number): Promise<void>;
+
   /** The interface to federated meshes. */
   readonly federation: Federation;
 

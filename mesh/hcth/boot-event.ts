@@ -25,12 +25,13 @@ export interface Boot {
   readonly previousBoot: Uint8Array;
   /** Digest of the last own statement known at boot; 32 zero bytes for none. */
   readonly previousStatement: Uint8Array;
-  readonly why: StartReason;
+  /** `drill` marks a temporary copy of the key, whose boot event opens no link and is no evidence (H-65). */
+  readonly why: StartReason | 'drill';
   /** The software and its version, for display. */
   readonly software: string;
 }
 
-const START_REASONS = ['first', 'start', 'restore', 'unreadable', 'clock-jump'] as const;
+const START_REASONS = ['first', 'start', 'restore', 'unreadable', 'clock-jump', 'drill'] as const;
 
 /** Signs the boot event of an incarnation. Call it only after the incarnation number is durable. */
 export function makeBoot(crypto: CryptoPort, key: SignKey, boot: Boot): SignedObject {
@@ -69,15 +70,17 @@ export function decodeBoot(body: Uint8Array): Boot | undefined {
 
 /**
  * Verifies and decodes a boot event. Returns undefined unless it belongs to this identity and is signed with the given
- * key.
+ * key. The boot event of a drill is valid only with `acceptsDrill`.
  */
 export function verifyBoot(
   crypto: CryptoPort,
   identity: { readonly aid: Aid; readonly signKey: Uint8Array },
   object: SignedObject,
+  { acceptsDrill = false } = {},
 ): Boot | undefined {
   if (!verifyObject(crypto, identity.signKey, LABELS.boot, object)) return undefined;
   const boot = decodeBoot(object.body);
+  if (boot?.why === 'drill' && !acceptsDrill) return undefined;
   return boot !== undefined && crypto.equal(boot.aid, identity.aid) ? boot : undefined;
 }
 

@@ -148,7 +148,7 @@ export function verifyHandshakePayload(
       newerEvents(held, established),
     );
   }
-  const boot = verifyBoot(crypto, established, payload.boot);
+  const boot = verifyBoot(crypto, established, payload.boot, { acceptsDrill: context.role === 'initiator' });
   if (boot === undefined) return refuse('IDENTITY_BAD', 'its boot event is not its own', aid);
   if (!bytesEqual(boot.establishmentHead, established.head))
     return refuse('IDENTITY_BAD', 'its boot event names another establishment event than its newest', aid);

@@ -51,6 +51,12 @@ export class Swarm {
     return this.#node.self;
   }
 
+  /** The mesh tag and the membership record that this node presents in a handshake; null without a mesh. */
+  get membership(): { readonly meshTag: Uint8Array; readonly record: Uint8Array | null } | null {
+    const { mesh } = this.#node;
+    return mesh && { meshTag: mesh.tag, record: mesh.ownRecord };
+  }
+
   /** Returns every signing key that an identity has had, or undefined if this node has never met the identity. */
   signKeysOf(aid: string): readonly Uint8Array[] | undefined {
     return (aid === this.self.text ? this.self : this.#node.peers.get(aid))?.established?.signKeys;

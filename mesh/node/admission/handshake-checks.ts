@@ -293,6 +293,7 @@ export class HandshakeChecks {
     if (removal !== undefined)
       return rejection('IDENTITY_BARRED', `${removal.name} (${removal.fingerprint}) ${removalWords(removal)}`);
     const known = mesh.member(peer.text);
+    if (peer.boot.why === 'drill' && session.mode !== 0) return rejection('NOT_PERMITTED', 'a drill cannot join');
     if (known === undefined && session.mode !== 0) {
       const verdict = this.#deps.admission.judgeApplicant(context, peer, payload);
       this.#recordUnknown(context, peer, verdict);

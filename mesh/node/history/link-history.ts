@@ -112,8 +112,14 @@ export class LinkHistory {
       },
       { incarnation: identity.boot.incarnation, nonce: identity.boot.nonce, boot: identity.boot, block },
     );
+    if (identity.boot.why === 'drill' && decision.kind !== 'probe')
+      return this.#refuseDrill(peer, session, decision.kind === 'refuse' && decision.class === 'B4');
     // Remember even an older checkpoint, because another machine with this identity may contradict it.
-    if (block?.ownCheckpoint != null && !(decision.kind === 'refuse' && decision.case === 'forged'))
+    if (
+      block?.ownCheckpoint != null &&
+      identity.boot.why !== 'drill' &&
+      !(decision.kind === 'refuse' && decision.case === 'forged')
+    )
       peer.remember(block.ownCheckpoint);
     if (decision.kind === 'probe' && peer.session?.peer != null) {
       // This connection predates the current session and has an older incarnation, so it may have been in flight during a restart. A live copy will dial again.
@@ -268,12 +274,22 @@ export class LinkHistory {
     if (probe === null) return;
     context.probe = null;
     const earlier = this.#node.peers.get(probe.peer.text)?.session;
-    if (outcome === 'silent' && earlier != null)
+    if (outcome === 'silent' && earlier != null && probe.peer.boot.why !== 'drill')
       this.#node.giveUp(earlier, 'it did not answer a challenge while a newer session of the same node came');
     // The owner may have resolved the conflict during the probe.
     const copy = this.#deps.resolutions.refusalFor(probe.peer);
     session.decide(copy ?? this.resume(context, probe.peer, probe.block, null, outcome), this.#node.now.mono);
     this.#node.touched.add(session);
+  }
+
+  /** Refuses the copy of a key that a drill has made, and reports whether the usual rules recognised it (H-65). */
+  #refuseDrill(peer: Peer, session: Session, isRecognised: boolean): PeerVerdict {
+    const name = this.#node.nameOf(peer.text);
+    const text = isRecognised
+      ? `drill: a second holder of the key of ${name} was recognised and refused`
+      : `drill: a copy of the key of ${name} was refused, but not recognised, because ${name} did not answer`;
+    this.#node.event('COPIED_KEY_DRILL', 'notice', text, peer.text, session.source, { isRecognised });
+    return rejection('IDENTITY_CONTESTED', text);
   }
 
   /**

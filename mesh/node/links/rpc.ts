@@ -130,7 +130,7 @@ export class Rpc {
       : this.#refusal(session, peer, method);
     if (text !== null) {
       if (isOwn) peer.traffic.malformed += 1;
-      else if (peer.restriction === null) countRefusal(peer.traffic, method);
+      else countRefusal(peer.traffic, method, peer.restriction !== null);
       session.send({ kind: 'err', id, code: 'NOT_PERMITTED', text });
       return;
     }

@@ -10,9 +10,9 @@ export type Restriction = 'quarantine' | 'disconnect';
 export interface Traffic {
   /** The number of messages unrelated to requested work, such as probes and membership gossip. */
   messages: number;
-  /** The number of calls refused because the peer lacks a right or this node lacks the method. */
+  /** The number of calls refused because this node lacks the method, or an unrestricted peer lacks a right. */
   refused: number;
-  /** The number of calls refused because the peer lacks a right, by method. */
+  /** The number of calls refused because the peer lacks a right or is quarantined, by method. */
   readonly refusedMethods: Map<string, number>;
   /** The number of requests that no version of the agent would send. */
   malformed: number;
@@ -60,8 +60,8 @@ export function isWorkMessage(message: LinkMessage): boolean {
   return message.kind === 'gossip' ? WORK_TOPICS.has(message.topic) : WORK_KINDS.has(message.kind);
 }
 
-export function countRefusal(traffic: Traffic, method: string): void {
-  traffic.refused += 1;
+export function countRefusal(traffic: Traffic, method: string, isRestricted: boolean): void {
+  if (!isRestricted) traffic.refused += 1;
   const { refusedMethods } = traffic;
   const count = refusedMethods.get(method) ?? 0;
   if (count > 0 || (refusedMethods.size < UNKNOWN_METHODS_MAX && method.length <= METHOD_LENGTH_MAX))

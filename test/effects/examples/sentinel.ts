@@ -20,6 +20,15 @@ export const api: Examples = {
 
 export const peer: Examples = {
   'sentinel.report': report,
+  'sentinel.drill-ready': {},
+  'sentinel.drill-report': (scene) => ({
+    target: scene.aid('c'),
+    incarnation: 1,
+    release: 0,
+    at: 0,
+    stage: 'disconnect',
+    finding: null,
+  }),
   'sentinel.summary': { notices: [], refused: [], restricted: [] },
   'sentinel.activity': (scene) => ({ node: scene.aid('c') }),
 };

@@ -93,6 +93,35 @@ test('repeated refusals climb the ladder only if they occur on several nodes', (
   expect(stages(world, 4)).toBe('normal normal normal normal -');
   world.run(8, [does(4, 'refusals', 3, {}, [1, 2])]);
   expect(stages(world, 4)).toBe('quarantine quarantine quarantine quarantine -');
+  world.run(3, [does(4, 'refusals', 3, {}, [1, 2])]);
+  expect(stages(world, 4)).toBe('disconnect disconnect disconnect disconnect -');
+});
+
+test('the refusals that a quarantine for another cause brings neither prolong it nor lead to a disconnect', () => {
+  const world = started();
+  world.run(1, [does(4, 'overwrites', 500, { harmful: 500 })]);
+  world.run(HOUR / 4, [does(4, 'tasks', 20)]);
+  expect(stages(world, 4)).toBe('quarantine quarantine quarantine quarantine -');
+  world.run(HOUR / 4 + 24, [does(4, 'tasks', 20)]);
+  expect(stages(world, 4)).toBe('normal normal normal normal -');
+});
+
+test.each([
+  [5, 0, /^disconnect in 15 s if it continues/],
+  [5, 3, /^back to normal in .*, unless it is seen again$/],
+  [2, 0, /too few nodes to disconnect it$/],
+])('among %i nodes and after %i quiet windows, only a possible disconnect is announced', (size, quietWindows, next) => {
+  const world = started(size);
+  world.run(4, [
+    (link, from) => {
+      if (from === size - 1) link.traffic.malformed = 50;
+    },
+  ]);
+  world.run(quietWindows);
+  expect(statusView(world.observers[0]).peers.at(-1)).toMatchObject({
+    stage: 'quarantine',
+    next: expect.stringMatching(next),
+  });
 });
 
 test.each([

@@ -119,8 +119,11 @@ export class World {
       if (link.asked.length === 0) return;
       const peer = observer.peers[at];
       const asked = link.asked.splice(0);
-      // The mesh refuses a restricted peer's requests before they are counted.
-      if (peer?.isRestricted === false) observer.account(peer, asked, this.index * LIMITS.windowMs);
+      // The mesh refuses every request of a restricted peer.
+      const counted = asked.map((tally): Tally =>
+        peer?.isRestricted === true ? { ...tally, kind: 'refusals', operator: null, harmful: 0, excused: 0 } : tally,
+      );
+      if (peer !== undefined) observer.account(peer, counted, this.index * LIMITS.windowMs);
     });
     observer.observe(view);
   }

@@ -11,6 +11,8 @@ import { DRILL_LIMITS as LIMITS } from './limits.ts';
 
 const REPORT_TIMEOUT_MS = 10 * SECOND;
 
+const DURATIONS: Partial<Record<FaultName, string>> = { sentinel: 'about a minute', 'copied-key': 'a few seconds' };
+
 export const seconds = (ms: number): string => `${(ms / SECOND).toFixed(1)} s`;
 
 const newId = (): string => randomBytes(8).toString('hex');
@@ -39,14 +41,14 @@ export const injectFault = defineChange({
     const { fault, reason } = context.input;
     const id = newId();
     await context.callApproved('approvals.request', { ...injection(id, fault, plan), reason });
-    context.output.note('The drill is running. This takes about half a minute.');
+    context.output.note(`The drill is running. This takes ${DURATIONS[fault] ?? 'about half a minute'}.`);
     const report = await waitForReport(id, context);
     return { message: '', hasFailed: report.results.some(({ met }) => !met), result: report };
   },
 });
 
 async function waitForReport(id: string, { api, signal }: Runner): Promise<Report> {
-  const deadline = systemClock.mono() + LIMITS.leadMs + 2 * LIMITS.faultMs + LIMITS.recoveryMs;
+  const deadline = systemClock.mono() + LIMITS.leadMs + LIMITS.sentinelMsMax + LIMITS.recoveryMs + LIMITS.faultMs;
   const options = { signal, timeoutMs: REPORT_TIMEOUT_MS };
   while (systemClock.mono() < deadline) {
     await systemClock.sleep(SECOND / 2, { signal });

@@ -6,13 +6,13 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
 import type { FaultName } from './contract.ts';
 
-function drill(name: FaultName, summary: string): VerbSpec {
+function drill(name: FaultName, summary: string, defaultNode = 'the leader'): VerbSpec {
   return {
     name,
     summary,
     description:
       'Shows what is affected and asks first. Afterwards it compares the promised times with the measured ones.',
-    arguments: name === 'kill-leader' ? [] : [{ form: '[node]', text: 'default: the leader', complete: nodeNames }],
+    arguments: name === 'kill-leader' ? [] : [{ form: '[node]', text: `default: ${defaultNode}`, complete: nodeNames }],
     options: highRiskOptions,
     examples: [[`robonet drill ${name} --dry-run`, 'only show what is affected']],
     exits: [[EXIT.failed, 'a promised time was missed'], notApproved, agentSilent],
@@ -27,6 +27,8 @@ export const commands: readonly CommandGroup[] = [
       drill('kill-leader', "kill the leader's agent and measure the failover"),
       drill('split', 'cut a node off from the mesh for 15 seconds'),
       drill('slow-disk', "slow down a node's disk for 15 seconds"),
+      drill('sentinel', 'let a node misbehave until Sentinel disconnects it', 'a node that Sentinel may restrict'),
+      drill('copied-key', "connect with a copy of a node's key, which must be refused", 'the leader'),
     ],
   },
 ];

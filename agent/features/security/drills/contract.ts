@@ -3,11 +3,11 @@ import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { errors } from './errors.ts';
 
-const fault = z.enum(['kill-leader', 'split', 'slow-disk']);
+const fault = z.enum(['kill-leader', 'split', 'slow-disk', 'sentinel', 'copied-key']);
 const id = z.string().max(32);
 const node = z.object({ aid: z.string(), name: z.string() });
 const target = z.object({
-  name: z.enum(['writes', 'detection', 'recovery']),
+  name: z.enum(['writes', 'detection', 'recovery', 'alert', 'quarantine', 'disconnect']),
   text: z.string(),
   promisedMs: z.number(),
 });
@@ -43,7 +43,7 @@ export const contract = {
       access: 'read',
       touches: 'unprotected',
       input: z.object({ id, fault }),
-      output: z.null(),
+      output: z.object({ port: z.int() }).nullable().describe('for `copied-key`, the port that the copy must dial'),
     },
   },
   api: {

@@ -1,4 +1,4 @@
-/** `robonet drill kill-leader`, `split` and `slow-disk`. */
+/** The subcommands of `robonet drill`. */
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -5,7 +5,7 @@ export const errors = defineErrors({
   drillCannotRun: {
     code: 'RN-DRILL-001',
     title: 'the failure drill cannot run now',
-    why: 'A failure drill needs a mesh with a leader, a second node to observe, and a way to undo its fault. Only one runs at a time.',
+    why: 'A failure drill needs a mesh with a leader, a second node to observe, and a way to undo its fault. The drill of Sentinel also needs a node that Sentinel may restrict. Only one runs at a time.',
     effect: 'No fault was injected.',
     changedNothing: true,
     next: 'Check `robonet status`, then try again.',

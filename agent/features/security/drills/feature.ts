@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const drills: Feature = {
   name: 'drills',
-  requires: ['approvals', 'changes', 'status'],
+  requires: ['approvals', 'changes', 'sentinel', 'status'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   changes: () => import('./changes.ts'),

@@ -6,6 +6,8 @@ export const DRILL_LIMITS = {
   faultMs: 15 * SECOND,
   /** The delay that `drill slow-disk` adds to each flush. */
   diskDelayMs: 250,
+  /** How long the observing node waits for the stages of `drill sentinel` to end. */
+  sentinelMsMax: 70 * SECOND,
   /** Time between the approval and the fault, in which the approval is recorded. */
   leadMs: 3 * SECOND,
   /** How long the observing node waits for the target to recover. */

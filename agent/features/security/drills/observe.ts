@@ -5,14 +5,14 @@ import { isFault } from '#core/errors/fault.ts';
 import type { Plan, Report } from './contract.ts';
 import { DRILL_LIMITS as LIMITS } from './limits.ts';
 
-export async function observe(
-  { store, members, signal }: Platform,
-  { fault, node, targets }: Plan,
-): Promise<Report['results']> {
+/** The measured milliseconds of a drill's checks. A check that is missing or null was not observed. */
+export type Times = Partial<Record<Plan['targets'][number]['name'], number | null>>;
+
+export async function observeFailure({ store, members, signal }: Platform, { fault, node }: Plan): Promise<Times> {
   const { incarnation } = members.find(node.aid);
   const begin = systemClock.mono() + LIMITS.leadMs;
   const end = begin + (fault === 'kill-leader' ? 0 : LIMITS.faultMs);
-  const measured: Record<Plan['targets'][number]['name'], number | null> = {
+  const measured: Record<'writes' | 'detection' | 'recovery', number | null> = {
     writes: null,
     detection: null,
     recovery: fault === 'slow-disk' ? 0 : null,
@@ -53,8 +53,12 @@ export async function observe(
     }
   };
   await Promise.all([watchTarget(), write()]);
+  return measured;
+}
+
+export function resultsOf({ targets }: Plan, measured: Times): Report['results'] {
   return targets.map((target) => {
-    const ms = measured[target.name];
+    const ms = measured[target.name] ?? null;
     return { ...target, measuredMs: ms === null ? null : Math.round(ms), met: ms !== null && ms <= target.promisedMs };
   });
 }

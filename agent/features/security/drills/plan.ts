@@ -1,10 +1,12 @@
 /** Plans a failure drill: what it affects, which node observes it, and the recovery times that it promises. Pure. */
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
+import type { Conditions } from '#agent/features/security/sentinel/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { TIMING_PROFILES } from '#mesh/consensus/config/timing.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import type { FaultName, Plan } from './contract.ts';
+import { planCopiedKey, planSentinel, sentinelTarget } from './defence-plans.ts';
 import { errors } from './errors.ts';
 import { DRILL_LIMITS as LIMITS } from './limits.ts';
 
@@ -16,10 +18,11 @@ const FLUSHES_PER_WRITE = 4;
 
 const seconds = (ms: number): string => `${String(ms / SECOND)} s`;
 
-export function planDrill(status: StatusView, fault: FaultName, chosen?: NodeView): Plan {
+export function planDrill(status: StatusView, sentinel: Conditions, fault: FaultName, chosen?: NodeView): Plan {
   const { mesh, nodes } = status;
-  const node = chosen ?? nodes.find(({ leader }) => leader);
   const margin = quorumMargin(status) ?? -1;
+  const preferred = fault === 'sentinel' ? sentinelTarget(nodes, sentinel, margin) : undefined;
+  const node = chosen ?? preferred ?? nodes.find(({ leader }) => leader);
   if (mesh === null || node === undefined || margin < 0)
     throw new Fault(errors.drillCannotRun, 'the mesh has no leader');
   if (!node.self && node.liveness !== 'up') throw new Fault(errors.drillCannotRun, `${node.name} is ${node.liveness}`);
@@ -29,6 +32,14 @@ export function planDrill(status: StatusView, fault: FaultName, chosen?: NodeVie
   );
   const observer = others.find(({ self }) => self) ?? others.find(({ voter }) => voter) ?? others[0];
   if (observer === undefined) throw new Fault(errors.drillCannotRun, 'no second node is online to observe the drill');
+
+  const parties = {
+    fault,
+    node: { aid: node.aid, name: node.name },
+    observer: { aid: observer.aid, name: observer.name },
+  };
+  if (fault === 'sentinel') return { ...parties, ...planSentinel(node, nodes, sentinel, margin) };
+  if (fault === 'copied-key') return { ...parties, ...planCopiedKey(node, observer) };
 
   const losesQuorum = node.voter && margin === 0 && fault !== 'slow-disk';
   const electionMs = TIMING_PROFILES[mesh.timing].electionMsMax + 700;
@@ -45,9 +56,7 @@ export function planDrill(status: StatusView, fault: FaultName, chosen?: NodeVie
     ? `The mesh loses its quorum and is read-only until ${node.name} is back.`
     : `The mesh keeps its quorum${node.leader && fault !== 'slow-disk' ? ' and elects a new leader' : ''}.`;
   return {
-    fault,
-    node: { aid: node.aid, name: node.name },
-    observer: { aid: observer.aid, name: observer.name },
+    ...parties,
     effects: [
       action,
       impact,

@@ -7,11 +7,21 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { type FaultName, type Plan, report } from './contract.ts';
 import { errors } from './errors.ts';
 import { DRILL_LIMITS as LIMITS } from './limits.ts';
-import { observe } from './observe.ts';
+import { observeCopiedKey, observeSentinel } from './observe-defences.ts';
+import { observeFailure, resultsOf } from './observe.ts';
 import { planDrill } from './plan.ts';
 
-export function start(platform: Platform): Service<'drills'> {
+const OBSERVERS = {
+  'kill-leader': observeFailure,
+  split: observeFailure,
+  'slow-disk': observeFailure,
+  sentinel: observeSentinel,
+  'copied-key': observeCopiedKey,
+} as const;
+
+export async function start(platform: Platform): Promise<Service<'drills'>> {
   const { node, members, rpc, io, log } = platform;
+  const sentinel = await platform.use('sentinel');
   const reports = platform.store.at('reports/', report);
   let timer: NodeJS.Timeout | undefined;
   let isObserving = false;
@@ -19,19 +29,35 @@ export function start(platform: Platform): Service<'drills'> {
     if (timer !== undefined || isObserving) throw new Fault(errors.drillCannotRun, 'another drill is running');
   };
 
-  const inject = (fault: FaultName): void => {
+  const inject = async (fault: FaultName): Promise<void> => {
     if (fault === 'kill-leader') process.kill(process.pid, 'SIGKILL');
     const reconnect = fault === 'split' ? io.isolate() : undefined;
     if (fault === 'slow-disk') io.diskDelayMs = LIMITS.diskDelayMs;
-    timer = systemClock.after(LIMITS.faultMs, () => {
-      timer = undefined;
+    await systemClock.sleep(LIMITS.faultMs, { signal: platform.signal }).finally(() => {
       io.diskDelayMs = 0;
       reconnect?.();
-      node.networkChanged();
     });
+    node.networkChanged();
+  };
+  /** Throws if the fault cannot be injected here. Otherwise has the observer begin, and returns the injection. */
+  const prepare = async (id: string, fault: FaultName, observer: string): Promise<() => Promise<void>> => {
+    const self = members.self().name;
+    if (fault === 'kill-leader' && process.env['NOTIFY_SOCKET'] === undefined && supervisorPid() !== process.ppid)
+      throw new Fault(
+        errors.drillCannotRun,
+        `nothing would restart the agent on ${self}; start it with \`robonet agent start\``,
+      );
+    const { aid, name } = members.find(observer);
+    const host = node.linkedHost(aid);
+    if (fault === 'copied-key' && host === null)
+      throw new Fault(errors.drillCannotRun, `${self} has no direct connection to ${name}`);
+    const misbehave = fault === 'sentinel' ? await sentinel.prepareDrill() : undefined;
+    const answer = await rpc.call(aid, 'drills.observe', { id, fault });
+    if (host !== null && answer !== null) return () => node.dialAsCopy(host, answer.port);
+    return misbehave ?? (() => inject(fault));
   };
   const measure = async (id: string, plan: Plan): Promise<void> => {
-    const results = await observe(platform, plan);
+    const results = resultsOf(plan, await OBSERVERS[plan.fault](platform, plan));
     const times = results.map(
       ({ text, measuredMs }) => `${text}: ${measuredMs === null ? 'not observed' : `${String(measuredMs)} ms`}`,
     );
@@ -47,37 +73,38 @@ export function start(platform: Platform): Service<'drills'> {
   return {
     api: {
       'drills.plan': ({ fault, node: named }) =>
-        planDrill(node.status(), fault, named === undefined ? undefined : members.find(named)),
+        planDrill(node.status(), sentinel.conditions(), fault, named === undefined ? undefined : members.find(named)),
       'drills.report': () => ({ report: reports.local.get('latest')?.value ?? null }),
     },
     highRiskCommands: {
       'drills.inject': async ({ id, fault, observer }) => {
         refuseSecond();
-        if (fault === 'kill-leader' && process.env['NOTIFY_SOCKET'] === undefined && supervisorPid() !== process.ppid)
-          throw new Fault(
-            errors.drillCannotRun,
-            `nothing would restart the agent on ${members.self().name}; start it with \`robonet agent start\``,
-          );
-        await rpc.call(observer, 'drills.observe', { id, fault });
+        const run = await prepare(id, fault, observer);
         node.record({
           code: 'DRILL_BEGAN',
           severity: 'notice',
           text: `drill ${fault} begins on ${members.self().name}`,
         });
-        timer = systemClock.after(LIMITS.leadMs, () => inject(fault));
+        timer = systemClock.after(LIMITS.leadMs, () => {
+          void run()
+            .catch((error: unknown) => log('warning', `the drill was cut short: ${messageOf(error)}`))
+            .finally(() => {
+              timer = undefined;
+            });
+        });
         return `drill ${fault}`;
       },
     },
     rpc: {
       'drills.observe': ({ id, fault }, { from }) => {
         refuseSecond();
-        const plan = planDrill(node.status(), fault, members.find(from));
+        const plan = planDrill(node.status(), sentinel.conditions(), fault, members.find(from));
         isObserving = true;
         measure(id, plan).catch((error: unknown) => {
           isObserving = false;
           log('warning', `the drill has no report: ${messageOf(error)}`);
         });
-        return null;
+        return fault === 'copied-key' ? { port: node.port } : null;
       },
     },
     stop: () => clearTimeout(timer),

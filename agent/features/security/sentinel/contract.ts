@@ -4,7 +4,17 @@ import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { includeUnverified, keepData, revertReportSchema } from '#agent/platform/contract/revert.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
-import { activityEntrySchema, findingSchema, historySchema, modeSchema, stageSchema, summarySchema } from './model.ts';
+import {
+  activityEntrySchema,
+  findingSchema,
+  historySchema,
+  type Mode,
+  modeSchema,
+  reportSchema,
+  type Stage,
+  stageSchema,
+  summarySchema,
+} from './model.ts';
 
 export const peerViewSchema = z.strictObject({
   aid: z.string(),
@@ -26,7 +36,7 @@ export const peerViewSchema = z.strictObject({
       signed: z
         .strictObject({ body: z.string(), signature: z.string() })
         .nullable()
-        .describe("in hexadecimal; null for this node's own report"),
+        .describe("in hexadecimal; null for this node's own report, and in a drill"),
     }),
   ),
   quorum: z.strictObject({ needed: z.number(), observers: z.array(z.string()) }),
@@ -149,6 +159,20 @@ export const contract = {
       }),
       output: z.null(),
     },
+    'sentinel.drill-ready': {
+      summary: 'Succeeds if this node tells the calls of a drill from an attack.',
+      access: 'member',
+      touches: 'unprotected',
+      input: z.object({}),
+      output: z.null(),
+    },
+    'sentinel.drill-report': {
+      summary: "The caller's report about a member that runs a drill.",
+      access: 'member',
+      touches: 'unprotected',
+      input: reportSchema,
+      output: z.null(),
+    },
     'sentinel.summary': {
       summary: "The caller's open notices and restrictions.",
       access: 'member',
@@ -171,6 +195,7 @@ export const contract = {
     SENTINEL_QUARANTINE: 'a member gets no work, starts none and approves nothing; the operator can still reach it',
     SENTINEL_DISCONNECT: "a quorum of observers agreed to close a member's links for a time",
     SENTINEL_NORMAL: 'an alert or restriction has ended',
+    SENTINEL_DRILL: 'a member has reached another stage in `robonet drill sentinel`; its record does not change',
     SENTINEL_UNDO: "`robonet sentinel undo` reverted a member's changes",
     SENTINEL_WITHHELD: 'a safeguard or the observe-only mode prevented a quarantine',
     SENTINEL_DOUBT: 'the network or this node is the likely cause, so no alert escalates',
@@ -178,8 +203,29 @@ export const contract = {
   },
 } as const satisfies Contract;
 
+/** The facts that decide how far Sentinel would go against a node. */
+export interface Conditions {
+  readonly mode: Mode;
+  /** The identity of the node that created the mesh; null if it is no longer a member. */
+  readonly console: string | null;
+  /** The names of the peers that this node restricts. */
+  readonly restricted: readonly string[];
+  /** The identities of the nodes whose reports count. `needed` of them must agree on a disconnect. */
+  readonly observers: readonly string[];
+  readonly needed: number;
+}
+
 declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     sentinel: typeof contract;
+  }
+  interface Provided {
+    sentinel: {
+      conditions(): Conditions;
+      /** The stage at which this node holds a peer because of a drill. */
+      drillStageOf(node: string): Stage;
+      /** Throws unless this node can be a drill's target. Returns the function that makes the drill's calls. */
+      prepareDrill(): Promise<() => Promise<void>>;
+    };
   }
 }

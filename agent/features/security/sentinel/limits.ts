@@ -76,6 +76,10 @@ export const SENTINEL_LIMITS = {
    * The points that a peer gets for each window in which it exceeds a fixed limit, which makes 15 seconds per stage.
    */
   hardRulePoints: 40,
+  /** The number of quiet windows after which no further stage is announced for a peer. */
+  pauseWindows: 3,
+  /** The number of windows without a call of a drill after which the drill and its restrictions end. */
+  drillEndWindows: 3,
   /** The number of quiet windows that end an alert (2 minutes). */
   alertWindows: 24,
   /**

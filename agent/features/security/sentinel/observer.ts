@@ -89,7 +89,10 @@ export class Observer {
    * quarantine. `at` is the wall clock.
    */
   account(peer: PeerState, tallies: readonly Tally[], at: number): void {
+    // A quarantine refuses every request, so a refusal is evidence only against a peer that is held for its refusals.
+    const countsRefusals = !peer.isRestricted || peer.record.ladder.finding?.measure === 'sweep';
     for (const tally of tallies) {
+      if (tally.kind === 'refusals' && !countsRefusals) continue;
       const notice = peer.profile.add(tally, at);
       // The owner works at the console, so only harm is unexpected from there.
       if (notice !== null && (!peer.sample.isConsole || notice.cause === 'harm')) {
@@ -114,7 +117,7 @@ export class Observer {
    * Records another observer's report about a peer, whose signature the caller has verified, and re-evaluates that
    * peer's stage.
    */
-  receive(from: string, report: Report, signed: SignedObject): void {
+  receive(from: string, report: Report, signed: SignedObject | null): void {
     const target = this.peer(report.target);
     if (
       target === undefined ||

@@ -9,7 +9,8 @@ import type { PeerRecord, Report, SavedRecord, Stage, Summary } from './model.ts
 /** Another observer's latest report about the peer. */
 export interface Testimony {
   readonly report: Report;
-  readonly signed: SignedObject;
+  /** Null in a drill, whose reports must not be usable as evidence. */
+  readonly signed: SignedObject | null;
   readonly receivedAt: number;
   /**
    * The number of windows in which this report has demanded a restriction without a quorum, while the peer looked

@@ -11,7 +11,7 @@ const release = (node: string): Remedy =>
   remedy('repairs', `sentinel release ${node}`, ['sentinel.release', { node }], { role: 'admin-key' });
 
 export function problemsOf(observer: Observer): readonly Problem[] {
-  const { mesh, peers, doubt } = observer;
+  const { mesh, peers } = observer;
   if (mesh === null) return [];
   const alerts = peers
     .filter(({ stage }) => stage === 'alert')
@@ -19,7 +19,7 @@ export function problemsOf(observer: Observer): readonly Problem[] {
       code: peer.withheld === null ? 'SENTINEL_ALERT' : 'SENTINEL_WITHHELD',
       severity: 'warning',
       subject: peer.sample.name,
-      text: `${describeState(peer)}; ${describeNext(peer, doubt)}`,
+      text: `${describeState(peer)}; ${describeNext(peer, observer)}`,
       next: `Run \`robonet sentinel explain ${peer.sample.name}\`.`,
     }));
   const notices = sharedNotices(peers, mesh.self).map(({ target, observers, ...notice }): Problem => ({

@@ -13,6 +13,7 @@ import type { Restriction } from '#mesh/node/state/traffic.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { ActivityCounter } from './activity-counter.ts';
+import { Drill, withoutDrillCalls } from './drill.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
 import { recordSchema, type Report, reportSchema, type Summary } from './model.ts';
 import { Observer } from './observer.ts';
@@ -33,6 +34,10 @@ const DOUBT_EVENT_WINDOWS = 10 * LIMITS.minute;
 
 export class Runner {
   readonly observer: Observer;
+  readonly drill = new Drill({
+    report: (report) => this.#sendDrillReport(report),
+    changed: (peer) => this.#onDrillChanged(peer),
+  });
   readonly #platform: Platform;
   readonly #file: StateFile;
   readonly #counter = new ActivityCounter();
@@ -111,7 +116,10 @@ export class Runner {
     this.#resets = resets;
     const mesh = node.monitor?.sample();
     // The node has left its mesh.
-    if (mesh === null) observer.peers = [];
+    if (mesh === null) {
+      observer.peers = [];
+      this.drill.end();
+    }
     if (mesh == null) return;
     // Decisions are applied before the observation for the mode, and after it for the releases of peers that are new to
     // the observer.
@@ -121,7 +129,8 @@ export class Runner {
       for (const [method, count] of traffic.refusedMethods)
         if (this.#orderedCalls.has(method)) this.#counter.add(aid, 'refusals', { count });
     this.account();
-    observer.observe(mesh, length, closedPorts);
+    observer.observe(withoutDrillCalls(mesh), length, closedPorts);
+    this.drill.observe(mesh, length, observer);
     if (observer.peers !== known) this.applyDecisions();
     this.account();
     this.#counter.clear();
@@ -180,6 +189,25 @@ export class Runner {
     }
   }
 
+  #sendDrillReport(report: Omit<Report, 'at'>): void {
+    const { rpc, clock } = this.#platform;
+    // A lost report does no harm, because open reports are repeated.
+    for (const { sample } of this.observer.peers)
+      if (sample.linkAgeMs !== null && sample.aid !== report.target)
+        rpc.call(sample.aid, 'sentinel.drill-report', { ...report, at: clock.now().wall }).catch(() => undefined);
+  }
+
+  #onDrillChanged(peer: PeerState): void {
+    this.#restrict();
+    const data = { node: peer.sample.aid, stage: peer.stage };
+    this.#platform.node.record({
+      code: 'SENTINEL_DRILL',
+      severity: 'notice',
+      text: `drill: ${describeState(peer)}`,
+      data,
+    });
+  }
+
   #share(summary: Summary): void {
     if (isRemote(this.#platform.members.self())) return;
     // A lost summary does no harm, because a summary is repeated while it is not empty, and otherwise expires.
@@ -190,7 +218,8 @@ export class Runner {
 
   #restrict(): void {
     const restrictions = new Map<string, Restriction>();
-    for (const { sample, stage } of this.observer.peers)
+    // A real restriction comes last, so that it replaces a drill's.
+    for (const { sample, stage } of [...(this.drill.observer?.peers ?? []), ...this.observer.peers])
       if (stage === 'quarantine' || stage === 'disconnect') restrictions.set(sample.aid, stage);
     this.#platform.node.restrict(restrictions);
   }
@@ -205,7 +234,7 @@ export class Runner {
         code,
         'warning',
         describeState(peer),
-        `. Next: ${describeNext(peer, this.observer.doubt)}. Undo: \`${undoCommand(peer)}\``,
+        `. Next: ${describeNext(peer, this.observer)}. Undo: \`${undoCommand(peer)}\``,
       );
   }
 

@@ -50,6 +50,12 @@ export function safeguardFor(
   return target.sample.isConsole ? 'console' : null;
 }
 
+/** Whether the mesh has enough observers, apart from the peer itself, to disconnect that peer. */
+export function canDisconnect(mesh: MeshSample, target: string): boolean {
+  const { observers, needed } = electorateOf(mesh);
+  return observers.filter(({ aid }) => aid !== target).length >= needed;
+}
+
 /**
  * Returns the observers whose reports count, and how many must agree. They are the voters or, with fewer than three
  * voters, also all nodes that the owner admitted.

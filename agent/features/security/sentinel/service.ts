@@ -3,12 +3,14 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
+import { prepareDrill } from './drill-calls.ts';
 import { gatherActivity } from './gather-activity.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
 import { STAGES } from './model.ts';
 import type { PeerState } from './peer-state.ts';
 import { problemsOf } from './problems.ts';
 import { MODE_KEY, RELEASE_PREFIX, Runner } from './runner.ts';
+import { electorateOf } from './safeguards.ts';
 import { refuseMassRevert, revertEverywhere } from './undo.ts';
 import { UndoableRecords } from './undoable-records.ts';
 import { peerView, statusView } from './views.ts';
@@ -17,7 +19,7 @@ import { dependantItems } from '#agent/platform/inventory/item.ts';
 export function start(platform: Platform): Service<'sentinel'> {
   const { members, store, clock, health, activity } = platform;
   const runner = new Runner(platform);
-  const { observer } = runner;
+  const { observer, drill } = runner;
   const watching = health.loop("watching the peers' behaviour");
   const sample = (): void => void watching.run(() => runner.sample());
   sample();
@@ -58,7 +60,26 @@ export function start(platform: Platform): Service<'sentinel'> {
     return { request, value: null };
   };
 
+  const restrictedNames = (): readonly string[] =>
+    observer.peers.filter(({ isRestricted }) => isRestricted).map((peer) => peer.sample.name);
+
   return {
+    provides: {
+      conditions: () => {
+        includeNewMembers();
+        const { mesh, mode } = observer;
+        const { observers, needed } = mesh === null ? { observers: [], needed: 0 } : electorateOf(mesh);
+        return {
+          mode,
+          console: mesh && ([mesh.self, ...mesh.peers].find(({ isConsole }) => isConsole)?.aid ?? null),
+          restricted: restrictedNames(),
+          observers: observers.map(({ aid }) => aid),
+          needed,
+        };
+      },
+      drillStageOf: (node) => drill.observer?.peer(node)?.stage ?? 'normal',
+      prepareDrill: () => prepareDrill(platform),
+    },
     inventory: (outlook) =>
       dependantItems(outlook, ({ node, isBan }) => {
         const name = members.list().find(({ aid }) => aid === node)?.name;
@@ -70,10 +91,10 @@ export function start(platform: Platform): Service<'sentinel'> {
     api: {
       'sentinel.status': () => {
         includeNewMembers();
-        return statusView(observer);
+        return statusView(observer, drill);
       },
       'sentinel.explain': async ({ node }, { signal }) => {
-        const view = peerView(observer, peerOf(node));
+        const view = peerView(observer, peerOf(node), drill);
         return { ...view, ...(await gatherActivity(platform, view, signal)) };
       },
       'sentinel.undo': async ({ node, sinceMs, until = clock.now().wall, dryRun, ...scope }, { principal, signal }) => {
@@ -119,6 +140,14 @@ export function start(platform: Platform): Service<'sentinel'> {
     rpc: {
       'sentinel.report': (signed, { from }) => {
         runner.receive(from, signed);
+        return null;
+      },
+      'sentinel.drill-ready': () => {
+        includeNewMembers();
+        return null;
+      },
+      'sentinel.drill-report': (report, { from }) => {
+        drill.receive(from, report);
         return null;
       },
       'sentinel.summary': (summary, { from }) => {

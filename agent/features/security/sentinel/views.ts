@@ -2,6 +2,7 @@
 import { hex } from '#core/bytes/bytes.ts';
 import type { PeerView, SentinelStatus } from './contract.ts';
 import { usualMessagesMax } from './detector.ts';
+import type { Drill } from './drill.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
 import type { Observer } from './observer.ts';
 import type { PeerState } from './peer-state.ts';
@@ -9,17 +10,27 @@ import { electorateOf } from './safeguards.ts';
 import { sharedNotices } from './summaries.ts';
 import { describeDoubt, describeNext, describeNotice, findingOf, undoCommand } from './wording.ts';
 
-export function statusView(observer: Observer): SentinelStatus {
+export function statusView(observer: Observer, drill?: Drill): SentinelStatus {
   const { mode, doubt, peers } = observer;
   return {
     mode,
     doubt: doubt && describeDoubt(doubt),
-    peers: peers.map((peer) => peerView(observer, peer)).sort((a, b) => a.name.localeCompare(b.name)),
+    peers: peers.map((peer) => peerView(observer, peer, drill)).sort((a, b) => a.name.localeCompare(b.name)),
   };
 }
 
-export function peerView(observer: Observer, peer: PeerState): PeerView {
-  const { mesh, doubt } = observer;
+/** Returns this node's judgement of a peer. A drill's stage is shown while the peer's own stage is normal. */
+export function peerView(observer: Observer, peer: PeerState, drill?: Drill): PeerView {
+  const view = judgementOf(observer, peer);
+  const drilled = drill?.observer?.peer(peer.sample.aid);
+  if (drill?.observer == null || drilled === undefined || drilled.stage === 'normal' || peer.stage !== 'normal')
+    return view;
+  const { stage, withheld, finding, reports } = judgementOf(drill.observer, drilled);
+  return { ...view, stage, withheld, finding, reports, next: 'this is a drill, which ends within about a minute' };
+}
+
+function judgementOf(observer: Observer, peer: PeerState): PeerView {
+  const { mesh } = observer;
   const { sample, stage, withheld, weight, record } = peer;
   const { baseline, ladder, history } = record;
   const own =
@@ -30,7 +41,7 @@ export function peerView(observer: Observer, peer: PeerState): PeerView {
     observer: observer.peer(aid)?.sample.name ?? aid,
     stage: report.stage,
     finding: report.finding,
-    signed: { body: hex(signed.body), signature: hex(signed.sig) },
+    signed: signed && { body: hex(signed.body), signature: hex(signed.sig) },
   }));
   const electorate = mesh && electorateOf(mesh);
   return {
@@ -50,7 +61,7 @@ export function peerView(observer: Observer, peer: PeerState): PeerView {
       observers: electorate?.observers.filter(({ aid }) => aid !== sample.aid).map(({ name }) => name) ?? [],
     },
     weight,
-    next: describeNext(peer, doubt),
+    next: describeNext(peer, observer),
     undo: stage === 'normal' ? null : undoCommand(peer),
     history,
     notices: (mesh === null ? [] : sharedNotices(observer.peers, mesh.self))

@@ -4,8 +4,9 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { windowsToEscalation, windowsToRelease } from './ladder.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
 import type { Finding, Notice, Stage } from './model.ts';
+import type { Observer } from './observer.ts';
 import type { PeerState, Safeguard } from './peer-state.ts';
-import type { Doubt } from './safeguards.ts';
+import { canDisconnect, type Doubt } from './safeguards.ts';
 
 const MEASURES: Readonly<Record<Finding['measure'], string>> = {
   messages: 'control messages in 5 s',
@@ -97,7 +98,10 @@ export function describeStage({
   return `${name} ${STATES[stage]}${finding === null ? '' : `: ${describeFinding(finding)}`}`;
 }
 
-export function describeNext({ stage, withheld, record: { ladder } }: PeerState, doubt: Doubt | null): string {
+export function describeNext(
+  { sample, stage, withheld, record: { ladder } }: PeerState,
+  { doubt, mesh }: Pick<Observer, 'doubt' | 'mesh'>,
+): string {
   if (stage === 'normal') return 'nothing';
   if (withheld !== null) return `Sentinel will not quarantine it, because ${SAFEGUARDS[withheld]}`;
   if (stage !== 'alert' && (ladder.stage === 'normal' || ladder.stage === 'alert'))
@@ -107,6 +111,9 @@ export function describeNext({ stage, withheld, record: { ladder } }: PeerState,
   const ifItStops = `back to normal in ${release} if it stops`;
   if (stage === 'alert' && ladder.finding?.measure === 'harm')
     return `quarantine above ${LIMITS.harmMax}; ${ifItStops}`;
+  if (ladder.quietWindows >= LIMITS.pauseWindows) return `back to normal in ${release}, unless it is seen again`;
+  if (stage === 'quarantine' && mesh !== null && !canDisconnect(mesh, sample.aid))
+    return `${ifItStops}; the mesh has too few nodes to disconnect it`;
   if (doubt !== null) return `${describeDoubt(doubt)}; ${ifItStops}`;
   if (ladder.stage === 'disconnect') return `disconnect once a quorum agrees; ${ifItStops}`;
   const windows = windowsToEscalation(ladder);

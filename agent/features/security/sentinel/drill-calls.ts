@@ -1,0 +1,40 @@
+/** The side of a drill's target: calls unknown methods on the other nodes until they disconnect it. */
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { Fault, ignoreFault } from '#core/errors/fault.ts';
+import { DRILL_METHODS } from './drill.ts';
+import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
+
+const ROUND_MS = LIMITS.windowMs / 3;
+/** One window for the alert, three for each further stage, and two to spare. */
+const CALLS_MS_MAX = 9 * LIMITS.windowMs;
+
+/**
+ * Checks that every linked node can tell a drill from an attack, and returns the function that makes the calls. That
+ * function resolves when it has stopped calling.
+ */
+export async function prepareDrill({ members, node, rpc, signal }: Platform): Promise<() => Promise<void>> {
+  const observers = members.list().filter((each) => !each.self && each.link === 'open' && !isRemote(each));
+  for (const { aid, name } of observers)
+    await rpc.call(aid, 'sentinel.drill-ready', {}).catch((error: unknown) => {
+      if (!isUnsupportedByPeer(error)) throw error;
+      throw new Fault(
+        ERROR_CODE.invalidRequest,
+        `the agent on ${name} is too old, and would take the drill for an attack`,
+        { next: 'Run `robonet update --everywhere`.' },
+      );
+    });
+  return async () => {
+    const end = systemClock.mono() + CALLS_MS_MAX;
+    const isConnected = (): boolean => observers.every(({ aid }) => members.get(aid)?.link === 'open');
+    while (systemClock.mono() < end && isConnected()) {
+      for (const { aid } of observers)
+        for (const method of DRILL_METHODS)
+          void node.request(aid, method, new Uint8Array(0), ROUND_MS).catch(ignoreFault);
+      await systemClock.sleep(ROUND_MS, { signal });
+    }
+  };
+}
