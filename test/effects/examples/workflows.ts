@@ -73,6 +73,7 @@ export const api: Examples = {
 export const peer: Examples = {
   'workflows.claim-grant': (scene) => ({ workflow: definition(scene), request: attempt(scene), files: [] }),
   'workflows.attempt': (scene) => ({ ...attempt(scene), waitMs: 5_000 }),
+  'workflows.may-start': { run: 'run', activity: { call: 'images.prune' } },
   'workflows.permit': (scene) => ({ run: 'run', workflow: definition(scene), version: 'version' }),
   'workflows.stop': { run: 'run', key: 'key', number: 1 },
   'workflows.answers': { workflow: 'nightly' },

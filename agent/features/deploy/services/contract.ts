@@ -1,5 +1,6 @@
 /** What the services feature offers to clients and other features. */
 import * as z from 'zod';
+import type { StandingRule } from '#agent/lib/requests/standing-approval.ts';
 import { imagesInUseMethod } from '#agent/features/deploy/images/contract.ts';
 import { deploymentPlan, deploymentView, deployRequest, versionPrefix } from './public/deployment.ts';
 import { fileProblems, sourceView } from './public/source.ts';
@@ -643,6 +644,13 @@ declare module '#agent/platform/contract/contract.ts' {
     services: {
       isOpenToManagers(name: string): boolean;
       provideCatalogUpdates(updates: CatalogUpdates): void;
+      /** The standing approvals of unattended updates (`deployment/move-delegation.ts`). */
+      readonly delegations: {
+        /** The identity of the node that may update the app; undefined if none may. */
+        delegateOf(name: string): string | undefined;
+        moveHere(name: string, signal: AbortSignal): Promise<void>;
+        isMove: StandingRule;
+      };
       /** Returns the revision of a service's definition, or 0, and the id of its last deployment. Needs a quorum. */
       lastChangeOf(name: string): Promise<{ readonly revision: number; readonly deployment: string | undefined }>;
       readonly preparations: {

@@ -105,7 +105,7 @@ function explainDelegation(key: string, value: Delegation, { current, nameOf }: 
   const who = witnesses.length === 0 ? 'alone' : `with ${witnesses.map((each) => nameOf(each)).join(' or ')}`;
   return [
     access(
-      `let ${nameOf(node)} ${who} choose new images for ${name} without further approval; they get its data, grants and secrets`,
+      `let ${nameOf(node)} ${who} choose new images for ${name} without further approval; they get its data, grants and secrets, and a voter may take over`,
     ),
     ...(value.followsCatalog === true
       ? [access("accept other tags of the same images, as the app's catalogue names them")]

@@ -45,6 +45,7 @@ import { MemoryKills } from './replicas/memory-kills.ts';
 import { Confirmations } from './preparation/confirmations.ts';
 import { Preparation } from './preparation/preparation.ts';
 import { listVersions } from './status/version-history.ts';
+import { isMove, moveHere } from './deployment/move-delegation.ts';
 import { delegateUpdates, witnessUpdate } from './deployment/delegate-updates.ts';
 import { Drills } from './backups/drill.ts';
 import { fillHostPath } from './backups/host-paths.ts';
@@ -214,6 +215,11 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       async lastChangeOf(name) {
         const revision = (await records.definitions.get(name))?.revision ?? 0;
         return { revision, deployment: records.deploymentsOf(name).last?.id };
+      },
+      delegations: {
+        delegateOf: (name) => parts.permissions.delegations.activeOf(name)?.node,
+        moveHere: (name, signal) => moveHere(parts, name, signal),
+        isMove: (writes, by) => isMove(parts, writes, by),
       },
       preparations,
       move: (move, caller) => moveApp(parts, move, caller),

@@ -25,8 +25,9 @@ function setUp({
     'services.deployment': { phase, progress: [], request: null, version: '2', error: { message: 'it exited' } },
   };
   const call = vi.fn(async (method) => responses[method]);
-  const members = { self: () => ({ name: 'a' }), online: () => [{ name: 'a', aid: 'a' }] };
-  const platform = { api: { call }, members, clock: { agreedWall: () => NOW, wall: () => NOW, sleep: vi.fn() } };
+  const members = { self: () => ({ name: 'a', aid: 'a' }), online: () => [{ name: 'a', aid: 'a' }] };
+  const use = () => ({ delegations: { moveHere: vi.fn(), delegateOf: () => responses['services.list'][0].updatedBy } });
+  const platform = { api: { call }, use, members, clock: { agreedWall: () => NOW, wall: () => NOW, sleep: vi.fn() } };
   const stored = new Map();
   const apps = {
     as: () => apps,
@@ -102,10 +103,11 @@ test('an unhealthy or stopped app is not updated', async () => {
   expect([await run(), count('services.deploy')]).toEqual([{ text: 'shop is not running' }, 0]);
 });
 
-test('a schedule whose node is offline shows no next run, and no other node runs it', async () => {
+test('a schedule that is tied to an offline node shows no next run, and a node without the approval does not run it', async () => {
   const { responses, run, schedules } = setUp({});
   expect((await schedules.list()).apps).toMatchObject([{ schedule: 'daily', nextAt: NOW }]);
   responses['services.list'][0].updatedBy = 'b';
+  responses['workflows.list'].workflows[0].tiedTo = 'b';
   expect((await schedules.list()).apps).toMatchObject([
     { schedule: expect.stringContaining('b is offline'), nextAt: null },
   ]);

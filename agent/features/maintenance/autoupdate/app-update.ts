@@ -42,7 +42,9 @@ export async function updateApp(
     await new Schedules(platform, records).ofRemovedApp(name);
     return { text: `${name} was removed, so its schedule has ended` };
   }
-  if (view.updatedBy !== members.self().name)
+  const { delegations } = await platform.use('services');
+  await delegations.moveHere(name, signal);
+  if (delegations.delegateOf(name) !== members.self().aid)
     throw stopped(
       `the schedule of ${name} is not approved for ${members.self().name}; run \`robonet auto-update app ${name}\`, or end it with --off`,
     );

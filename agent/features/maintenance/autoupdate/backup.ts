@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { delegationWrite } from '#agent/features/deploy/services/public/restored-writes.ts';
 import type { StateKind } from '#agent/platform/feature.ts';
 import { cron, timezone } from './public/schemas.ts';
-import { nodePolicy, type NodePolicy, NODES_KEY, recordsOf } from './records.ts';
+import { nodePolicy, type NodePolicy, nodePolicyOf, NODES_KEY, recordsOf } from './records.ts';
 import { describePolicy } from './request-text.ts';
 
 const savedApp = z.object({ cron: cron.optional(), timezone: timezone.optional(), minAgeMs: z.int() });
@@ -40,8 +40,8 @@ const savedNodes = nodePolicy.omit({ setAt: true });
 const nodes: StateKind<Omit<NodePolicy, 'setAt'>> = {
   kind: 'update policy',
   schema: savedNodes,
-  list: ({ store, members }) => {
-    const policy = recordsOf(store).nodePolicy.local.get('nodes')?.value;
+  list: ({ store, members, node }) => {
+    const policy = nodePolicyOf({ node }, recordsOf(store));
     if (policy === undefined) return [];
     const on = policy.on.map((aid) => members.get(aid)?.name ?? aid);
     return [{ name: 'of the nodes', value: savedNodes.parse({ ...policy, on }) }];

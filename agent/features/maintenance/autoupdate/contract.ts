@@ -85,7 +85,7 @@ export const contract = {
       output: nodeSchedule.nullable(),
     },
     'autoupdate.schedule-app': {
-      summary: "Let this node update an app's images on a schedule. Omitted fields keep their values.",
+      summary: "Update an app's images on a schedule. Omitted fields keep their values.",
       role: 'admin',
       risk: 'high',
       touches: 'unprotected',
@@ -108,7 +108,7 @@ export const contract = {
       summary: "Install an app's newer images that are old enough and have not failed, and notify the owner.",
       role: 'admin',
       risk: 'write',
-      touches: 'unprotected',
+      touches: 'computed',
       safeguard: 'approval',
       timeline: 'update {name}',
       input: z.strictObject({ name: serviceName, minAgeMs: minAgeMs.default(0) }),

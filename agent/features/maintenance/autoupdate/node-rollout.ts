@@ -18,7 +18,15 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { stopped } from './public/errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 import { systemStateOf } from './public/system-state.ts';
-import { isCovered, isUnderWay, recordsOf, type Run, type RunStep, UPDATE_OF_PACKAGES } from './records.ts';
+import {
+  isCovered,
+  isUnderWay,
+  nodePolicyOf,
+  recordsOf,
+  type Run,
+  type RunStep,
+  UPDATE_OF_PACKAGES,
+} from './records.ts';
 
 const input = z.object({ rollout: z.string().max(100) });
 type Input = z.output<typeof input>;
@@ -94,7 +102,7 @@ function approvedRun({ store }: Platform): StoredRun | undefined {
 }
 
 function participantOf(platform: Platform, run: Run, node: NodeView): Participant {
-  const policy = recordsOf(platform.store).nodePolicy.local.get('nodes')?.value;
+  const policy = nodePolicyOf(platform, recordsOf(platform.store));
   const step = run.steps.find((each) => each.node === node.aid);
   const isDue = run.nodes.includes(node.aid) && policy !== undefined && isCovered(policy, node);
   const isLeftDrained = node.capabilities?.skills.includes(MAINTENANCE_SKILL) === true;

@@ -4,6 +4,7 @@ import { writeWords } from '#mesh/approvals/word-args.ts';
 import { NodeUpdate } from './node-update.ts';
 import { operations } from './operations.ts';
 import { takeTurn } from './ordered-update.ts';
+import { nodePolicyOf } from './records.ts';
 
 const POLICY = { cron: '0 2 * * *', timezone: 'UTC', on: [], mayReboot: true, setAt: 0 };
 const DUE = 10 * DAY + 2 * HOUR;
@@ -12,6 +13,7 @@ const mesh = {
   api: { call: vi.fn(async () => undefined) },
   members: { self: () => nodes[0], list: () => nodes, get: vi.fn() },
   store: { raw: { local: new Map() } },
+  node: { status: () => ({ closed: [] }) },
 };
 
 function request({ policy = POLICY, now = DUE, saved, other = null, offline, window = null, members = nodes }) {
@@ -31,7 +33,8 @@ function request({ policy = POLICY, now = DUE, saved, other = null, offline, win
     authority: { ofAgent: vi.fn() },
     use: () => ({ start: vi.fn(), check: vi.fn() }),
   };
-  const nodePolicy = { get: async () => policy && { value: policy } };
+  const get = () => policy && { value: policy };
+  const nodePolicy = { get, local: { get } };
   return new NodeUpdate(platform, { nodePolicy, unfinished: { local: new Map() } }).request('run');
 }
 
@@ -112,3 +115,9 @@ test.each(['openssh-server-', 'g++-', '--now', '/etc/x', 'a b', 'a;reboot', '$(i
   'an approved update takes %j for no package',
   (word) => expect(takeTurn({}, {}, writeWords([word]))).rejects.toThrow(/is not/),
 );
+
+test("the replacement of a node takes its place in the nodes' schedule", () => {
+  const node = { status: () => ({ closed: [{ aid: 'old', successor: { aid: 'new' } }] }) };
+  const nodePolicy = { local: new Map([['nodes', { value: { on: ['old', 'other'] } }]]) };
+  expect(nodePolicyOf({ node }, { nodePolicy }).on).toEqual(['new', 'other']);
+});

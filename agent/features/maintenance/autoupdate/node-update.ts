@@ -19,7 +19,7 @@ import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 import { hasEnded, problemOf, problemOfCheck, savedState, type State } from './node-state.ts';
 import { NodeSteps } from './node-steps.ts';
 import { nodeUpdate } from './operations.ts';
-import { isCovered, mustBeOnline, type NodePolicy, type Records, UPDATE_OF_PACKAGES } from './records.ts';
+import { isCovered, mustBeOnline, type NodePolicy, nodePolicyOf, type Records, UPDATE_OF_PACKAGES } from './records.ts';
 import { SystemTrial } from './system-trial.ts';
 
 /**
@@ -99,7 +99,9 @@ export class NodeUpdate {
       this.#state !== undefined && (this.#state.run === run || !hasEnded(this.#state)) ? this.progress : null;
     const known = begun();
     if (known !== null) return { ...known, isDownloading: this.preparation === 'downloading' };
-    const policy = (await this.#records.nodePolicy.get('nodes'))?.value;
+    // This read waits until the node's copy of the store is current.
+    await this.#records.nodePolicy.get('nodes');
+    const policy = nodePolicyOf(this.#platform, this.#records);
     if (policy === undefined || !isCovered(policy, members.self())) throw stopped('no approved schedule covers it');
     const others = members
       .list()
@@ -152,7 +154,7 @@ export class NodeUpdate {
   problems(): readonly Problem[] {
     const { failure } = this.#trial.checks;
     if (failure !== undefined) return [problemOfCheck(failure, this.#trial.isPossible)];
-    const policy = this.#records.nodePolicy.local.get('nodes')?.value;
+    const policy = nodePolicyOf(this.#platform, this.#records);
     const problem = this.#state && problemOf(this.#state, policy, this.#platform.members.self().name);
     return problem === undefined ? [] : [problem];
   }

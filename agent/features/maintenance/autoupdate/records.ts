@@ -5,6 +5,7 @@ import { AUTO_UPDATE_PREFIX } from '#agent/features/work/workflows/public/schedu
 import type { Platform } from '#agent/platform/feature.ts';
 import { isOftenAway } from '#agent/platform/peers/absence.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
+import { successorOf } from '#agent/platform/peers/successor.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { appUpdates } from './contract.ts';
@@ -94,6 +95,17 @@ export const recordsOf = (store: FeatureStore): Records => ({
   runs: store.at('trusted/', run),
   unfinished: store.at('trusted/unfinished/', z.string()),
 });
+
+/** Returns the approved schedule of the nodes, in which each replaced node is named by its replacement. */
+export function nodePolicyOf(
+  { node }: Pick<Platform, 'node'>,
+  records: Pick<Records, 'nodePolicy'>,
+): NodePolicy | undefined {
+  const policy = records.nodePolicy.local.get('nodes')?.value;
+  if (policy === undefined || policy.on.length === 0) return policy;
+  const status = node.status();
+  return { ...policy, on: policy.on.map((aid) => successorOf(aid, status)) };
+}
 
 export function isCovered({ on }: NodePolicy, { aid, liveness, capabilities }: NodeView): boolean {
   return (

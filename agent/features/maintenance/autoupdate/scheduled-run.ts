@@ -12,6 +12,7 @@ import {
   isCovered,
   isLongOffline,
   type NodePolicy,
+  nodePolicyOf,
   NODES_WORKFLOW,
   type Records,
   type Run,
@@ -28,7 +29,7 @@ export async function runNodes(
   id: string,
   signal: AbortSignal,
 ): Promise<RunResult> {
-  const policy = records.nodePolicy.local.get('nodes')?.value;
+  const policy = nodePolicyOf(platform, records);
   if (policy === undefined) throw stopped('no schedule for updating nodes is approved');
   const isRecorded = (await records.runs.get('run'))?.value.id === id;
   if (!isRecorded) await records.runs.put('run', await draftRun(platform, records, policy, id));

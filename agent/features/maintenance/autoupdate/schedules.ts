@@ -16,6 +16,7 @@ import {
   isCovered,
   mustBeOnline,
   type NodePolicy,
+  nodePolicyOf,
   NODES_KEY,
   NODES_WORKFLOW,
   type Records,
@@ -27,6 +28,7 @@ const APP_PREFIX = `${AUTO_UPDATE_PREFIX}app-`;
 const DEFAULT_CRONS = { app: '0 4 * * *', nodes: '0 2 * * 0' } as const;
 
 type AppSchedule = Overview['apps'][number];
+type SavedSchedule = Pick<Scheduled, 'description' | 'nextAt' | 'workflow'> & { readonly tiedTo?: string };
 type Workflow = ParsedInputOf<Api['workflows.apply']>['definition'];
 
 export class Schedules {
@@ -57,16 +59,16 @@ export class Schedules {
     const age = minAgeMs === 0 ? '' : `, once they are ${formatLimit(minAgeMs)} old`;
     const description = `install the newer images of ${name} at ${JSON.stringify(cron)} (${timezone})${age}`;
     const update = { call: 'autoupdate.run-app', with: { name, minAgeMs }, timeout: '20h' };
-    const saved = await this.#save(
+    const { tiedTo, ...saved } = await this.#save(
       { name: workflow, description, triggers: [{ cron, timezone }], steps: { update } },
       dryRun,
     );
     if (!dryRun) await this.#records.apps.as(by).put(name, { ...before, cron, timezone, minAgeMs });
     const { request, warnings } = await delegate();
     if (!dryRun) await this.#cancelOfflineRuns(workflow);
-    const self = members.self();
-    const sleeps = `${self.name} runs the updates, and it sleeps. Run this command on a node that stays on.`;
-    return { ...saved, request, warnings: self.capabilities?.sleeps === true ? [...warnings, sleeps] : warnings };
+    const isTiedToLaptop = tiedTo !== undefined && members.self().capabilities?.sleeps === true;
+    const sleeps = `Only ${tiedTo} can run the updates, and it sleeps. Use an admin's key, so that any voter can.`;
+    return { ...saved, request, warnings: isTiedToLaptop ? [...warnings, sleeps] : warnings };
   }
 
   /** Deletes the schedule and the record of an app that was removed. Its approval has ended with the app. */
@@ -78,7 +80,9 @@ export class Schedules {
   async ofNodes(input: ParsedInputOf<Api['autoupdate.schedule-nodes']>): Promise<Scheduled> {
     const { store, members, clock } = this.#platform;
     const { isOff, reason, dryRun } = input;
-    const before = (await this.#records.nodePolicy.get('nodes'))?.value;
+    // This read waits until the node's copy of the store is current.
+    await this.#records.nodePolicy.get('nodes');
+    const before = nodePolicyOf(this.#platform, this.#records);
     if (isOff) {
       await this.#remove(NODES_WORKFLOW, dryRun);
       const description = "stop updating the nodes' packages";
@@ -143,7 +147,7 @@ export class Schedules {
 
   async nodeSchedule(): Promise<NodeSchedule | null> {
     const { api, members } = this.#platform;
-    const policy = this.#records.nodePolicy.local.get('nodes')?.value;
+    const policy = nodePolicyOf(this.#platform, this.#records);
     if (policy === undefined) return null;
     const { workflows, runs } = await api.call('workflows.list', { name: NODES_WORKFLOW });
     const [workflow] = workflows;
@@ -162,7 +166,8 @@ export class Schedules {
 
   async list(): Promise<Overview> {
     const { api, members, rpc } = this.#platform;
-    const schedules = (await api.call('workflows.list', {})).workflows.map(({ name, triggers, nextAt, suspended }) => ({
+    const { workflows } = await api.call('workflows.list', {});
+    const schedules = workflows.map(({ name, triggers, nextAt, suspended }) => ({
       workflow: name,
       schedule: suspended === undefined ? triggers.join(', ') : `suspended: ${suspended}`,
       nextAt,
@@ -174,14 +179,18 @@ export class Schedules {
         const name = saved.workflow.slice(APP_PREFIX.length);
         const app = services.find((each) => each.name === name);
         if (app === undefined) return [];
-        const suspension = this.#suspension(name, app.updatedBy);
+        const suspension = this.#suspension(
+          name,
+          app.updatedBy,
+          workflows.find((each) => each.name === saved.workflow)?.tiedTo,
+        );
         const schedule = suspension === undefined ? saved : { ...saved, schedule: suspension, nextAt: null };
         const { minAgeMs, checkedAt, available, last } = this.#records.apps.local.get(name)?.value ?? UNCHECKED;
         return { name, ...schedule, minAgeMs, checkedAt, available, last };
       });
     const apps = await Promise.all(recorded.map(async (app) => ({ ...app, last: await this.#lastResult(app) })));
     const schedule = schedules.find(({ workflow }) => workflow === NODES_WORKFLOW);
-    const policy = this.#records.nodePolicy.local.get('nodes')?.value;
+    const policy = nodePolicyOf(this.#platform, this.#records);
     if (schedule === undefined || policy === undefined) return { apps, nodes: null };
     const covered = members.list().filter((node) => isCovered(policy, node));
     const progress = await Promise.all(
@@ -225,15 +234,16 @@ export class Schedules {
     }
   }
 
-  #suspension(app: string, updatedBy: string | undefined): string | undefined {
+  #suspension(app: string, updatedBy: string | undefined, tiedTo: string | undefined): string | undefined {
     const command = `\`robonet auto-update app ${app}\``;
     if (updatedBy === undefined) return `suspended until ${command} is approved`;
-    const isOnline = this.#platform.members.online().some(({ name }) => name === updatedBy);
-    return isOnline ? undefined : `suspended while ${updatedBy} is offline (${command} moves it to this node)`;
+    const isOnline = this.#platform.members.online().some(({ name }) => name === tiedTo);
+    if (tiedTo === undefined || isOnline) return undefined;
+    return `suspended while ${tiedTo} is offline (${command} with an admin's key lets any voter run it)`;
   }
 
-  async #save(definition: Workflow, dryRun: boolean): Promise<Pick<Scheduled, 'description' | 'nextAt' | 'workflow'>> {
-    const { name, description, nextAt } = await this.#platform.api
+  async #save(definition: Workflow, dryRun: boolean): Promise<SavedSchedule> {
+    const { name, description, nextAt, tiedTo } = await this.#platform.api
       .call('workflows.apply', { definition, dryRun })
       .catch((error: unknown) => {
         if (!isFault(error, ERROR_CODE.invalidWorkflow)) throw error;
@@ -241,7 +251,7 @@ export class Schedules {
           next: 'Give minute, hour, day, month and weekday, as in --cron "0 4 * * *".',
         });
       });
-    return { workflow: name, description: description ?? '', nextAt };
+    return { workflow: name, description: description ?? '', nextAt, ...(tiedTo !== undefined && { tiedTo }) };
   }
 
   async #remove(name: string, dryRun: boolean): Promise<void> {

@@ -1,5 +1,6 @@
 import { continueWhenPossible } from '#agent/features/cluster/members/public/rollout/approved.ts';
 import { planProtection } from '#agent/features/work/actions/public/update-plan.ts';
+import { approveByRule } from '#agent/lib/requests/standing-approval.ts';
 import { type Platform, type Service, wireHandlers } from '#agent/platform/feature.ts';
 import { SYSTEM_LIMITS } from '#agent/platform/system/limits.ts';
 import { reportLateFailures, updateApp } from './app-update.ts';
@@ -19,6 +20,9 @@ export function start(platform: Platform): Service<'autoupdate'> {
     Promise.all([reportLateFailures(platform, records), notifyOfStop(platform, records)]),
   );
   continueWhenPossible(platform, nodeRollout);
+  approveByRule(platform, 'the move of unattended updates to a voter', async (writes, by) =>
+    (await platform.use('services')).delegations.isMove(writes, by),
+  );
   const judging = { every: LIMITS.reviewMs, roundMsMax: SYSTEM_LIMITS.verdictMsMax };
   platform.loop('checking the updated system', judging, () => own.review());
   platform.loop('checking Podman', { ...judging, every: LIMITS.systemMs }, () => own.uncordonIfRepaired());
@@ -28,6 +32,13 @@ export function start(platform: Platform): Service<'autoupdate'> {
     ),
     ready: () => own.resume(),
     provides: own,
+    touches: {
+      'autoupdate.run-app': async ({ name }) => {
+        const delegate = (await platform.use('services')).delegations.delegateOf(name);
+        const movesHere = delegate !== undefined && delegate !== platform.members.self().aid;
+        return movesHere ? [{ kind: 'admin', action: `move the unattended updates of ${name} to this node` }] : [];
+      },
+    },
     api: {
       'autoupdate.list': () => new Schedules(platform, records).list(),
       'autoupdate.node-schedule': () => new Schedules(platform, records).nodeSchedule(),

@@ -10,15 +10,17 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
-import type { Authorizations } from './authorizations.ts';
+import type { Authorizations, Permit } from './authorizations.ts';
 import { runCall } from './call-step.ts';
 import type { AttemptId, AttemptReport, AttemptRequest } from './contract.ts';
 import type { Outcome } from './public/schemas.ts';
-import { isGranted, kindOf } from './public/definition.ts';
-import { needsAdmin } from './methods.ts';
+import { type Activity, isGranted, kindOf } from './public/definition.ts';
+import type { MeshPermits } from './mesh-permits.ts';
+import { isPortable, needsAdmin } from './methods.ts';
 import { type Repository, subjectOf } from './repository.ts';
 import { followRequest, requestApproval } from './run-request.ts';
-import { type ClaimGrant, finishTask, startTask } from './run-task.ts';
+import { finishTask, startTask } from './run-task.ts';
+import type { StepGrants } from './step-grants.ts';
 
 /**
  * The number of newest attempts whose records are kept even if their runs seem to have ended, because this node's copy
@@ -39,7 +41,8 @@ export class Attempts {
   readonly #database: DatabaseSync;
   readonly #authorizations: Authorizations;
   readonly #repositories: readonly Repository[];
-  readonly #claimGrant: ClaimGrant;
+  readonly #grants: StepGrants;
+  readonly #meshPermits: MeshPermits;
   readonly #running = new Map<string, Running>();
   #started = 0;
 
@@ -48,9 +51,11 @@ export class Attempts {
     database: DatabaseSync,
     authorizations: Authorizations,
     repositories: readonly Repository[],
-    claimGrant: ClaimGrant,
+    grants: StepGrants,
+    meshPermits: MeshPermits,
   ) {
-    this.#claimGrant = claimGrant;
+    this.#grants = grants;
+    this.#meshPermits = meshPermits;
     this.#platform = platform;
     this.#database = database;
     this.#authorizations = authorizations;
@@ -71,6 +76,13 @@ export class Attempts {
       this.#running.set(id, { stop, ended: this.#supervise(request, stop, work) });
     }
     return this.#report(id, waitMs);
+  }
+
+  /** Returns the mesh's permit for a run, if it lets this node start this step without asking anybody. */
+  async meshPermitFor(run: string, activity: Activity): Promise<Permit | undefined> {
+    const permit = this.#meshPermits.ofRun(run);
+    if (permit === undefined || !(await isPortable(this.#platform.features, activity))) return undefined;
+    return !isGranted(activity) || this.#grants.isGrantedHere(permit, activity) ? permit : undefined;
   }
 
   stop(attempt: AttemptId): Promise<AttemptReport> {
@@ -106,9 +118,10 @@ export class Attempts {
     const { features, members, settings, authority } = platform;
     const { aid, name } = members.self();
     const kind = kindOf(request.activity);
-    const admin = (await needsAdmin(features, request.activity))
-      ? await this.#authorizations.adminOf(request)
+    const permit = (await needsAdmin(features, request.activity))
+      ? (this.#authorizations.ofRun(request.run) ?? (await this.meshPermitFor(request.run, request.activity)))
       : undefined;
+    const admin = permit && (await this.#authorizations.adminOf(request, permit));
     const isAuthorized = admin !== undefined;
     const principal =
       admin ??
@@ -124,7 +137,9 @@ export class Attempts {
         principal,
         Object.values(request.activity.upload ?? {}).flatMap((file) => touchesOfFile(file)),
       );
-      const { id, input } = await startTask(platform.as(principal), request, stop, this.#claimGrant);
+      const { id, input } = await startTask(platform.as(principal), request, stop, (...claim) =>
+        this.#grants.claimAt(...claim),
+      );
       this.#setHandle(request, id);
       const outcome = await finishTask(platform.as(principal), id, request, stop, platform.api);
       const problem = outcome.error === undefined ? null : await input;

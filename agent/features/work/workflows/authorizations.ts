@@ -1,6 +1,7 @@
 /**
  * This node's private records of what an admin has allowed: a saved workflow's triggers, or one run. Any member that
- * may start work can write to the store, so a step gets an admin's rights only on the node that holds such a record.
+ * may start work can write to the store, so a step gets an admin's rights only on the node that holds such a record, or
+ * under a permit that the voters have approved (`mesh-permits.ts`).
  */
 import { earlierPermit } from './migrations.ts';
 import type { DatabaseSync } from 'node:sqlite';
@@ -88,14 +89,21 @@ export class Authorizations {
       }
   }
 
+  /** Returns this node's private permit for a run, if it has one. */
+  ofRun(run: string): Permit | undefined {
+    if (this.#get(`run ${run}`) === undefined) this.noteTriggeredRuns();
+    return this.#get(`run ${run}`);
+  }
+
   /**
    * Returns the admin for whom a step acts, or undefined unless the request matches the step as that admin allowed it.
    * Throws if the admin has lost the role, or an approval is missing.
    */
-  async adminOf({ run, version, step, role, activity }: AttemptRequest): Promise<Principal | undefined> {
-    if (this.#get(`run ${run}`) === undefined) this.noteTriggeredRuns();
-    const permit = this.#get(`run ${run}`);
-    if (permit === undefined || (permit.version ?? versionOf(permit.workflow)) !== version) return undefined;
+  async adminOf(
+    { run, version, step, role, activity }: AttemptRequest,
+    permit: Permit,
+  ): Promise<Principal | undefined> {
+    if ((permit.version ?? versionOf(permit.workflow)) !== version) return undefined;
     if (this.#repositories.some(({ runs }) => (runs.get(run)?.endedAt ?? null) !== null)) return undefined;
     const { workflow, inputs, author } = permit;
     const written = withoutScript(activityOf(workflow.steps[step] ?? {}, role) ?? {});

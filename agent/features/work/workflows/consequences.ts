@@ -2,21 +2,31 @@
 import { type Consequence, isPermanent, type NodeChange } from '#agent/platform/health/consequence.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
-export interface BoundWorkflow {
+/** How a workflow depends on its origin, the node on which it was saved. */
+export interface Ties {
+  /** Whether a step uses an admin's rights that only the origin has. */
+  readonly usesOrigin: boolean;
+  /** Whether a triggered run waits while the origin is off. */
+  readonly waitsForOrigin: boolean;
+  /** Whether a permit of the mesh would let other nodes start such a step. */
+  readonly isPortable: boolean;
+}
+
+export interface TiedWorkflow extends Ties {
   readonly name: string;
-  /** The identity of the only node that may start its admin steps. */
+  /** The identity of the origin. */
   readonly origin: string;
 }
 
 export function workflowConsequences(
-  workflows: readonly BoundWorkflow[],
+  workflows: readonly TiedWorkflow[],
   node: NodeView,
   change: NodeChange,
 ): readonly Consequence[] {
   // For a removal they are dependants, which its plan can adopt.
   if (change === 'readdress' || isPermanent(change)) return [];
   return workflows
-    .filter(({ origin }) => origin === node.aid)
+    .filter(({ origin, waitsForOrigin }) => waitsForOrigin && origin === node.aid)
     .map(({ name }) => ({
       kind: 'workflow',
       name,

@@ -38,6 +38,7 @@ export const workflowView = z.object({
   author: z.string().nullable().optional().describe('who saved it; null if an older agent did'),
   skipped: skippedTimes.optional().describe('times at which a trigger started no run'),
   suspended: z.string().optional().describe('why its triggers start no run'),
+  tiedTo: z.string().optional().describe('the only node that may start some of its steps'),
 });
 export const approvalView = z.object({ run: z.string(), workflow: z.string(), step: z.string(), message: z.string() });
 export const logView = z.object({
@@ -120,6 +121,14 @@ export const contract = {
       touches: 'unprotected',
       input: attemptRequest.extend({ waitMs: z.int().min(0).max(10_000) }),
       output: attemptReport,
+    },
+    'workflows.may-start': {
+      summary: "Whether the mesh's permit lets this node start a run's step that needs an admin.",
+      access: 'work',
+      risk: 'read',
+      touches: 'unprotected',
+      input: z.object({ run: reference, activity }),
+      output: z.boolean(),
     },
     'workflows.permit': {
       summary: 'Let one run use the rights of the admin who signed this call.',
@@ -386,6 +395,8 @@ export const contract = {
     WORKFLOW_REVERTED: "`robonet sentinel undo` reverted a node's change to a workflow",
     WORKFLOW_SUSPENDED:
       "a workflow's triggers start nothing, because its author has lost their rights; adopt or remove it",
+    WORKFLOW_TIED_TO_NODE:
+      "a workflow's admin steps run only on a node that is often off; adopt it with an admin's key",
     WORKFLOW_NO_AUTHOR:
       'an older agent saved a workflow with steps that need an admin, so no revocation ends them; adopt it',
     WORKFLOW_MISSED:

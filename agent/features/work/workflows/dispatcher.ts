@@ -4,6 +4,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { placeAdminStep } from './admin-placement.ts';
 import type { AttemptRequest } from './contract.ts';
 import type { Outcome } from './public/schemas.ts';
 import { type Activity, isGranted, listOf } from './public/definition.ts';
@@ -119,16 +120,9 @@ export class Dispatcher {
   /**
    * Returns the ids of the nodes that can take a step, best first, or else a text that states what the step waits for.
    */
-  async #candidates({ origin }: RunRecord, activity: Activity): Promise<readonly string[] | string> {
+  async #candidates(run: RunRecord, activity: Activity): Promise<readonly string[] | string> {
     const { api, members, features, node } = this.#platform;
-    if (await needsAdmin(features, activity)) {
-      const [target] = isGranted(activity) ? listOf(activity.on) : [];
-      if (target !== undefined && !this.#isOnline(members.find(target).aid))
-        return `${members.find(target).name} is unreachable`;
-      if (this.#isOnline(origin)) return [origin];
-      if (activity.action !== undefined) return [members.self().aid];
-      return `${members.find(origin).name} is unreachable, and only it has the admin's authorization`;
-    }
+    if (await needsAdmin(features, activity)) return placeAdminStep(this.#platform, run, activity);
     if (activity.call !== undefined && (activity.on ?? activity.needs) === undefined) return [members.self().aid];
     const [on = null, ...others] = listOf(activity.on);
     if (others.length > 0) throw new Error('`on` names several nodes; use `for_each` to run a step on each');
@@ -199,6 +193,8 @@ export class Dispatcher {
         }
       else if (activity.repeatable === true && activity.on === undefined && systemClock.mono() - onlineAt > LOST_MS)
         return { error: `${name} became unreachable`, lost: true };
+      else if (this.#platform.node.credentials.removal(aid) !== undefined)
+        return { error: `${name} was removed from the mesh, so the outcome is unknown` };
       if (note !== told) await update({ state: note === null ? 'running' : 'waiting', note });
       told = note;
       if (note !== null) await systemClock.sleep(PAUSE_MS, { signal });

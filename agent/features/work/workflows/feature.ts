@@ -22,6 +22,7 @@ export const workflows: Feature = {
   ],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  requestText: () => import('./request-text.ts'),
   changes: () => import('./changes.ts'),
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),

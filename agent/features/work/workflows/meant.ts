@@ -3,6 +3,7 @@
  * the machines that had its names when it was added, or on their approved replacements. Pure.
  */
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
+import { successorOf } from '#agent/platform/peers/successor.ts';
 import { type Graph, stepOf } from './public/plans/graph.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 
@@ -44,14 +45,4 @@ export function whyTargetsChanged({ mesh, nodes }: Meant, status: Surroundings):
   return other === undefined
     ? undefined
     : `another machine is now called ${other.name}; to use that one, remove the schedule and add it again`;
-}
-
-/**
- * Returns the identity that has replaced `aid`, following a chain of replacements; `aid` itself if it was not replaced.
- */
-function successorOf(aid: string, { closed }: Surroundings): string {
-  let current = aid;
-  for (let steps = 0; steps <= closed.length; steps += 1)
-    current = closed.find((one) => one.aid === current)?.successor?.aid ?? current;
-  return current;
 }

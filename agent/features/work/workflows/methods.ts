@@ -45,3 +45,14 @@ export async function needsAdmin(features: readonly Feature[], activity: Activit
     (call !== undefined && (await callable(features, call)).role === 'admin')
   );
 }
+
+/**
+ * Whether a step that needs an admin has the same effect whichever node starts it. That is not so for a method that
+ * changes the node on which it is called, or for a high-risk request, which counts as a confirmation at that node.
+ */
+export async function isPortable(features: readonly Feature[], activity: Activity): Promise<boolean> {
+  if (activity.call === undefined) return isGranted(activity);
+  const { safeguard, touches } = await callable(features, activity.call);
+  const changesOwnNode = safeguard === 'own-node' || (typeof touches === 'object' && 'ownNode' in touches);
+  return !changesOwnNode && (activity.on ?? activity.needs) === undefined;
+}

@@ -1,5 +1,7 @@
 /** The problems, events and metrics of workflows. Every node derives them from its copy of the store. */
 import type { Platform, Problem, Sample } from '#agent/platform/feature.ts';
+import { isOftenAway } from '#agent/platform/peers/absence.ts';
+import type { TiedWorkflow } from './consequences.ts';
 import type { ApprovalView } from './contract.ts';
 import { fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
@@ -55,10 +57,11 @@ export function statusProblems({ status, saved }: Repository): readonly Problem[
 }
 
 export function authorProblems(
-  { authority, node }: Platform,
+  platform: Platform,
   { saved }: Repository,
-  privileged: ReadonlySet<string>,
+  tied: readonly TiedWorkflow[],
 ): readonly Problem[] {
+  const { authority, node, members } = platform;
   return saved.list().flatMap(({ key: name, value: { author, version, origin } }): Problem[] => {
     const adopt = remedy('repairs', `workflow adopt ${name}`, ['workflows.adopt', { name }]);
     const remove = remedy('discards', `workflow remove ${name}`, ['workflows.remove', { name }], { role: 'user' });
@@ -78,7 +81,8 @@ export function authorProblems(
           explains: [fact('on-schedule', `workflow ${name}`)],
         },
       ];
-    if (!privileged.has(version)) return [];
+    const ties = tied.find((each) => each.name === name);
+    if (ties === undefined) return [];
     if (node.credentials.removal(origin) !== undefined)
       return [
         {
@@ -86,6 +90,17 @@ export function authorProblems(
           code: 'WORKFLOW_SUSPENDED',
           severity: 'warning',
           text: `workflow ${name} has admin steps, and the node that authorized them is gone`,
+        },
+      ];
+    const host = members.get(origin);
+    if (ties.isPortable && host !== undefined && isOftenAway(platform, host))
+      return [
+        {
+          ...common,
+          code: 'WORKFLOW_TIED_TO_NODE',
+          severity: 'notice',
+          text: `workflow ${name} runs only while ${host.name} is on`,
+          ...advise`To let any node run it, run ${remedy('repairs', `workflow adopt ${name}`, ['workflows.adopt', { name }], { role: 'admin-key' })}.`,
         },
       ];
     return author === undefined

@@ -8,13 +8,14 @@ import type { Authorizations, Permit } from './authorizations.ts';
 import { checkAgainstMesh } from './check-mesh.ts';
 import { activitiesOf, checkInputs, checkWorkflow, defaultsOf, describeProblem, suggest } from './public/check.ts';
 import type { WorkflowProblem } from './public/schemas.ts';
-import type { BoundWorkflow } from './consequences.ts';
+import type { TiedWorkflow, Ties } from './consequences.ts';
 import type { WorkflowView } from './contract.ts';
 import type { Activity, Workflow } from './public/definition.ts';
 import { errors } from './public/errors.ts';
 import type { History } from './history.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './public/limits.ts';
-import { needsAdmin } from './methods.ts';
+import type { MeshPermits } from './mesh-permits.ts';
+import { isPortable, needsAdmin } from './methods.ts';
 import type { RunRecord, SavedRecord } from './public/records.ts';
 import { type Repository, subjectOf, versionOf } from './repository.ts';
 import { AUTO_UPDATE_PREFIX, isScheduleName } from './public/schedule-draft.ts';
@@ -26,7 +27,16 @@ export class Registry {
   readonly #authorizations: Authorizations;
   readonly #history: History;
 
-  constructor(platform: Platform, repository: Repository, authorizations: Authorizations, history: History) {
+  readonly #meshPermits: MeshPermits;
+
+  constructor(
+    platform: Platform,
+    repository: Repository,
+    authorizations: Authorizations,
+    history: History,
+    meshPermits: MeshPermits,
+  ) {
+    this.#meshPermits = meshPermits;
     this.#platform = platform;
     this.#repository = repository;
     this.#authorizations = authorizations;
@@ -178,7 +188,9 @@ export class Registry {
         throw new Fault(errors.workflowLimitReached, `${String(LIMITS.savedMax)} workflows are saved already`);
       isSaved = dryRun || (await repository.commit(repository.save(workflow, record, now), [unchanged]));
     }
-    return this.#view(workflow, record);
+    const isForMesh = this.#meshPermits.isObtainable(record) && (await this.#tiesOf(workflow, false)).isPortable;
+    if (isForMesh && !dryRun) await this.#meshPermits.request(workflow.name);
+    return this.#view(workflow, record, dryRun ? isForMesh : undefined);
   }
 
   async remove(name: string, caller: Principal, dryRun: boolean): Promise<WorkflowView> {
@@ -207,10 +219,11 @@ export class Registry {
     policy.check(caller, [{ kind: 'admin', action, next, excludesAgents: true }]);
   }
 
-  list(): WorkflowView[] {
-    return this.#repository.saved
-      .list()
-      .map(({ value }) => this.#view(this.#repository.definition(value.version), value));
+  list(): Promise<WorkflowView[]> {
+    const repository = this.#repository;
+    return Promise.all(
+      repository.saved.list().map(({ value }) => this.#view(repository.definition(value.version), value)),
+    );
   }
 
   find(name: string): SavedRecord {
@@ -225,44 +238,58 @@ export class Registry {
     );
   }
 
-  /** Returns the versions of the saved workflows that have steps which need an admin. */
-  async privilegedVersions(): Promise<ReadonlySet<string>> {
+  /** Returns the saved workflows with a step that uses an admin's rights on the node that saved them. */
+  async tiedWorkflows(): Promise<readonly TiedWorkflow[]> {
     const { saved, definitions } = this.#repository;
-    const versions = new Set<string>();
-    for (const { key: name, value } of saved.list())
-      if (await this.#isPrivileged(definitions.get(value.version) ?? { name, steps: {} })) versions.add(value.version);
-    return versions;
-  }
-
-  /** The triggered workflows with a step that only their origin may start. Any node can request an action. */
-  async boundToOrigin(): Promise<readonly BoundWorkflow[]> {
-    const { saved, definitions } = this.#repository;
-    const bound: BoundWorkflow[] = [];
+    const tied: TiedWorkflow[] = [];
     for (const { key: name, value } of saved.list()) {
-      const workflow = definitions.get(value.version);
-      if (workflow === undefined || (workflow.triggers ?? []).length === 0) continue;
-      const isBound = await this.#isPrivileged(workflow, ({ action }) => action === undefined);
-      if (isBound) bound.push({ name, origin: value.origin });
+      const ties = await this.#tiesOf(
+        definitions.get(value.version) ?? { name, steps: {} },
+        this.#meshPermits.has(name),
+      );
+      if (ties.usesOrigin) tied.push({ name, origin: value.origin, ...ties });
     }
-    return bound;
+    return tied;
   }
 
-  async #isPrivileged(workflow: Workflow, counts = (_activity: Activity): boolean => true): Promise<boolean> {
+  async #tiesOf(workflow: Workflow, hasMeshPermit: boolean): Promise<Ties> {
+    const steps = await this.#adminActivities(workflow);
+    const portable = await Promise.all(steps.map((activity) => isPortable(this.#platform.features, activity)));
+    const remaining = steps.filter((_, index) => !hasMeshPermit || portable[index] !== true);
+    const hasTriggers = (workflow.triggers ?? []).length > 0;
+    return {
+      usesOrigin: remaining.length > 0,
+      // Any node can request an action.
+      waitsForOrigin: hasTriggers && remaining.some(({ action }) => action === undefined),
+      isPortable: hasTriggers && !hasMeshPermit && portable.includes(true),
+    };
+  }
+
+  async #isPrivileged(workflow: Workflow): Promise<boolean> {
+    return (await this.#adminActivities(workflow)).length > 0;
+  }
+
+  async #adminActivities(workflow: Workflow): Promise<readonly Activity[]> {
+    const all = activitiesOf(workflow).map(([, activity]) => activity);
     // A method that no longer exists cannot be called, so it needs no admin.
-    const verdicts = activitiesOf(workflow)
-      .filter(([, activity]) => counts(activity))
-      .map(([, activity]) => needsAdmin(this.#platform.features, activity).catch(() => false));
-    return (await Promise.all(verdicts)).includes(true);
+    const verdicts = await Promise.all(all.map((each) => needsAdmin(this.#platform.features, each).catch(() => false)));
+    return all.filter((_, index) => verdicts[index]);
   }
 
-  #view(workflow: Workflow, saved: SavedRecord): WorkflowView {
+  async #view(
+    workflow: Workflow,
+    saved: SavedRecord,
+    hasMeshPermit = this.#meshPermits.has(workflow.name),
+  ): Promise<WorkflowView> {
     const { skipped } = this.#repository.status.get(workflow.name) ?? {};
-    const { authority, clock } = this.#platform;
+    const { authority, clock, members } = this.#platform;
     const { ended } = authority.rightsOf(saved.author, subjectOf(saved.version));
+    const { waitsForOrigin } = await this.#tiesOf(workflow, hasMeshPermit);
     return {
       ...describeWorkflow(workflow, saved, clock.now().wall),
       ...(ended !== null && { nextAt: null, suspended: ended }),
       ...(skipped && { skipped }),
+      ...(waitsForOrigin && { tiedTo: members.get(saved.origin)?.name ?? 'a node that was removed' }),
     };
   }
 }

@@ -80,11 +80,12 @@ class Table<Value> {
 
   /** Returns a transaction check that passes only if the key still has the revision that this node sees now. */
   unchanged(key: string): Check {
-    return {
-      kind: 'revision',
-      key: this.#prefix + key,
-      equals: this.#backend.local.get(this.#prefix + key)?.revision ?? 0,
-    };
+    return { kind: 'revision', key: this.#prefix + key, equals: this.revisionOf(key) };
+  }
+
+  /** Returns the revision of the key's last write, or 0 if the key is missing. */
+  revisionOf(key: string): number {
+    return this.#backend.local.get(this.#prefix + key)?.revision ?? 0;
   }
 }
 

@@ -26,7 +26,7 @@ const STDERR_BYTES = 300;
 const TIMEOUT_SLACK_MS = 1_000;
 
 /** Resolves with the token of a grant that `node` already holds for the step, or null. */
-export type ClaimGrant = (node: string, request: AttemptRequest, files: GivenFile[]) => Promise<string | null>;
+type ClaimGrant = (node: string, request: AttemptRequest, files: GivenFile[]) => Promise<string | null>;
 
 /** The part of a task that a grant covers, besides its files. */
 export function commandOf({

@@ -1,22 +1,27 @@
 import { importScheduleJournal, MIGRATIONS } from './migrations.ts';
 import { Readable } from 'node:stream';
+import { approveByRule } from '#agent/lib/requests/standing-approval.ts';
+import { isOftenAway } from '#agent/platform/peers/absence.ts';
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { HOUR } from '#core/time/time.ts';
 import { Attempts } from './attempts.ts';
 import { Authorizations } from './authorizations.ts';
 import { workflowConsequences } from './consequences.ts';
 import type { GrantClaim } from './contract.ts';
+import { whileBusy, whileMet } from './candidacy.ts';
 import { Coordinator } from './coordinator.ts';
-import type { Workflow } from './public/definition.ts';
+import type { Activity, Workflow } from './public/definition.ts';
 import { errors } from './public/errors.ts';
 import { History } from './history.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './public/limits.ts';
 import { LocalSchedules } from './local-schedules.ts';
 import { LocalStore } from './local-store.ts';
 import { readLogs } from './logs.ts';
+import { MeshPermits, PERMIT_KEYS } from './mesh-permits.ts';
 import {
   approvalProblem,
   authorProblems,
@@ -36,13 +41,11 @@ import { StepGrants } from './step-grants.ts';
 import { dependantItems } from '#agent/platform/inventory/item.ts';
 import { runFor, viewFor } from './for-caller.ts';
 
-/** How long a node stays coordinator after its last work, to prune the history and to start a next run at once. */
-const LINGER_MS = 30_000;
 const REPLICATION_MS = 5_000;
 const ANSWERS_MS_MAX = 5_000;
 
 export async function start(platform: Platform): Promise<Service<'workflows'>> {
-  const { store, leader, streams, api, log } = platform;
+  const { store, leader, streams, api, log, members } = platform;
   // Writes are fully synced, because an attempt that a power cut erased from the disk would start again.
   const database = await platform.state.database({
     migrations: MIGRATIONS,
@@ -54,11 +57,10 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
   const repositories = [local, replicated];
   const authorizations = new Authorizations(platform, database, repositories);
   const history = new History(platform, replicated, authorizations);
-  const grants = new StepGrants(platform, replicated);
-  const attempts = new Attempts(platform, database, authorizations, repositories, (...claim) =>
-    grants.claimAt(...claim),
-  );
-  const registry = new Registry(platform, replicated, authorizations, history);
+  const meshPermits = new MeshPermits(platform, replicated);
+  const grants = new StepGrants(platform, replicated, meshPermits);
+  const attempts = new Attempts(platform, database, authorizations, repositories, grants, meshPermits);
+  const registry = new Registry(platform, replicated, authorizations, history, meshPermits);
   const runs = new Runs(platform, replicated, registry);
   const localSchedules = new LocalSchedules(platform, local, replicated, authorizations);
   const schedules = new Schedules(platform, repositories, localSchedules, registry, history);
@@ -67,8 +69,19 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
   const logFailure = (error: unknown): void =>
     log(isFault(error) ? 'debug' : 'error', `schedules: ${messageOf(error)}`);
 
-  let privileged = await registry.privilegedVersions();
-  let bound = await registry.boundToOrigin();
+  let tied = await registry.tiedWorkflows();
+  const onTiesChange = (wake: () => void): (() => void) => {
+    const subscriptions = [replicated.saved.onChange('', wake), store.onChange(PERMIT_KEYS, wake)];
+    return () => subscriptions.forEach((unsubscribe) => unsubscribe());
+  };
+  platform.loop('listing the workflows that depend on a node', { every: HOUR, wakeOn: [onTiesChange] }, async () => {
+    tied = await registry.tiedWorkflows();
+  });
+  /** A node that is often off coordinates only while no voter that stays on is online. */
+  const mayCoordinate = (): boolean =>
+    !isOftenAway(platform, members.self()) ||
+    !members.online().some((node) => node.voter && !isOftenAway(platform, node));
+  approveByRule(platform, "an admin's schedule for any node", (writes, by) => meshPermits.mayWrite(writes, by));
 
   await importScheduleJournal(platform, localSchedules);
   const noting = platform.health.loop('authorizing triggered workflow runs');
@@ -77,20 +90,14 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
   const cleanUps = [
     ...[replicated.saved, replicated.active].map((records) => records.onChange('', endGrants)),
     history.close,
-    replicated.saved.onChange(
-      '',
-      () =>
-        void Promise.all([registry.privilegedVersions(), registry.boundToOrigin()]).then(([versions, workflows]) => {
-          privileged = versions;
-          bound = workflows;
-        }),
-    ),
     ...repositories.map(({ active }) =>
       active.onChange('', () => void noting.run(() => authorizations.noteTriggeredRuns())),
     ),
     ...repositories.map((repository) => recordEvents(platform, repository)),
     whileBusy(replicated, () =>
-      leader.run(ELECTION, ({ signal, fence }) => coordinator.lead(signal, [fence]), { ttlMs: LIMITS.leaseMs }),
+      whileMet(members, mayCoordinate, () =>
+        leader.run(ELECTION, ({ signal, fence }) => coordinator.lead(signal, [fence]), { ttlMs: LIMITS.leaseMs }),
+      ),
     ),
     whileBusy(local, () => {
       const ended = new AbortController();
@@ -138,8 +145,8 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
       'workflows.restore': ({ name, dryRun }, { principal }) => registry.restore(name, principal, dryRun),
       'workflows.adopt': ({ name, dryRun }, { principal }) => registry.adopt(name, principal, dryRun),
       'workflows.revert-node': (request, { principal }) => history.revert(request, principal),
-      'workflows.list': ({ name }, { principal }) => ({
-        workflows: registry.list().filter((one) => name === undefined || one.name === name),
+      'workflows.list': async ({ name }, { principal }) => ({
+        workflows: (await registry.list()).filter((one) => name === undefined || one.name === name),
         runs: runs.list(name).map((run) => runFor(principal, run)),
       }),
       'workflows.run': (input, { principal }) => runs.start(input, principal),
@@ -174,6 +181,11 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
       'workflows.claim-grant': (claim, { from }) => grants.claim(claim as GrantClaim, from),
       'workflows.attempt': ({ waitMs, ...request }, { from }) =>
         attempts.attempt(request as Parameters<Attempts['attempt']>[0], from, waitMs),
+      'workflows.may-start': async ({ run, activity }) => {
+        // This node's copy of the store may not have the run yet.
+        await store.get('trusted/active');
+        return (await attempts.meshPermitFor(run, activity as Activity)) !== undefined;
+      },
       'workflows.permit': ({ run, workflow, ...permit }, { principal }) => {
         registry.permit(run, { ...permit, workflow: workflow as Workflow }, principal);
         return null;
@@ -185,22 +197,23 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
     },
     problems: () => [
       ...repositories.flatMap(statusProblems),
-      ...authorProblems(platform, replicated, privileged),
+      ...authorProblems(platform, replicated, tied),
       ...runs.approvals().map(approvalProblem),
       ...[coordinator, localCoordinator].flatMap(({ stalled }) => (stalled === null ? [] : [stalledProblem(stalled)])),
     ],
     inventory: (outlook) => [
-      ...outlook.outages.flatMap(({ node, change }) => workflowConsequences(bound, node, change)),
+      ...outlook.outages.flatMap(({ node, change }) => workflowConsequences(tied, node, change)),
       ...dependantItems(outlook, (holder) =>
         replicated.saved
           .list()
           .filter(
-            ({ value }) =>
-              dependsOn(value.author, holder) || (value.origin === holder.node && privileged.has(value.version)),
+            ({ key, value }) =>
+              dependsOn(value.author, holder) ||
+              tied.some(({ name, origin }) => name === key && origin === holder.node),
           )
-          .map(({ key, value }) => ({
+          .map(({ key }) => ({
             what: `workflow ${key}`,
-            ends: dependsOn(value.author, holder),
+            ends: true,
             next: `robonet workflow adopt ${key}`,
             adoption: { method: 'workflows.adopt' as const, input: { name: key } },
           })),
@@ -211,32 +224,5 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
     stop: async () => {
       await Promise.all(cleanUps.map(async (cleanUp) => cleanUp()));
     },
-  };
-}
-
-/**
- * Calls `begin` when there are triggers or unfinished runs, and the function that it returns once there have been none
- * for `LINGER_MS`. Returns a function that ends all this.
- */
-function whileBusy(repository: Repository, begin: () => () => Promise<void>): () => Promise<void> {
-  const { saved, active, cursors } = repository;
-  let end: (() => Promise<void>) | undefined;
-  let idle: NodeJS.Timeout | undefined;
-  const finish = async (): Promise<void> => {
-    const ending = end?.();
-    end = undefined;
-    await ending;
-  };
-  const check = (): void => {
-    clearTimeout(idle);
-    if (!active.isEmpty() || !cursors.isEmpty()) end ??= begin();
-    else idle = systemClock.after(LINGER_MS, () => void finish()).unref();
-  };
-  const subscriptions = [saved.onChange('', check), active.onChange('', check)];
-  check();
-  return () => {
-    for (const unsubscribe of subscriptions) unsubscribe();
-    clearTimeout(idle);
-    return finish();
   };
 }

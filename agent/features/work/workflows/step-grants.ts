@@ -10,7 +10,8 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { describeGrant } from '#agent/platform/sandbox/grant.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { DAY } from '#core/time/time.ts';
-import { isAsWritten, isOpen } from './authorizations.ts';
+import { isAsWritten, isOpen, type Permit } from './authorizations.ts';
+import type { MeshPermits } from './mesh-permits.ts';
 import { activitiesOf, checkInputs, defaultsOf } from './public/check.ts';
 import {
   type AttemptRequest,
@@ -19,7 +20,7 @@ import {
   type WorkflowGrant,
   workflowGrant,
 } from './contract.ts';
-import { activityOf, isGranted, listOf, type Workflow } from './public/definition.ts';
+import { type Activity, activityOf, isGranted, listOf, type Workflow } from './public/definition.ts';
 import { renderActivity, withoutScript } from './public/render.ts';
 import { SHOWN_CHARACTERS } from '#mesh/approvals/order-text.ts';
 import { type Repository, versionOf } from './repository.ts';
@@ -59,9 +60,11 @@ function describeSteps(workflow: Workflow): string {
 export class StepGrants {
   readonly #platform: Platform;
   readonly #repository: Repository;
+  readonly #meshPermits: MeshPermits;
   readonly #file: StateFile;
 
-  constructor(platform: Platform, repository: Repository) {
+  constructor(platform: Platform, repository: Repository, meshPermits: MeshPermits) {
+    this.#meshPermits = meshPermits;
     this.#platform = platform;
     this.#repository = repository;
     this.#file = platform.state.file({ name: 'step-grants.json' });
@@ -124,9 +127,17 @@ export class StepGrants {
     if (JSON.stringify(after) !== JSON.stringify(before)) this.#file.writeJson(after);
   }
 
+  /** Whether a step is meant for this node, and this node holds the grant of its saved workflow. */
+  isGrantedHere({ workflow, inputs }: Permit, { on }: Activity): boolean {
+    const { aid, name } = this.#platform.members.self();
+    const digest = digestOf(workflow, inputs);
+    const isHere = [aid, name].includes(listOf(on).join());
+    return isHere && this.#list().some((grant) => grant.isSaved && grant.digest === digest);
+  }
+
   /**
-   * Asks `node` for the token that lets one task of a step use its grant. Runs on the run's origin. Returns null if
-   * that node holds no approval for the step.
+   * Asks `node` for the token that lets one task of a step use its grant. Runs on the node that starts the step.
+   * Returns null if `node` holds no approval for the step.
    */
   async claimAt(node: string, request: AttemptRequest, files: GrantClaim['files']): Promise<string | null> {
     const workflow = this.#repository.definitions.get(request.version);
@@ -152,8 +163,9 @@ export class StepGrants {
       isGranted(written) && ([2, 1] as const).some((rules) => isAsWritten(written, activity, { inputs, rules }));
     if (!isAsApproved || files.some(({ name }) => !Object.hasOwn(written.download ?? {}, name))) return null;
     const all = this.#list();
+    const isOwnStep = from === this.#platform.members.self().aid && this.#meshPermits.ofRun(run) !== undefined;
     const matching = all
-      .filter((grant) => grant.digest === digest && grant.origins.includes(from))
+      .filter((grant) => grant.digest === digest && (grant.origins.includes(from) || (grant.isSaved && isOwnStep)))
       .filter((grant) => grant.workflow === workflow.name && grant.steps === describeSteps(workflow));
     const unused = matching.find(({ isSaved, usedBy }) => !isSaved && usedBy === undefined);
     if (!matching.some(({ isSaved, usedBy }) => !isSaved && usedBy === run) && unused !== undefined)

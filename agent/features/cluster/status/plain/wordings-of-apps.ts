@@ -82,6 +82,7 @@ export const APP_WORDINGS: Wordings = {
   WORKFLOW_FAILED: ['{text}', UNKNOWN],
   WORKFLOW_APPROVAL: ['{text}', UNKNOWN],
   WORKFLOW_SUSPENDED: ['{text}', UNKNOWN],
+  WORKFLOW_TIED_TO_NODE: ['{text}', UNAFFECTED],
   WORKFLOW_NO_AUTHOR: ['{text}', UNAFFECTED],
   WORKFLOWS_STALLED: ['Workflows cannot save their progress', UNKNOWN],
   SCHEDULE_TELLS: ['{text}', UNKNOWN],

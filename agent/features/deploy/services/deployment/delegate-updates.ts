@@ -24,7 +24,7 @@ export async function delegateUpdates(
   if (spec !== undefined) {
     warnings.push(...withoutSnapshots(spec, await existingVolumes(platform, name, [spec])).map(({ text }) => text));
     warnings.push(
-      `${platform.members.self().name} will install the new images without further approval. They get the data, grants and secrets of ${name}.`,
+      `The mesh will install the new images without further approval. They get the data, grants and secrets of ${name}.`,
     );
   }
   const writes = permissions.delegations.assign(name, spec && (await delegationFor(parts, name, spec)));
