@@ -20,6 +20,7 @@ import { encodeField, ERROR_TRAILER, INPUT_HEADER, SESSION_HEADER, STREAM_TYPES,
 export const SOCKET_PATH = '/run/robonet/agent.sock';
 
 const READ_BYTES = 512 * 1024;
+const NODE_URL = '/v1/node';
 const NODE_MS_MAX = 5_000;
 /** The longest delay that a Node timer supports. A longer one would fire at once. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
@@ -39,7 +40,10 @@ export interface Endpoint {
   readonly agent: Agent;
 }
 
-/** Returns the session token to send with a call, if there is one. `nodeOf` asks the agent for its identity. */
+/**
+ * Returns the session token to send with a call, if there is one. `nodeOf` asks the agent for its identity, and is
+ * another function once the client has reconnected.
+ */
 export type SessionSource = (nodeOf: () => Promise<string>) => Promise<string | undefined>;
 
 export interface SentCall {
@@ -51,6 +55,11 @@ export interface AgentClient extends ApiCaller<ClientOptions> {
   readonly path: string;
   /** Returns the remote node that the client uses, or undefined if it uses the local socket. */
   remote(): Promise<Endpoint | undefined>;
+  /**
+   * Lets the next call connect anew, to any member, if a connection was lost. Returns whether that has happened to this
+   * client at any time. Without this call, a client stays with its node.
+   */
+  reconnect(): boolean;
   /** Throws if the operator's role does not allow the method. The method itself is not called. */
   checkRole(method: string, signal: AbortSignal): Promise<void>;
   /** The latest call that returned this high-risk request. */
@@ -67,20 +76,47 @@ export interface AgentClient extends ApiCaller<ClientOptions> {
   follow(limit: number, onEvent: (event: EventRecord) => void, signal: AbortSignal): Promise<void>;
 }
 
+/** The agent that a client's calls go to. */
+class Target {
+  readonly path: string;
+  hasAnswered = false;
+  /** Whether a connection to the agent has broken, or could not be made. */
+  isLost = false;
+  readonly #connect: (() => Promise<Endpoint | undefined>) | undefined;
+  readonly #sessions: SessionSource | undefined;
+  #endpoint: Promise<Endpoint | undefined> | undefined;
+
+  constructor(path: string, connect?: () => Promise<Endpoint | undefined>, sessions?: SessionSource) {
+    this.path = path;
+    this.#connect = connect;
+    this.#sessions = sessions;
+  }
+
+  async remote(): Promise<Endpoint | undefined> {
+    this.#endpoint ??= this.#connect?.().catch((error: unknown) => {
+      this.isLost = true;
+      throw error;
+    });
+    return this.#endpoint;
+  }
+
+  async session(): Promise<string | undefined> {
+    return this.#sessions?.(this.#nodeOf);
+  }
+
+  readonly #nodeOf = async (): Promise<string> =>
+    String(await only(exchange(this, NODE_URL, undefined, { timeoutMs: NODE_MS_MAX })));
+}
+
 /** `connect` runs before the first call, and may choose a remote member instead of the socket. */
 export function createClient(
   path: string,
   connect?: () => Promise<Endpoint | undefined>,
   sessions?: SessionSource,
 ): AgentClient {
-  let endpoint: Promise<Endpoint | undefined> | undefined;
-  const remote = async (): Promise<Endpoint | undefined> => {
-    endpoint ??= connect?.();
-    return endpoint;
-  };
-  const nodeOf = async (): Promise<string> =>
-    String(await only(exchange({ path, remote }, '/v1/node', undefined, { timeoutMs: NODE_MS_MAX })));
-  const target = { path, remote, session: async () => sessions?.(nodeOf) };
+  let target = new Target(path, connect, sessions);
+  let hasReconnected = false;
+  const remote = (): Promise<Endpoint | undefined> => target.remote();
   const origins = new Map<string, SentCall>();
   let hasChanged = false;
   const noteChange = (): void => {
@@ -114,6 +150,12 @@ export function createClient(
     ...({ call, stream } as ApiCaller<ClientOptions>),
     path,
     remote,
+    reconnect() {
+      if (!target.isLost) return hasReconnected;
+      hasReconnected ||= target.hasAnswered;
+      if (hasReconnected) target = new Target(path, connect, sessions);
+      return hasReconnected;
+    },
     async checkRole(method, signal) {
       if ((await remote()) === undefined) return;
       await only(exchange(target, `/v1/allowed/${method}`, undefined, { signal, timeoutMs: ANSWER_MS_MAX }));
@@ -149,7 +191,7 @@ async function only(results: AsyncIterable<unknown>): Promise<unknown> {
  * Without input it is a GET.
  */
 async function* exchange(
-  target: Pick<AgentClient, 'path' | 'remote'> & { session?(): Promise<string | undefined> },
+  target: Target,
   url: string,
   input: unknown,
   { timeoutMs = 0, signal, body }: ClientOptions,
@@ -157,7 +199,7 @@ async function* exchange(
 ): AsyncIterable<unknown> {
   const remote = await target.remote();
   const wasAborted = signal?.aborted === true;
-  const session = await target.session?.();
+  const session = url === NODE_URL ? undefined : await target.session();
   if (signal?.aborted === true && (remote !== undefined || !wasAborted))
     throw new Fault(ERROR_CODE.interrupted, 'interrupted');
   const via = remote === undefined ? { createConnection: () => connectLocal(target.path) } : { agent: remote.agent };
@@ -168,16 +210,16 @@ async function* exchange(
       : { [INPUT_HEADER]: encodeField(input), connection: 'keep-alive' };
   const sent = request({ ...via, path: url, method: input === undefined ? 'GET' : 'POST', headers });
   if (session !== undefined) sent.setHeader(SESSION_HEADER, session);
+  let failure: unknown;
+  let isOver = false;
   let abandon: (error: unknown) => void;
   const responded = new Promise<IncomingMessage>((resolve, reject) => {
     abandon = reject;
-    sent
-      .on('response', resolve)
-      .on('error', (error) =>
-        reject(remote === undefined ? connectionFault(error, target.path) : connectionLost(error, remote)),
-      );
+    sent.on('response', resolve).on('error', (error) => {
+      if (failure === undefined && !isOver) target.isLost = true;
+      reject(remote === undefined ? connectionFault(error, target.path) : connectionLost(error, remote));
+    });
   });
-  let failure: unknown;
   const fail = (error: unknown): void => {
     failure ??= error;
     // A request that still waits for a connection emits no error.
@@ -185,21 +227,26 @@ async function* exchange(
     sent.destroy();
   };
   const interrupt = (): void => fail(new Fault(ERROR_CODE.interrupted, 'interrupted'));
-  const expire = (): void =>
+  const expire = (): void => {
+    target.isLost = true;
     fail(new Fault(ERROR_CODE.agentTimeout, `the agent did not respond within ${formatDuration(timeoutMs)}`));
+  };
   const timer = timeoutMs > 0 && timeoutMs <= TIMER_MS_MAX ? systemClock.after(timeoutMs, expire) : undefined;
   signal?.addEventListener('abort', interrupt, { once: true });
   if (body === undefined) sent.end(JSON.stringify(input));
   else upload(body, sent).catch(fail);
   try {
     const response = await responded;
+    target.hasAnswered = true;
     if (response.statusCode === 200) onSuccess?.(response.headers);
     yield* readResponse(response);
   } catch (error) {
     if (failure !== undefined || isFault(error)) throw failure ?? error;
+    target.isLost = true;
     if (remote !== undefined) throw connectionLost(error, remote);
     throw localConnectionLost(error);
   } finally {
+    isOver = true;
     clearTimeout(timer);
     signal?.removeEventListener('abort', interrupt);
     sent.destroy();

@@ -83,9 +83,13 @@ export function selectClient(
   env: Environment,
   avoided?: string,
 ): AgentClient {
+  /** The first choice, to which a reconnection keeps even if the user has changed the default context since. */
+  let selected = name || undefined;
   const connect = async (): Promise<Endpoint | undefined> => {
-    if (!name && (socket !== undefined || !hasContexts(env))) return undefined;
-    const context = await (await import('./select-context.ts')).selectContext(name || undefined, env);
+    if (selected === undefined && (socket !== undefined || !hasContexts(env))) selected = 'local';
+    if (selected === 'local') return undefined;
+    const context = await (await import('./select-context.ts')).selectContext(selected, env);
+    selected = context?.name ?? 'local';
     if (context === undefined) return undefined;
     const members = context.members.filter(({ aid }) => aid !== avoided);
     return (await import('#agent/api/remote.ts')).remoteEndpoint({ ...context, members }, env);

@@ -8,12 +8,15 @@ export function sessionSource(env: Environment): SessionSource {
   // The agent has started this command.
   const given = env['ROBONET_SESSION'];
   if (given) return () => Promise.resolve(given);
-  let current: SignedSession | undefined;
+  // A token is valid only on the node that it names.
+  const sessions = new WeakMap<object, SignedSession>();
   return async (nodeOf) => {
     // Checked for each call, because `init` creates the key while its client is in use.
-    if (current === undefined && !hasOperatorKey(env)) return undefined;
+    if (!sessions.has(nodeOf) && !hasOperatorKey(env)) return undefined;
     const { newSession } = await import('./sign-session.ts');
+    let current = sessions.get(nodeOf);
     if (current === undefined || systemClock.wall() > current.renewAt) current = newSession(env, nodeOf);
+    sessions.set(nodeOf, current);
     return current.token;
   };
 }

@@ -1,4 +1,5 @@
 /** `robonet federation`: other meshes, their rights here, and requests to them. */
+import { callReconnecting } from '#agent/api/reconnecting.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -93,7 +94,9 @@ export function runJob(invocation: Invocation, context: VerbContext): Promise<nu
 async function followJob(id: string, invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output, signal } = context;
   const client = clientFor(invocation);
-  let asked = await client.call('federation-result', { request: id });
+  const read = (): Promise<AskedAnswer> =>
+    callReconnecting(client, () => client.call('federation-result', { request: id }), context);
+  let asked = await read();
   const beganAt = systemClock.mono();
   let isTold = false;
   while (asked.state === 'waiting' && !invocation.flag('detach')) {
@@ -107,7 +110,7 @@ async function followJob(id: string, invocation: Invocation, context: VerbContex
       output.note(printable(`waiting for ${asked.to.name}; it runs when the link is up (request ${short(asked)})`));
     }
     await systemClock.sleep(POLL_MS);
-    asked = await client.call('federation-result', { request: id });
+    asked = await read();
   }
   return say(asked, context);
 }

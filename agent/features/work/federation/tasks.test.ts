@@ -57,6 +57,14 @@ test('a task takes files, and returns output, files and its exit code without na
   expect(JSON.stringify(await barn.client.call('tasks', {}))).not.toContain('desk');
 });
 
+test('another node can follow a task that it did not submit', async () => {
+  const task = await submit('sh', '-c', 'echo one; sleep 1; echo two; exit 3');
+  const { aid } = (await viewOf(task)).node;
+  const items = await Array.fromAsync(hill.agents[0].client.stream('tasks.output', { task, runsOn: aid }));
+  expect(items.at(-1).task).toMatchObject({ state: 'done', exitCode: 3, by: { name: 'gate' } });
+  expect(items.map(({ output }) => atob(output)).join('')).toMatch(/one\n[^]*two\n/);
+});
+
 test("the owner's limits hold, and cancelling frees the slot", async () => {
   expect((await run('--on', 'valley', '--memory', '1G', '--', 'true')).err).toContain('that much memory');
   const first = await submit('sleep', '600');

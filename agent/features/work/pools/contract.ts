@@ -232,7 +232,15 @@ export const contract = {
       timeline: 'run pool jobs',
       isFrequent: true,
       upload: true,
-      input: z.strictObject({ workers: deployment, ...jobOptions.shape }),
+      input: z.strictObject({
+        workers: deployment,
+        ...jobOptions.shape,
+        id: z
+          .string()
+          .regex(/^[0-9a-f]{8}$/)
+          .optional()
+          .describe('a request with the same id and workers continues in the same pool, on any node'),
+      }),
       output: z.array(jobView),
       streams: 'items',
     },

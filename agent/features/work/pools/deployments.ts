@@ -152,6 +152,8 @@ export class Deployments {
       ),
     );
     const wanted = entries
+      // A `map` that continues through another node writes its deployment again, which must not restart its workers.
+      .map((entry) => (isTemporary(entry.key) ? { ...entry, revision: entry.created } : entry))
       .filter(({ key, value }) => authority.rightsOf(value.author, subjectOf(key, value)).role !== null)
       .filter(
         ({ value }) => obstaclesOf(members.self(), value).length === 0 && this.refusal(programOf(value)) === null,

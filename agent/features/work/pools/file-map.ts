@@ -4,6 +4,7 @@
  */
 import { EventEmitter, once } from 'node:events';
 import type { AgentClient } from '#agent/api/client.ts';
+import { callReconnecting } from '#agent/api/reconnecting.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -51,7 +52,8 @@ export async function* mapFiles(
     }
   };
   const attempt = async (item: Parameters<typeof runFileJob>[2], slots: Slots): Promise<Result> => {
-    const result = await runFileJob(client, job, item, slots.node, signal).catch((error: unknown): Result => {
+    const runOnce = (): Promise<Result> => runFileJob(client, job, item, slots.node, signal);
+    const result = await callReconnecting(client, runOnce, { signal }).catch((error: unknown): Result => {
       if (signal.aborted || isFault(error, ERROR_CODE.agentNotRunning)) throw error;
       const isNodeAtFault = isFault(error) && error.exit !== EXIT.badInput && error.exit !== EXIT.usage;
       return { kind: isNodeAtFault ? 'crashed' : 'failed', reason: messageOf(error) };

@@ -1,12 +1,16 @@
 /** `robonet map`. */
 import { quoteWord } from '#core/terminal/quoting.ts';
+import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
+import { reconnecting } from '#agent/api/reconnecting.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { TASK_LIMITS } from '#agent/features/work/tasks/public/limits.ts';
 import { filesAt } from '#agent/features/work/tasks/public/task-input.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
+import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -118,8 +122,8 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
         isLine: false,
         open: (body) =>
           job === undefined
-            ? client.stream('pools.map', request, { body, signal })
-            : mapFiles(client, { ...job, retries: request.retries ?? 0 }, slots, body, signal),
+            ? mapInPool(client, request, body, context)
+            : mapFiles(client, { ...job, retries: request.retries ?? 0 }, slots, body(), signal),
         onResults: (done) => resume?.append(done.flatMap(recordsOf)),
       },
       context,
@@ -132,6 +136,26 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
     return exitCodeOf(failed, total);
   };
   return runLocalChange({ method: 'pools.map', plan, run }, invocation, context);
+}
+
+/** Runs the items in a temporary pool, which the command finds again by its id after a lost connection. */
+function mapInPool(
+  client: AgentClient,
+  request: InputOf<Api['pools.map']>,
+  body: () => AsyncIterable<Uint8Array>,
+  context: VerbContext,
+): AsyncIterable<readonly JobView[]> {
+  const { signal } = context;
+  const id = randomBytes(4).toString('hex');
+  async function* open(): AsyncGenerator<readonly JobView[]> {
+    try {
+      yield* client.stream('pools.map', { ...request, id }, { body: body(), signal });
+    } catch (error) {
+      if (!isUnsupportedByPeer(error)) throw error;
+      yield* client.stream('pools.map', request, { body: body(), signal });
+    }
+  }
+  return reconnecting(client, open, context);
 }
 
 /** Returns the job for a `map` that transfers or returns files, or undefined if it does neither. */

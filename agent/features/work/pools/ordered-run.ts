@@ -20,7 +20,8 @@ interface Run {
   /** The most jobs that are submitted ahead of the printed output. */
   readonly window: number;
   readonly isLine: boolean;
-  open(body: AsyncIterable<Uint8Array>): AsyncIterable<readonly JobView[]>;
+  /** Submits the jobs. Each call of `body` yields every job that has no result yet, so that a run can be resumed. */
+  open(body: () => AsyncIterable<Uint8Array>): AsyncIterable<readonly JobView[]>;
   /** Called as results arrive, before their turn to be printed. */
   onResults?(items: readonly Item[]): void;
 }
@@ -61,7 +62,7 @@ export async function runInOrder(
     }
   };
   async function* body(): AsyncGenerator<Uint8Array> {
-    for (let sent = 0; !progress.isTotalKnown || sent < progress.total;) {
+    for (let sent = printed; !progress.isTotalKnown || sent < progress.total;) {
       const items: Item[] = [];
       for (; sent < Math.min(progress.total, printed + run.window); sent += 1) {
         const item = byIndex.get(sent);
@@ -82,7 +83,7 @@ export async function runInOrder(
       events.emit('change');
     });
   try {
-    for await (const results of run.open(body())) {
+    for await (const results of run.open(body)) {
       const items = results.flatMap((result) => {
         const item = byId.get(result.id);
         byId.delete(result.id);

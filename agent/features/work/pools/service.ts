@@ -24,10 +24,12 @@ import { type Connect, Worker } from './worker.ts';
 import { programOf } from '#agent/features/work/tasks/public/program.ts';
 
 /**
- * The duration of the lease on the deployment of a `map`. It is longer than any election, so that a failover does not
- * end the `map`.
+ * The duration of the lease on the deployment of a `map`. It is longer than any election, and than a command takes to
+ * notice that its node has lost power and to continue through another.
  */
-const MAP_LEASE_MS = 30_000;
+const MAP_LEASE_MS = 90_000;
+/** How long the pool of an interrupted `map` stays, in which this agent learns whether it is itself stopping. */
+const MAP_RELEASE_MS = 500;
 /**
  * How long a disconnected worker stays in this node's list of workloads, because it still runs its jobs while it
  * reconnects to a coordinator.
@@ -57,11 +59,14 @@ export function start(platform: Platform): Service<'pools'> {
       'pools.compare': (jobs) => link.call('pools.compare-jobs', jobs),
       'pools.run': ({ pool, ...options }, { body, principal, signal }) =>
         client.runAll(pool, readJson(body, jobRequest), { ...options, owner: fixedName(principal) ?? '', signal }),
-      async *'pools.map'({ workers, ...options }, { body, principal, signal }) {
+      async *'pools.map'({ workers, id = randomBytes(4).toString('hex'), ...options }, { body, principal, signal }) {
         if (workers.grantToken !== undefined)
           throw new Fault(errors.poolRequestRefused, 'only the workers of `pools.deploy` take a grant');
         const { deployment } = await deployments.place(workers);
-        const pool = TEMPORARY_PREFIX + randomBytes(4).toString('hex');
+        const pool = TEMPORARY_PREFIX + id;
+        const earlier = (await deployed.get(pool))?.value;
+        if (earlier !== undefined && subjectOf(pool, earlier) !== subjectOf(pool, deployment))
+          throw new Fault(errors.poolRequestRefused, `another map has the id ${id}`);
         const lease = await store.lease(MAP_LEASE_MS);
         try {
           await deployed.put(
@@ -74,7 +79,9 @@ export function start(platform: Platform): Service<'pools'> {
             signal: AbortSignal.any([signal, lease.signal]),
           });
         } finally {
-          await lease.release();
+          // If this agent stops, the pool stays until the lease ends, so that the command can continue elsewhere.
+          if (signal.aborted) await systemClock.sleep(MAP_RELEASE_MS, { ref: false });
+          if (!platform.signal.aborted) await lease.release();
         }
       },
       'pools.status': (query) =>

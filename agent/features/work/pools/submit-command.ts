@@ -1,6 +1,7 @@
 /** `robonet pool submit`. */
 import { randomBytes } from 'node:crypto';
 import type { AgentClient } from '#agent/api/client.ts';
+import { reconnecting } from '#agent/api/reconnecting.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { jsonOf } from '#core/bytes/json.ts';
@@ -58,7 +59,8 @@ export async function submit(invocation: Invocation, context: VerbContext): Prom
 
     if (invocation.flag('wait')) {
       if (repeated !== '') output.note(`not running again: ${repeated}`);
-      const open = (body: AsyncIterable<Uint8Array>) => client.stream('pools.run', options, { body, signal });
+      const open = (body: () => AsyncIterable<Uint8Array>) =>
+        reconnecting(client, () => client.stream('pools.run', options, { body: body(), signal }), context);
       const { failed, total } = await runInOrder({ items: [jobs], window: Infinity, isLine: true, open }, context);
       return exitCodeOf(failed, total);
     }

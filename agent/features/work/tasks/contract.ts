@@ -124,7 +124,11 @@ export const contract = {
       role: 'user',
       risk: 'read',
       touches: 'unprotected',
-      input: z.strictObject({ task: taskNumber, live: z.boolean().default(true) }),
+      input: z.strictObject({
+        task: taskNumber,
+        live: z.boolean().default(true),
+        runsOn: nodeReference.optional().describe('if this is a federated mesh, any node can follow the task there'),
+      }),
       output: z.custom<TaskOutput>(),
       streams: 'items',
     },

@@ -9,6 +9,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { TASK_LIMITS as LIMITS } from './public/limits.ts';
 import type { ResultFiles } from './public/result-files.ts';
+import { outputOf } from './resumed-output.ts';
 
 /**
  * Streams the task's output until it ends, and returns its exit code. `extra` is added to the JSON document. With `live`, each chunk is its own document and
@@ -39,7 +40,7 @@ export async function replay(
     else written[stream] += text;
   };
   const drained = output.json && !live ? undefined : () => output.drained(signal);
-  const source = client.stream('tasks.output', { task: first.id, live: drained !== undefined }, { signal });
+  const source = outputOf(client, first, drained !== undefined, { output, signal });
   const { task, truncated } = await readAll(source, first, { onData, onMove, drained, files });
   for (const path of files?.saved ?? []) output.note(output.notePalette.dim(printable(`saved ${path}`)));
   output.document('task', { ...task, ...extra, ...(live ? {} : written) });

@@ -113,8 +113,10 @@ export function start(platform: Platform): Service<'tasks'> {
     rpc: { 'tasks.skill-grants': async () => (await loadGrants()).list() },
     api: {
       'tasks.grants': async ({ on }, { signal }) => (await loadGrants()).gather(on, signal),
-      async *'tasks.output'({ task, live }, { signal }) {
-        yield* (await load()).output(task, live, signal);
+      async *'tasks.output'({ task, live, runsOn }, { signal }) {
+        const tasks = await load();
+        if (runsOn !== undefined) await tasks.followOnSite(task, runsOn);
+        yield* tasks.output(task, live, signal);
       },
       async *'tasks.outputs'({ tasks }, { signal }) {
         yield* (await load()).outputs(tasks, signal);

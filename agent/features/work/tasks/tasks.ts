@@ -224,6 +224,18 @@ export class Tasks {
     return { placement, task: task.view };
   }
 
+  /**
+   * Follows a task that another node has submitted to a federated mesh. Does nothing if this node has the task, or if
+   * `runsOn` is no such mesh.
+   */
+  async followOnSite(id: string, runsOn: string): Promise<void> {
+    const site = this.#sites?.named(runsOn);
+    if (site === undefined || (await this.#results.get(id)) !== undefined || this.#results.has(id)) return;
+    const task = newTask({ id, command: [], attempt: 1 }, this.#peers.self);
+    task.move({ state: 'running', node: { aid: site.aid, name: site.name } });
+    this.#followOnSite(task);
+  }
+
   #followOnSite(task: Task, start?: Parameters<SiteClient['run']>[1]): void {
     this.#results.add(task);
     void task.over.then(() => this.#results.keep(task));

@@ -1,5 +1,6 @@
 /** Shows a run in the terminal, once or until it ends. */
 import type { AgentClient } from '#agent/api/client.ts';
+import { reconnecting } from '#agent/api/reconnecting.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import type { Change } from '#agent/platform/changes/change.ts';
 import { assert } from '#core/errors/assert.ts';
@@ -50,12 +51,14 @@ export function following<Input>(
 
 export async function followRun(client: AgentClient, id: string, { output, signal }: VerbContext): Promise<RunView> {
   const show = output.noteInteractive ? redraw(output) : listChanges(output);
+  const note = (line: string): void => {
+    show(null);
+    output.note(line);
+  };
+  const watch = (): AsyncIterable<RunView> =>
+    client.stream('workflows.watch', { run: id, endOnly: output.json || output.quiet }, { signal });
   try {
-    for await (const run of client.stream(
-      'workflows.watch',
-      { run: id, endOnly: output.json || output.quiet },
-      { signal },
-    )) {
+    for await (const run of reconnecting(client, watch, { signal, output: { note } })) {
       show(run.state === 'running' ? run : null);
       if (run.state !== 'running') return run;
     }

@@ -180,10 +180,11 @@ function followerFor(node: string, { invocation, context }: Command): Follower {
   const { output, env, signal } = context;
   const client = clientFor(invocation);
   const sessions = sessionSource(env);
+  const nodeOf = (): Promise<string> => Promise.resolve(node);
   return {
     signal,
     signer: () => signerOf(client, context),
-    session: () => sessions(() => Promise.resolve(node)),
+    session: () => sessions(nodeOf),
     sign: (request, origin) => signIfAdmin({ ...client, originOf: () => origin }, request, context),
     show: (kind, text) => {
       if (kind !== 'progress') output.progress('');

@@ -167,7 +167,12 @@ export class Task {
 
 /** Returns a new task in the state `waiting`, submitted by the node `by`. */
 export function newTask(
-  { id, command, attempt, storedBytesMax = TASK_LIMITS.outputBytesMax }: TaskOrder,
+  {
+    id,
+    command,
+    attempt,
+    storedBytesMax = TASK_LIMITS.outputBytesMax,
+  }: Pick<TaskOrder, 'id' | 'command' | 'attempt' | 'storedBytesMax'>,
   by: Party,
 ): Task {
   const ending = { exitCode: null, reason: null, tookMs: null };

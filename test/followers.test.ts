@@ -1,0 +1,67 @@
+/** Commands that follow work through an agent which stops meanwhile. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
+
+vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
+
+let mesh: TestAgents;
+beforeAll(async () => {
+  mesh = await startAgents(['attic', 'desk']);
+});
+afterAll(() => mesh.stop());
+
+test('run, workflow run, pool submit --wait and map finish with all their output after their agent has restarted', async () => {
+  const [attic, desk] = mesh.agents;
+  const file = join(mesh.folder, 'slow.yaml');
+  writeFileSync(file, JSON.stringify({ name: 'slow', steps: { wait: { sleep: '4s' } } }));
+  const slowEcho = ['sh', '-c', 'sleep 4; echo "$0"', '{}'];
+  await attic!.robonet(['worker', 'start', 'echo', '--on', 'attic', '--', ...slowEcho]);
+  vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from([Buffer.from('x\n')]) as never);
+  const commands = [
+    ['run', '--no-input', '--on', 'attic', '--', 'sh', '-c', 'echo before; sleep 4; echo after; exit 3'],
+    ['workflow', 'run', file],
+    ['pool', 'submit', 'echo', 'a', '--wait'],
+    ['map', '--on', 'attic', '--', ...slowEcho],
+  ].map((words) => desk!.robonet(words));
+  await eventually(async () => {
+    const { pools } = await attic!.client.call('pools.status', {});
+    expect(pools.map(({ jobs }) => jobs.running)).toEqual([1, 1]);
+    expect(await attic!.client.call('tasks', {})).toMatchObject([{ state: 'running' }]);
+    expect((await attic!.client.call('workflows.list', {})).runs).toMatchObject([{ state: 'running' }]);
+  });
+  const { store } = attic!.platform('pools');
+  const mapPool = () => store.local.list('').entries.filter(({ key }) => key.includes('deployments/_map-'));
+  const [{ created }] = mapPool();
+  await desk!.stop();
+  await desk!.start();
+  await eventually(() => expect(mapPool()[0].revision).toBeGreaterThan(created));
+  expect(mapPool()).toMatchObject([{ created }]);
+  const err = expect.stringContaining('reconnecting');
+  expect(await Promise.all(commands)).toMatchObject([
+    { code: 3, out: 'before\nafter\n', err },
+    { code: 0, out: expect.stringContaining('succeeded'), err },
+    { code: 0, out: 'a\n', err },
+    { code: 0, out: 'x\n', err },
+  ]);
+});
+
+test("a map cannot take over the pool of another map's workers", async () => {
+  const { client } = mesh.agents[0]!;
+  const stopped = new AbortController();
+  const body = { [Symbol.asyncIterator]: () => ({ next: () => new Promise<never>(() => undefined) }) };
+  const open = (command) =>
+    Array.fromAsync(
+      client.stream('pools.map', { id: '00000000', workers: { command: [command] } }, { body, signal: stopped.signal }),
+    );
+  const first = open('true').catch(() => undefined);
+  const { store } = mesh.agents[0]!.platform('pools');
+  await eventually(() =>
+    expect(store.local.list('').entries.some(({ key }) => key.endsWith('_map-00000000'))).toBe(true),
+  );
+  await expect(open('false')).rejects.toThrow('another map has the id');
+  stopped.abort();
+  await first;
+});
