@@ -58,7 +58,7 @@ const DEPENDENCIES = {
     named: /admin steps of workflow tidy wait while c is off/,
     create: (_, __, c) =>
       c.api('workflows.apply', {
-        definition: { name: 'tidy', triggers: [{ cron: '0 3 1 1 *' }], steps: { prune: { call: 'images.prune' } } },
+        definition: { name: 'tidy', triggers: [{ cron: '0 3 1 1 *' }], steps: { stop: { call: 's3.disable' } } },
       }),
   },
   relay: {
