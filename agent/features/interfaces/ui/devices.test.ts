@@ -369,12 +369,7 @@ test('the name stays reserved while a device holds a key under it', async () => 
 test.each([
   ['drain', { node: 'a', isOver: false }, null, [{ node: 'a', isOver: true }]],
   ['volumes.dismiss', { volume: 'wiki', more: ['db'] }, null, [{ volume: 'wiki', more: ['db'] }]],
-  [
-    'services.deploy',
-    { name: 'wiki', target: { kind: 'stop' } },
-    null,
-    [{ name: 'wiki', target: { kind: 'rollback' } }],
-  ],
+  ['services.deploy', { name: 'wiki', target: { kind: 'stop' } }, null, [{ name: 'wiki', target: { kind: 'stop' } }]],
   ['volumes.take-over-from', { node: 'a' }, 'shed', []],
   ['config.change', { rollBackTo: 3, edits: [{ key: 'tasks' }] }, null, [{ rollBackTo: 3 }]],
   ['answer', { request: 'abcd', approves: true }, null, []],

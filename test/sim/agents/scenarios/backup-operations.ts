@@ -169,7 +169,7 @@ export const scenarios: Record<string, Scenario> = {
     void world.robonet('backup restore app1 --from /srv/backup --yes');
     await cutDuringRestore(world, world.machines[2]);
     await sleep(60_000);
-    const [, step] = /robonet (backup restore app1 --cancel)/.exec((await world.robonet('status')).out);
+    const [, step] = /robonet (backup restore app1 --cancel)/.exec((await world.robonet('status --verbose')).out);
     await world.must(step);
     assert.doesNotMatch((await codesOf(world)).join(), /RESTORE_|OPERATION_/);
   },

@@ -20,6 +20,8 @@ const INTERNAL_NAMES = {
   schedule: /\* \* /,
   'missing value': /undefined|\[object |NaN/,
 };
+/** The plans for nodes may name a command, because only a terminal can replace a key. */
+const COMMAND = { 'command or flag': /`robonet |[ (`]--[a-z]/ };
 /** An approval keeps each identifier in parentheses, after the words for it. */
 const IN_PARENTHESES = / \([\da-f-]+\)/g;
 
@@ -84,8 +86,8 @@ function checkNames(world, dialogs: readonly Dialog[]): void {
   const findings = dialogs.flatMap(({ title, lines }) => {
     world.history.detail(`${title}: ${lines.join(' | ')}`);
     const text = lines.join(' | ').replace(title.startsWith('approvals') ? IN_PARENTHESES : /^$/, '');
-    return Object.entries(INTERNAL_NAMES).flatMap(([kind, pattern]) =>
-      pattern.test(text) ? `${title} shows the ${kind} ${pattern.exec(text)[0]}: ${text}` : [],
+    return Object.entries({ ...INTERNAL_NAMES, ...(!title.startsWith('nodes/') && COMMAND) }).flatMap(
+      ([kind, pattern]) => (pattern.test(text) ? `${title} shows the ${kind} ${pattern.exec(text)[0]}: ${text}` : []),
     );
   });
   assert.equal(findings.join('\n'), '');

@@ -30,7 +30,7 @@ async function deployed(world: World, nodes: number) {
 const reaches = async (world: World, app: GlobalApp, releases: string) =>
   assert(await world.until(() => app.releases() === releases, 90_000), `${app.releases()} instead of ${releases}`);
 
-const status = async (world: World) => (await world.robonet('status')).out;
+const status = async (world: World) => (await world.robonet('status --verbose')).out;
 
 export const scenarios: Record<string, Scenario> = {
   async 'a new node gets the app, a bad version stops at its canary, and a node that was off catches up'(world) {

@@ -26,7 +26,7 @@ export const scenarios: Record<string, Scenario> = {
       await inject(world, 'power-cut', c, 50_000);
       await sleep(25_000);
     }
-    assert.match(await status(world), /c is a voter, but[^]*config set class edge --node c/);
+    assert.match((await world.robonet('status --verbose')).out, /c is a voter, but[^]*config set class edge --node c/);
     if (app.holder !== b) await world.must('volume move app1 --to b');
 
     for (const name of ['b', 'c']) await world.must(`config set class edge --node ${name}`);

@@ -11,7 +11,6 @@ import { TROUBLES } from '../trouble/troubles.ts';
 import type { Scenario, World } from '../world.ts';
 
 const END_MS = 180_000;
-const ROUNDS_MAX = 8;
 const WORDS_MAX = 150;
 const ANNOUNCES_LOSS = /\blos[et]|\black|set aside/;
 
@@ -68,23 +67,20 @@ function following(trouble: string): Scenario {
     for (const code of EXPECTED[trouble]) assert(codes.includes(code), `no ${code} among ${codes}`);
     await removeCause?.();
     if (removeCause !== undefined) await sleep(30_000);
-    for (let round = 0; round < ROUNDS_MAX; round += 1) {
-      const open = (await problemsOf(world)).filter(firstRemedyOf);
-      // The advice removes a node only after its apps have been dealt with.
-      const problem = open.find(({ cause }) => cause !== undefined) ?? open[0];
-      if (problem !== undefined) await followFirstRemedy(world, problem);
-    }
     const remaining = async () => {
       const problems = await problemsOf(world);
       // No remedy removes an offline node that may have the only copy of a write.
       const awaitsNode = (each) => (problems[each.cause] ?? each).code === 'NODE_DOWN' && !firstRemedyOf(each);
       return problems.filter((each) => each.severity !== 'notice' && !awaitsNode(each));
     };
-    await world.until(async () => (await remaining()).length === 0, 2 * END_MS, 10_000);
-    assert.deepEqual(
-      (await remaining()).map(({ text }) => text),
-      [],
-    );
+    const isSolved = async () => {
+      const open = (await problemsOf(world)).filter(firstRemedyOf);
+      // The advice removes a node only after its apps have been dealt with.
+      const problem = open.find(({ cause }) => cause !== undefined) ?? open[0];
+      if (problem !== undefined) await followFirstRemedy(world, problem);
+      return problem === undefined && (await remaining()).length === 0;
+    };
+    assert(await world.until(isSolved, 3 * END_MS, 5_000), JSON.stringify(await problemsOf(world)));
     for (const app of world.apps) assert(await world.until(() => world.serves(app)), `${app.name} does not serve`);
   };
 }

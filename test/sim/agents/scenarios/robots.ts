@@ -113,7 +113,7 @@ async function keepsFromTwin(world: World, serial: string, isKnown = false): Pro
   await neverPauses(app, sleep(30_000));
   if (!isKnown) new Stick(serial, c);
   await neverPauses(app, sleep(60_000));
-  const { out } = await world.robonet('status', a);
+  const { out } = await world.robonet('status --verbose', a);
   assert.match(out, /c now has .* may be a second device[^]*Only if you have moved the device/);
   assert.doesNotMatch(out, /app1 is down/);
   assert.equal(await holderOf(a), 'b');

@@ -24,7 +24,8 @@ const completeOn = async (machine) =>
 const untilComplete = async (world, machine, count, withinMs) =>
   assert(await world.until(async () => (await completeOn(machine)).length === count, withinMs, 1_000));
 const longestSyncMs = (app) => Math.max(...app.syncs.map(({ tookMs }) => tookMs));
-const statusOn = async (world, machine) => (await world.robonet('status', machine)).out.replaceAll(/\s+/g, ' ');
+const statusOn = async (world, machine) =>
+  (await world.robonet('status --verbose', machine)).out.replaceAll(/\s+/g, ' ');
 
 /** The app must wait for its node, and then have all its writes. */
 async function expectWait(world, app) {

@@ -126,7 +126,7 @@ export const scenarios: Record<string, Scenario> = {
     assert(await world.until(() => others.some(({ agent }) => agent === undefined)));
     await sleep(20_000);
     const early = (await world.robonet('status', a)).out;
-    assert.match(early, /[bc] is rebooting/);
+    assert.match(early, /[bc] is offline: it is rebooting/);
     assert.doesNotMatch(early, /off and on|Power it on|forget/);
     await sleep(3 * MINUTE);
     assert.match((await world.robonet('status', a)).out, /[bc] is offline: it has not come back from its reboot/);

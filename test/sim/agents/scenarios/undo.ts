@@ -1,4 +1,5 @@
 /** An undo never takes back real work by itself. The check `undo-keeps-work` runs throughout. */
+import { versionsTable } from '#agent/features/interfaces/ui/apps/versions.ts';
 import assert from 'node:assert/strict';
 import { endUpdateAction } from '#agent/features/interfaces/ui/apps/changes.ts';
 import { noticeOf } from '#agent/features/interfaces/ui/panels/problems.ts';
@@ -96,6 +97,29 @@ export const scenarios: Record<string, Scenario> = {
       const stored = Number(inbox.program.context.volumes.get('/data').read('messages'));
       assert.equal(stored < confirmed, index === 1);
     }
+  },
+
+  async 'after a failed update, the list of versions returns to the version and the data from just before it'(world) {
+    const inbox = await deployed(world, 1);
+    await inbox.deploy('good');
+    const { release } = inbox;
+    await sleep(10_000);
+    const before = inbox.confirmed;
+    await inbox.deploy('hangs');
+    await sleep(5_000);
+    const { confirmed } = inbox;
+    inbox.isFetching = false;
+    inbox.mayRewind = true;
+    const buttonOf = async (api) => {
+      const [app] = await api.call('services.list', { name: 'inbox' });
+      const { rows } = await versionsTable({ api, formatDate: String }, app);
+      return rows.flatMap(({ actions }) => actions).find(({ label }) => label === 'Roll back with data');
+    };
+    await press(world, buttonOf, {});
+    const { environment, volumes } = inbox.program.context;
+    const stored = Number(volumes.get('/data').read('messages'));
+    assert.equal(environment.RELEASE, String(release));
+    assert(before <= stored && stored < confirmed, `${stored} is not from ${before} to ${confirmed}`);
   },
 
   async 'a start asks before it makes the choice, and a later rollback still sets the work aside'(world) {

@@ -74,6 +74,15 @@ test('a failed update appears once on the page of its app, with both buttons in 
   expect(await earlier.count()).toBe(1);
   expect(await earlier.evaluate(isOnScreen)).toBe(true);
   expect(await page.locator('.toast').innerText()).not.toContain('robonet ');
+
+  // The button in the message works too. Advice with a flag is collapsed.
+  Object.assign(error, { next: 'Bring a back. Or add --accept-loss.', remedies: [] });
+  await earlier.click();
+  await page.getByText(/The data of inbox returns to the snapshot of/).waitFor();
+  await page.locator('dialog button.primary').click();
+  await page.locator('.toast summary', { hasText: 'In a terminal' }).click();
+  await save(page, 'advice for a terminal');
+  expect(await page.locator('.toast details p').innerText()).toBe('Or add --accept-loss.');
 });
 
 test.each([

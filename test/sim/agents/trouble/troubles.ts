@@ -94,7 +94,7 @@ export const TROUBLES: Record<string, Trouble> = {
     await inbox.deploy('good');
     await sleep(5_000);
     await inbox.deploy('hangs');
-    await sleep(5_000);
+    await sleep(60_000);
   },
 
   async 'one of three nodes is dead under five apps'(world) {

@@ -42,7 +42,7 @@ function entryLines(entry: Entry, detail: Detail, paint: Palette): readonly stri
   const step = (indent: string, next: string): readonly string[] =>
     next === '' ? [] : [indent + paint.dim(printable(next))];
   const hasOwnSteps = detail.consequences === 'steps';
-  const outcome = severity === 'notice' ? '' : outcomeOf(entry);
+  const outcome = severity === 'notice' && detail.notices !== 'steps' ? '' : outcomeOf(entry);
   return [
     `${colour(severity.padEnd(8))} ${printable(text)}`,
     ...(outcome === '' ? [] : [INDENT + printable(outcome)]),

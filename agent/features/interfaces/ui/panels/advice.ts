@@ -21,8 +21,9 @@ interface Offer {
   readonly isPermitted: boolean;
 }
 
+const COMMAND_MARKS = ['robonet', 'sudo', 'provision'].map((program) => `\`${program} `);
 /** A sentence that contains one of these is about a command, a flag or an environment variable. */
-const TERMINAL_MARKS = ['`robonet ', '`sudo ', '`provision ', ' --', '(--', '`--', 'ROBONET_', 'In a terminal'];
+const TERMINAL_MARKS = [...COMMAND_MARKS, ' --', '(--', '`--', 'ROBONET_', 'In a terminal'];
 const NOT_PERMITTED = 'Your role may not do that. Ask an admin.';
 
 /** Returns the buttons of the remedies, and a link to the page of the first remedy that has a page instead. */

@@ -29,5 +29,5 @@ export function howToReplace(name: string): string {
   const app = appOfSecret(name);
   return app === undefined
     ? `run \`robonet secret set ${name}\``
-    : `edit the private values of ${app}, such as its .env file, and run \`robonet app up\``;
+    : `edit the private values of ${app}: under Variables on its page, or in its .env file before the next \`robonet app up\``;
 }
