@@ -7,7 +7,8 @@ export const STRIKER_COLUMNS = ['Node', 'Striker', 'State', 'Model', 'Context', 
 export const USAGE_COLUMNS = ['User', 'Node', 'Requests', 'Prompt tokens', 'Answer tokens', 'Wh'];
 
 export function strikerRows({ node, name, state, models, load, slots, rank }: StrikerView): readonly string[][] {
-  const figures = models.map((model) => [
+  const defaultsFirst = models.toSorted((a, b) => Number(b.isDefault === true) - Number(a.isDefault === true));
+  const figures = defaultsFirst.map((model) => [
     labelOf(model, models.length > 1),
     String(model.contextTokens),
     model.tokensPerSecond?.toFixed(0) ?? '-',
