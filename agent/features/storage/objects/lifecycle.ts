@@ -8,6 +8,7 @@ import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
+import { isUnconfirmed } from '#agent/platform/peers/newcomers.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { agentEnvironment } from './agent-environment.ts';
 import { errors } from './public/errors.ts';
@@ -209,9 +210,10 @@ export class Lifecycle {
 
   #isUnusedGateway(): boolean {
     if (this.storeId === undefined) return false;
-    const { aid } = this.#platform.members.self();
-    const isGateway = storeMembers(this.#platform).some((member) => member.id === aid && member.isGateway);
-    if (!isGateway) return false;
+    const self = this.#platform.members.self();
+    const isGateway = storeMembers(this.#platform).some((member) => member.id === self.aid && member.isGateway);
+    // No node gives its index to an unconfirmed member. Once that member has earned the right, they call it.
+    if (!isGateway && !isUnconfirmed(self)) return false;
     const folder = this.location.folderIfPresent(this.storeId);
     return folder !== undefined && !existsSync(folder);
   }

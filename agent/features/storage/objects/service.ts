@@ -1,3 +1,4 @@
+import { isUnconfirmed } from '#agent/platform/peers/newcomers.ts';
 import { retentionStep } from './public/retention-text.ts';
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { outsideDryRun } from '#agent/platform/control/dry-run.ts';
@@ -379,7 +380,8 @@ export function start(platform: Platform): Service<'objects'> {
               () => recentFreeableOf(unlocked, mono),
               node.cluster.unreachable().map(({ id }) => id),
             );
-      return clock.now().mono - startedAt < REBUILD_QUIET_MS
+      // An unconfirmed member is refused the index, and no file depends on its copy.
+      return clock.now().mono - startedAt < REBUILD_QUIET_MS || isUnconfirmed(platform.members.self())
         ? []
         : [indexProblem(platform.members.self().name, unreachable(node), !node.isRebuildStuck)];
     },

@@ -4,10 +4,13 @@ import { availableParallelism } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { isUnconfirmed } from '#agent/platform/peers/newcomers.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import { PATH } from '#agent/platform/sandbox/sandbox.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { MINUTE } from '#core/time/time.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -27,6 +30,7 @@ import { dependsOn } from '#agent/platform/authority/dependants.ts';
 
 /** How often the deployments are checked, because a node's capabilities and drain state change without an event. */
 const CHECK_MS = 2_000;
+const REFUSED_RETRY_MS = 10 * MINUTE;
 const REASONS_MAX = 8;
 
 interface Program {
@@ -50,6 +54,8 @@ export class Deployments {
    * start again.
    */
   readonly #deployed = new Map<string, Deployed>();
+  /** When the coordinator last refused a worker because this node is unconfirmed, on the monotonic clock. */
+  #refusedAt = -Infinity;
 
   constructor(platform: Platform, connect: Connect) {
     this.#platform = platform;
@@ -140,7 +146,7 @@ export class Deployments {
   }
 
   #reconcile(): void {
-    const { store, members, authority, health } = this.#platform;
+    const { store, members, authority, health, clock } = this.#platform;
     const { entries } = deploymentsIn(store).local.list('');
     health.loop('recording the grants of workers').runUntilDone(() =>
       this.grants.reconcile(
@@ -164,10 +170,17 @@ export class Deployments {
       health.clear(`worker ${pool}`);
       (isTemporary(pool) && deploymentsIn(store).local.get(pool) === undefined ? stopping : draining).abort();
     }
+    if (isUnconfirmed(members.self()) && clock.mono() - this.#refusedAt < REFUSED_RETRY_MS) return;
     for (const { key: pool, value, revision } of wanted.filter(({ key }) => !this.#deployed.has(key))) {
       const deployed = { revision, draining: new AbortController(), stopping: new AbortController() };
       this.#deployed.set(pool, deployed);
       this.#run(pool, value, deployed).catch((error: unknown) => {
+        // An unconfirmed member learns only from a refusal that it may not work yet.
+        if (isUnconfirmed(members.self()) && isRefusal(error)) {
+          this.#refusedAt = clock.mono();
+          if (this.#deployed.get(pool) === deployed) this.#deployed.delete(pool);
+          return;
+        }
         const text = `the worker of pool ${pool} stopped: ${messageOf(error)}`;
         const next = 'Remove the cause, then repeat the command that started the workers.';
         if (this.#deployed.get(pool) === deployed)
@@ -205,6 +218,9 @@ export class Deployments {
     await workloads.track({ kind: 'worker', name: pool }, worker.run(AbortSignal.any([signal, stopping.signal])));
   }
 }
+
+const isRefusal = (error: unknown): boolean =>
+  isFault(error) && (error.code === errors.poolRequestRefused.code || error.exit === EXIT.notPermitted);
 
 function programOf({ command, env }: Deployment): Program {
   return { name: command[0] ?? '', path: env['PATH'] ?? PATH };

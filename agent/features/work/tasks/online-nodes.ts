@@ -1,5 +1,6 @@
 /** Selects the online nodes to which a grant can be given. */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { withoutNewcomers } from '#agent/platform/peers/newcomers.ts';
 import { select } from '#agent/platform/peers/selection.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -10,7 +11,9 @@ export const idsOf = (nodes: readonly Party[]): readonly string[] => nodes.map((
 
 export async function onlineNodes(api: ApiCaller, needs: string, on: readonly string[]): Promise<readonly Party[]> {
   const selected = select(await api.call('status', {}), { needs, on });
-  const online = selected.filter(({ self, liveness }) => self || liveness === 'up');
+  const online = (on.length > 0 ? selected : withoutNewcomers(selected)).filter(
+    ({ self, liveness }) => self || liveness === 'up',
+  );
   if (online.length === 0)
     throw new Fault(ERROR_CODE.noNodeAcceptsTask, `${namesOf(selected)}: offline`, {
       next: 'Bring the node online, or name another with --on.',

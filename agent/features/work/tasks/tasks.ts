@@ -3,6 +3,7 @@
  * first use.
  */
 import { randomBytes } from 'node:crypto';
+import { withoutNewcomers } from '#agent/platform/peers/newcomers.ts';
 import { factsOf, select } from '#agent/platform/peers/selection.ts';
 import type { StreamClient } from '#agent/platform/calls/streams.ts';
 import type { Spans } from '#agent/platform/health/telemetry.ts';
@@ -261,7 +262,8 @@ export class Tasks {
     if (site !== undefined)
       throw new Fault(ERROR_CODE.invalidTask, `${site} is another mesh, and --all runs only in this one`);
     const isTrustAsked = on.length > 0 || /(^|[\s,])trust>?=/.test(needs);
-    const nodes = select(this.#peers.mesh.status(), { needs, on })
+    const selected = select(this.#peers.mesh.status(), { needs, on });
+    const nodes = (isTrustAsked ? selected : withoutNewcomers(selected))
       .filter(({ aid }) => among === null || among.includes(aid))
       .map(factsOf);
     const begun = await Promise.all(

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { AgentClient } from '#agent/api/client.ts';
+import { withoutNewcomers } from '#agent/platform/peers/newcomers.ts';
 import { select } from '#agent/platform/peers/selection.ts';
 import type { RunAllAnswer, RunAllRequest } from './run-all-request.ts';
 import type { Party, TaskView } from './task.ts';
@@ -108,8 +109,9 @@ async function planWaves(
   signal: AbortSignal,
 ): Promise<readonly (readonly Party[])[]> {
   const nodes = select(await client.call('status', {}, { signal }), request);
-  // Offline nodes go last, because they are useless as canaries.
-  const isThere = ({ self, liveness }: NodeView): boolean => self || liveness === 'up';
+  // Offline nodes go last, because they are useless as canaries. So are newcomers.
+  const established = withoutNewcomers(nodes);
+  const isThere = (node: NodeView): boolean => node.self || (node.liveness === 'up' && established.includes(node));
   return wavesOf([...nodes.filter(isThere), ...nodes.filter((node) => !isThere(node))], rollout);
 }
 
