@@ -59,6 +59,7 @@ declare module '#core/node/command-line/invocation.ts' {
     missing: true;
     netboot: true;
     new: true;
+    newKey: true;
     now: true;
     null: true;
     off: true;

@@ -232,6 +232,7 @@ export const ERROR_CODE = {
   hostBeingProvisioned: 'RN-PROV-037',
   loginRunsNoCommands: 'RN-PROV-038',
   hostRemoved: 'RN-PROV-039',
+  hostUnproven: 'RN-PROV-059',
   escrowFailed: 'RN-PROV-060',
   keyNotInEscrow: 'RN-PROV-061',
   invalidEscrowData: 'RN-PROV-062',

@@ -338,6 +338,14 @@ export const provisionFaults = {
     retry: 'never',
     exit: EXIT.notPermitted,
   },
+  'RN-PROV-059': {
+    title: 'a new machine has not proved that it is yours',
+    why: 'It accepted the SSH key, which any machine can do, but it lacks the secret at the end of the key line.',
+    effect: 'Nothing was changed on the host, and it received no password.',
+    next: 'If it is yours, confirm it as `robonet status` offers, or run `provision HOST`.',
+    retry: 'later',
+    exit: EXIT.notPermitted,
+  },
   'RN-PROV-060': {
     title: 'the next key could not be escrowed',
     why: 'The key was already exported or escrowed, the agent is stopped or too old, or the host has an unexpected identity.',

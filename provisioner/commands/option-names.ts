@@ -34,8 +34,10 @@ declare module '#core/node/command-line/invocation.ts' {
   }
   interface TextOptions {
     agents: true;
+    cardKey: true;
     class: true;
     confirm: true;
+    confirmedHosts: true;
     exportAgents: true;
     found: true;
     hostKeys: true;

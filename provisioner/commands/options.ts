@@ -34,7 +34,7 @@ export const watchOptions: readonly OptionSpec[] = [
   },
   {
     flags: '--policy <policy>',
-    text: 'with --watch, which machines to provision: never (none), ask (prompt), invited (named here or in --inventory), known-vendor or all; each starts at trust 0',
+    text: 'with --watch, which machines to provision: never (none), ask (prompt), invited (named here or in --inventory), prepared (those that prove to be yours), known-vendor or all; each starts at trust 0',
     choices: WATCH_POLICIES,
     default: 'ask',
   },
@@ -44,8 +44,16 @@ export const watchOptions: readonly OptionSpec[] = [
     repeatable: true,
   },
   {
+    flags: '--card-key <file>',
+    text: 'with --watch: the SSH key line on your cards; confirm each machine that shows the secret in its comment',
+  },
+  {
+    flags: '--confirmed-hosts <file>',
+    text: 'with --watch: confirm each machine whose SSH host key has a SHA256 fingerprint in this file',
+  },
+  {
     flags: '--verify',
-    text: 'with --watch: confirm each new machine, so that it gets apps with their data and passwords at once',
+    text: 'with --watch: confirm each machine whose host key is in known_hosts; no effect with --accept-new',
   },
   { flags: '--remove-key <key>', text: 'with --watch: remove this public SSH key from each machine that has joined' },
   { flags: '--every <duration>', text: 'with --watch: time between scans (default 1m)', parse: parseScanTime },

@@ -75,6 +75,11 @@ export class Reach {
     this.#routes = new RouteResolver(environment, options.transport, options);
   }
 
+  /** Whether a host key is accepted although nobody has compared it. */
+  get acceptsNewHostKeys(): boolean {
+    return this.#options.hostKeys === 'accept-new';
+  }
+
   /** Resolves the address, port, user and keys for a connection to the host, without connecting. */
   async route({ hostKeyAlias, ...host }: HostTarget & Pick<NamedHost, 'hostKeyAlias'>): Promise<Route> {
     return { ...(await this.#routes.resolve(host)), ...(hostKeyAlias !== undefined && { hostKeyAlias }) };
@@ -82,9 +87,9 @@ export class Reach {
 
   /**
    * Returns the host with functions that connect to it and supply its sudo password, using this run's secrets and
-   * host-key policy.
+   * host-key policy. `onHostKey` gets each host key that is accepted; the host's own comes after those of jump hosts.
    */
-  bind(host: NamedHost): FleetHost {
+  bind(host: NamedHost, onHostKey?: (key: NewHostKey) => void): FleetHost {
     let loginPassword: string | null = null;
     const password = async (route: Pick<Route, 'name' | 'user'>, attempt: number): Promise<string | null> => {
       const answer = await this.#password(host, route, attempt);
@@ -110,7 +115,10 @@ export class Reach {
           },
           hostKeys: {
             mode: this.#options.hostKeys,
-            onKey: this.#showKey,
+            onKey: (key, status) => {
+              onHostKey?.(key);
+              this.#showKey(key, status);
+            },
             confirm: (key) =>
               this.#asker.confirm(`${key.host}: the ${key.keyType} host key is ${key.fingerprint}; trust it?`),
           },

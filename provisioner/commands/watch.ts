@@ -12,14 +12,16 @@ import { findAgentImages } from '#provisioner/agents/agent-images.ts';
 import { scan } from '#provisioner/discover/scan.ts';
 import type { HostRow } from '#provisioner/discover/sighting.ts';
 import { escrowFolder, EscrowStore } from '#provisioner/escrow/escrow-store.ts';
-import { colonizeHost } from '#provisioner/fleet/colonize-host.ts';
 import { inParallel } from '#provisioner/fleet/fleet.ts';
 import { outcomeDocument } from '#provisioner/fleet/outcome.ts';
+import { describeStep } from '#provisioner/plan/describe.ts';
 import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
-import { adopted, keyOf, type Memory, reasonToWait, refused, seen } from '#provisioner/watch/memory.ts';
+import { adopt, type Newcomer } from '#provisioner/watch/adopt.ts';
+import { adopted, keyOf, type Memory, reasonToWait, refused, seen, withoutPauses } from '#provisioner/watch/memory.ts';
 import { readMemory, writeMemory } from '#provisioner/watch/memory-file.ts';
-import { decide, DEFAULT_MAKERS, passwordRecipients, WATCH_POLICIES, type Welcome } from '#provisioner/watch/policy.ts';
+import { decide, DEFAULT_MAKERS, isMadeBy, WATCH_POLICIES, type Welcome } from '#provisioner/watch/policy.ts';
+import { type Proofs, readProofs } from '#provisioner/watch/proofs.ts';
 import { offlineMemberWith } from '#provisioner/fleet/replace.ts';
 import { findSponsor, parallelOf } from './colonize.ts';
 import type { NamedHost } from './reach.ts';
@@ -29,6 +31,12 @@ import type { RunContext } from './run-context.ts';
 import { chosenClass } from './options.ts';
 
 const LOOK_MS = 10 * SECOND;
+
+/** A machine to provision now. */
+interface Chosen extends Pick<Newcomer, 'chosenBy'> {
+  readonly row: HostRow;
+  readonly host: NamedHost;
+}
 
 /** Scans and provisions repeatedly until the command is interrupted, or once with `--once`. */
 export async function watchLan(
@@ -50,16 +58,8 @@ export async function watchLan(
   return EXIT.interrupted;
 }
 
-/**
- * With `--accept-new`, refuses a login password, which would be sent to every machine that is tried. Only warns about a
- * sudo password, which goes only to machines that accepted the SSH key.
- */
-function checkPasswords(
-  invocation: Invocation,
-  { policy, makers, invited }: Welcome<NamedHost>,
-  { output }: VerbContext,
-): void {
-  if (!invocation.flag('acceptNew') && invocation.text('hostKeys') !== 'accept-new') return;
+/** Checks the options of a watch that accepts new host keys, and so logs in to machines that it cannot identify. */
+function checkUnknownHosts(invocation: Invocation, { invited }: Welcome<NamedHost>, { output }: VerbContext): void {
   const hasFile = (name: 'passwordFile' | 'sudoPasswordFile'): boolean =>
     invocation.text(name) !== undefined || invited.some((host) => host[name] !== null);
   if (hasFile('passwordFile') || invocation.flag('askPassword'))
@@ -68,8 +68,11 @@ function checkPasswords(
       'with --watch and --accept-new, the password would be sent to every machine that appears',
       { next: 'Log in with a key, and give the password only for sudo: --ask-sudo-password or --sudo-password-file.' },
     );
+  if (invocation.text('cardKey') !== undefined) return;
+  if (invocation.flag('verify'))
+    output.note('With --accept-new, --verify confirms no machine. Cards can prove themselves with --card-key.');
   if (hasFile('sudoPasswordFile') || invocation.flag('askSudoPassword'))
-    output.note(printable(`The sudo password goes to ${passwordRecipients(policy, makers)}.`));
+    output.note('Without --card-key, only a machine that you confirm at this terminal gets the sudo password.');
 }
 
 /** The state of a running `provision --watch`. It does not repeat an unchanged message about a machine. */
@@ -81,6 +84,7 @@ class Watch {
   readonly #path: string;
   readonly #said = new Map<string, string>();
   #memory: Memory;
+  #proofs: Proofs;
 
   constructor(invocation: Invocation, context: VerbContext, runContext: RunContext) {
     this.#invocation = invocation;
@@ -89,7 +93,8 @@ class Watch {
     const makers = invocation.texts('maker');
     const policy = WATCH_POLICIES.find((each) => each === invocation.text('policy')) ?? 'ask';
     this.#welcome = { policy, makers: makers.length === 0 ? DEFAULT_MAKERS : makers, invited: hostsOf(invocation) };
-    checkPasswords(invocation, this.#welcome, context);
+    if (runContext.reach.acceptsNewHostKeys) checkUnknownHosts(invocation, this.#welcome, context);
+    this.#proofs = this.#readProofs();
     if (policy === 'invited' && this.#welcome.invited.length === 0)
       throw new Fault(ERROR_CODE.invalidCommandLine, '--policy invited needs at least one host', {
         next: 'Name the expected machines, or give --inventory FILE.',
@@ -98,6 +103,12 @@ class Watch {
     const memory = readMemory(this.#path);
     if (memory === null) context.output.note(`${this.#path} is damaged; starting with an empty list of known machines`);
     this.#memory = memory ?? new Map();
+    // The owner may have restarted the watch with another key line, user or password.
+    if (this.#proofs.cardSecret !== undefined) this.#memory = withoutPauses(this.#memory);
+  }
+
+  #readProofs(): Proofs {
+    return readProofs(this.#invocation.text('cardKey'), this.#invocation.text('confirmedHosts'));
   }
 
   /** Scans once and provisions the allowed machines. An error is reported, and ends only this round. */
@@ -116,13 +127,16 @@ class Watch {
       });
       this.#said.delete('appliance');
       this.#memory = seen(this.#memory, rows, Date.now());
-      const wanted: { row: HostRow; host: NamedHost }[] = [];
+      const proofs = this.#readProofs();
+      if (proofs.hostKeys.join() !== this.#proofs.hostKeys.join()) this.#memory = withoutPauses(this.#memory);
+      this.#proofs = proofs;
+      const wanted: Chosen[] = [];
       const members = rows.some(({ standing }) => standing === 'candidate') ? await sponsor.nodes() : [];
       for (const row of rows) {
-        const host = await this.#judge(row, offlineMemberWith(row.mac, members) !== undefined);
-        if (host !== null) wanted.push({ row, host });
+        const chosen = await this.#judge(row, offlineMemberWith(row.mac, members) !== undefined);
+        if (chosen !== null) wanted.push(chosen);
       }
-      await inParallel(wanted, parallelOf(this.#invocation), ({ row, host }) => this.#adopt(row, host, sponsor));
+      await inParallel(wanted, parallelOf(this.#invocation), (chosen) => this.#adopt(chosen, sponsor));
     } catch (error) {
       if (!isFault(error) || this.#invocation.flag('once')) throw error;
       if (!this.#context.signal.aborted) this.#say('appliance', null, 'waits', `cannot provision: ${error.message}`);
@@ -132,8 +146,8 @@ class Watch {
     }
   }
 
-  /** Returns the host to log in to if this machine should be provisioned now, and null otherwise. */
-  async #judge(row: HostRow, isKnownBoard: boolean): Promise<NamedHost | null> {
+  /** Returns how to log in to this machine if it should be provisioned now, and null otherwise. */
+  async #judge(row: HostRow, isKnownBoard: boolean): Promise<Chosen | null> {
     const key = keyOf(row);
     if (row.standing === 'pending') this.#say(key, row, 'pending', `${row.because}; \`robonet requests\` shows it`);
     if (row.standing !== 'candidate') return null;
@@ -143,12 +157,15 @@ class Watch {
       return null;
     }
     const decision = decide(row, this.#welcome);
-    // A re-flashed board has a new host key, and is treated like any unknown machine. A named host keeps its key.
+    // A re-flashed board has a new host key, and so has a card at an address that an impostor had before. The key that
+    // such a machine shows is therefore pinned only for this attempt. A named host keeps its key.
+    const mayBeCard = this.#proofs.cardSecret !== undefined && this.#run.reach.acceptsNewHostKeys;
     const unknown = {
       ...hostOfRow(row, null),
-      ...(isKnownBoard && { hostKeyAlias: `reflashed-${Date.now()}-${key}` }),
+      ...((isKnownBoard || mayBeCard) && { hostKeyAlias: `new-${Date.now()}-${key}` }),
     };
-    if (decision.kind === 'adopt') return decision.invited ?? unknown;
+    if (decision.kind === 'adopt')
+      return { row, host: decision.invited ?? unknown, chosenBy: decision.invited === null ? 'policy' : 'name' };
     if (decision.kind === 'leave') {
       this.#say(key, row, 'left', decision.why);
       return null;
@@ -162,92 +179,89 @@ class Watch {
         `Found ${printable(row.name ?? row.address)} (${row.address}, ${row.maker ?? 'maker unknown'}). Add it to the mesh?`,
       )
     )
-      return unknown;
+      return { row, host: unknown, chosenBy: 'person' };
     this.#memory = refused(this.#memory, key, { retry: 'never', now: Date.now(), spread: 0 });
     return null;
   }
 
-  async #adopt(row: HostRow, host: NamedHost, sponsor: Sponsor): Promise<void> {
+  async #adopt({ row, host, chosenBy }: Chosen, sponsor: Sponsor): Promise<void> {
     const key = keyOf(row);
-    if (this.#invocation.flag('dryRun')) {
+    const invocation = this.#invocation;
+    const { env, signal } = this.#context;
+    if (invocation.flag('dryRun')) {
       this.#say(key, row, 'would-adopt', 'would be provisioned');
       return;
     }
     this.#say(key, row, 'adopting', 'is being provisioned');
-    const decision = decide(row, this.#welcome);
-    const isUnattended = decision.kind === 'adopt' && decision.invited === null && !this.#invocation.flag('verify');
-    const outcome = await colonizeHost(this.#run.reach.bind(host), {
-      images: findAgentImages(this.#invocation.text('agents') ?? null),
-      sponsor: isUnattended ? sponsor.unattended() : sponsor,
+    let hostKey: string | undefined;
+    const newcomer: Newcomer = {
+      host: this.#run.reach.bind(host, ({ fingerprint }) => {
+        hostKey = fingerprint;
+      }),
+      hostKey: () => hostKey,
+      isHostKeyChecked: !this.#run.reach.acceptsNewHostKeys,
+      chosenBy,
+    };
+    const { outcome, isProven, leftovers } = await adopt(newcomer, {
+      sponsor,
+      proofs: this.#proofs,
+      needsProof: this.#welcome.policy === 'prepared',
+      trustsKnownHosts: invocation.flag('verify'),
+      removedKey: invocation.text('removeKey'),
+      images: findAgentImages(invocation.text('agents') ?? null),
       found: null,
-      escrow: this.#invocation.flag('escrow') ? new EscrowStore(escrowFolder(this.#context.env)) : null,
-      podman: this.#invocation.flag('podman'),
-      nodeClass: chosenClass(this.#invocation),
-      mayConfigure: () => Promise.resolve(this.#invocation.flag('configureHost')),
+      escrow: invocation.flag('escrow') ? new EscrowStore(escrowFolder(env)) : null,
+      podman: invocation.flag('podman'),
+      nodeClass: chosenClass(invocation),
+      mayConfigure: () => Promise.resolve(invocation.flag('configureHost')),
       dryRun: false,
-      report: () => undefined,
-      signal: this.#context.signal,
+      report: (_host, news) => {
+        if (news.kind !== 'step') return;
+        this.#document(row, 'step', describeStep(news.step), null, {
+          step: news.step.kind,
+          progress: news.index / news.count,
+        });
+      },
+      signal,
     });
+    const result = { ...outcomeDocument(outcome), hostKey, isProven, leftovers };
     if (outcome.kind === 'failed') {
       const { message, next, code } = outcome.fault;
-      // Retry after a missing or wrong sudo password, because the owner may soon supply the right one.
-      const retry = code === ERROR_CODE.sudoPasswordRefused ? 'later' : outcome.fault.retry;
-      if (!this.#context.signal.aborted)
-        this.#memory = refused(this.#memory, key, { retry, now: Date.now(), spread: Math.random() });
-      this.#say(key, row, 'refused', `${message} (${code}); ${next}`, outcomeDocument(outcome));
+      const retry = this.#retryOf(outcome.fault, row);
+      if (!signal.aborted) this.#memory = refused(this.#memory, key, { retry, now: Date.now(), spread: Math.random() });
+      this.#say(key, row, 'refused', `${message} (${code}); ${next}`, result);
       return;
     }
     this.#memory = adopted(this.#memory, key);
-    // On a provisioning node, the approval of `colonize on` already covers the machines that it provisions.
-    const needsConfirmation =
-      this.#invocation.flag('verify') && this.#context.env['ROBONET_COLONIZE_ROLE'] === undefined;
-    if (outcome.kind === 'joined' && needsConfirmation) {
-      const refusal = await sponsor.confirm([outcome.fingerprint], this.#context.signal);
+    // On a provisioning node, the approval of `colonize on` already covers the machines that prove themselves.
+    if (outcome.kind === 'joined' && isProven && env['ROBONET_COLONIZE_ROLE'] === undefined) {
+      const refusal = await sponsor.confirm([outcome.fingerprint], signal);
       if (refusal !== null) this.#say(key, row, 'adopting', `is not confirmed yet: ${refusal}`);
     }
-    if (!(await this.#removeKey(host)))
-      this.#say(key, row, 'adopting', 'still accepts the SSH key; remove it from ~/.ssh/authorized_keys there');
-    this.#say(
-      key,
-      row,
-      'adopted',
-      outcome.kind === 'joined' ? `is a member: ${outcome.fingerprint}` : 'is a member already',
-      outcomeDocument(outcome),
-    );
+    for (const text of leftovers) this.#say(key, row, 'adopting', text);
+    const text = outcome.kind === 'joined' ? `is a member: ${outcome.fingerprint}` : 'is a member already';
+    this.#say(key, row, 'adopted', text, result);
   }
 
-  /**
-   * Removes the SSH key of `--remove-key` from the host, so that the provisioning node does not keep root access to
-   * every machine. Returns false if the key remains.
-   */
-  async #removeKey(host: NamedHost): Promise<boolean> {
-    const key = this.#invocation.text('removeKey');
-    if (key === undefined) return true;
-    const encoded = /AAAA[A-Za-z0-9+/]{40,}/.exec(key)?.[0];
-    if (encoded === undefined) return false;
-    let session: Session | undefined;
-    try {
-      session = await this.#run.reach.bind(host).connect(this.#context.signal);
-      const argv = ['sed', '-i', `\\,${encoded},d`, '.ssh/authorized_keys'];
-      return (await session.run({ argv })).exitCode === 0;
-    } catch (error) {
-      if (isFault(error)) return false;
-      throw error;
-    } finally {
-      await session?.close();
-    }
+  /** Returns how soon to retry. The owner may soon supply the right sudo password, or write the card again. */
+  #retryOf({ code, retry }: Fault, row: HostRow): Fault['retry'] {
+    const mayBeCard = this.#proofs.cardSecret !== undefined && isMadeBy(row, this.#welcome.makers);
+    return code === ERROR_CODE.sudoPasswordRefused || (code === ERROR_CODE.loginRefused && mayBeCard) ? 'later' : retry;
   }
 
   #say(key: string, row: HostRow | null, event: string, text: string, outcome: object | null = null): void {
     if (this.#said.get(key) === text) return;
     this.#said.set(key, text);
-    const { output } = this.#context;
     const who =
       row === null
         ? 'this machine'
         : `${row.name ?? row.address} (${row.address}${row.maker === null ? '' : `, ${row.maker}`})`;
-    output.line(printable(`${who}: ${event === 'left' ? 'not provisioned: ' : ''}${text}`));
-    output.document('watch', {
+    this.#context.output.line(printable(`${who}: ${event === 'left' ? 'not provisioned: ' : ''}${text}`));
+    this.#document(row, event, text, outcome);
+  }
+
+  #document(row: HostRow | null, event: string, text: string, outcome: object | null, more: object = {}): void {
+    this.#context.output.document('watch', {
       at: Date.now(),
       event,
       address: row?.address ?? null,
@@ -256,6 +270,7 @@ class Watch {
       maker: row?.maker ?? null,
       text,
       outcome,
+      ...more,
     });
   }
 }

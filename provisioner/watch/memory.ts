@@ -83,6 +83,11 @@ export function refused(
   });
 }
 
+/** Ends every pause, so that the next scan tries each machine again. */
+export function withoutPauses(memory: Memory): Memory {
+  return new Map(memory.values().map((known) => [known.key, { ...known, refusals: 0, nextAt: 0 }]));
+}
+
 /** Records that a machine has joined the mesh, and clears its failures. */
 export function adopted(memory: Memory, key: string): Memory {
   const known = memory.get(key);

@@ -1,7 +1,7 @@
 /** Applies the owner's policy to a new machine that `provision --watch` has found. */
 import type { HostRow } from '#provisioner/discover/sighting.ts';
 
-export const WATCH_POLICIES = ['never', 'ask', 'invited', 'known-vendor', 'all'] as const;
+export const WATCH_POLICIES = ['never', 'ask', 'invited', 'prepared', 'known-vendor', 'all'] as const;
 export type WatchPolicy = (typeof WATCH_POLICIES)[number];
 
 /** The policy, and the machines that it selects. */
@@ -33,6 +33,8 @@ export function decide<Invited>(
   );
   if (known !== undefined) return { kind: 'adopt', invited: known };
   switch (policy) {
+    // Only a login shows whether a machine is prepared.
+    case 'prepared':
     case 'all':
       return { kind: 'adopt', invited: null };
     case 'ask':
@@ -40,8 +42,7 @@ export function decide<Invited>(
     case 'invited':
       return { kind: 'leave', why: 'it is not in the inventory' };
     case 'known-vendor':
-      return row.maker !== null &&
-        makers.some((maker) => row.maker?.toLowerCase().startsWith(maker.toLowerCase()) === true)
+      return isMadeBy(row, makers)
         ? { kind: 'adopt', invited: null }
         : { kind: 'leave', why: row.maker === null ? 'its vendor is unknown' : `it is made by ${row.maker}` };
   }
@@ -49,14 +50,8 @@ export function decide<Invited>(
 
 export const DEFAULT_MAKERS = ['Raspberry Pi'];
 
-/** Completes "The sudo password goes to …" for a watch that accepts new host keys, and so cannot tell machines apart. */
-export function passwordRecipients(policy: string, makers: readonly string[]): string {
-  if (policy === 'never') return 'no machine';
-  if (policy === 'all') return 'every device on this LAN that accepts the SSH login';
-  const named = 'a host that you have named';
-  if (policy === 'known-vendor')
-    return `any device on this LAN that has or fakes a MAC address of ${makers.join(' or ')}, or poses as ${named}`;
-  return `any device on this LAN that takes the name or address of ${named}${policy === 'ask' ? ' or confirmed' : ''}`;
+export function isMadeBy({ maker }: Pick<HostRow, 'maker'>, makers: readonly string[]): boolean {
+  return makers.some((each) => maker?.toLowerCase().startsWith(each.toLowerCase()) === true);
 }
 
 /** Normalises a host name, so that `Attic.local` and `attic` compare equal. */

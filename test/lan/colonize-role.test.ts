@@ -26,13 +26,14 @@ test('the role moves to a voter, which gives a blank machine Podman and admits i
   const [laptop, attic, shed] = ['laptop', 'attic', 'shed'].map((name) => lan.host(name));
   await laptop.check(['provision', '--found', 'home', asAdmin(attic), asAdmin(shed), '--accept-new', '--yes'], SLOW);
   const first = await attic.check(['robonet', 'colonize', 'on', '--json', '--', '--policy', 'never'], SLOW);
-  const { publicKey, ...role } = JSON.parse(first).role;
+  const { role } = JSON.parse(first);
   expect(role).toMatchObject({ holder: 'attic', architectures: ['arm64', 'x64'] });
 
-  const options = ['--policy', 'known-vendor', '--user', 'admin', '--verify', '--every', '5s'];
+  const options = ['--user', 'admin', '--every', '5s'];
   expect(await laptop.check(['robonet', 'colonize', 'on', '--on', 'shed', '--', ...options], SLOW)).toContain(
-    publicKey,
+    role.publicKey.split(' ')[1],
   );
+  const { publicKey } = await roleOf();
   expect(await roleOf()).toMatchObject({ holder: 'shed', standbys: ['attic'], architectures: ['arm64', 'x64'] });
   await shed.powerCut();
   await until('attic has taken over', ({ holder }) => holder === 'attic');

@@ -4,7 +4,7 @@ import { MINUTE } from '#core/time/time.ts';
 import { piOsTree } from './lab/base-tree.ts';
 import { useLan } from './stage/lan.ts';
 import { found } from './stage/mesh.ts';
-import { EMPTY_NETPLAN, piOsSystem, until, writeImagerCard } from './stage/pi-os.ts';
+import { EMPTY_NETPLAN, LAB_CARD, piOsSystem, until, writeImagerCard } from './stage/pi-os.ts';
 import {
   joinByPage,
   joinByScan,
@@ -17,11 +17,6 @@ import { laptopPrograms } from './stage/programs.ts';
 import { startRouter } from './stage/router.ts';
 
 const TIMEOUT_MS = 15 * MINUTE;
-/** The lab's cards are veths with an address. Like a radio, this one gets no profile by default. */
-const LAB_CARD = {
-  'etc/NetworkManager/conf.d/lab.conf':
-    '[main]\nno-auto-default=*\n[device]\nmatch-device=interface-name:eth0\nmanaged=1\nkeep-configuration=no\n',
-};
 let stopRouter;
 let laptop;
 let kitchen;

@@ -69,9 +69,9 @@ async function reflash() {
 test('a Pi whose sudo needs a password is plugged in', async () => {
   const shed = lan.host('shed');
   await shed.powerCut();
-  const options = '--policy known-vendor --user pi --verify --every 10s --ask-sudo-password';
+  const options = '--policy known-vendor --user pi --every 10s --ask-sudo-password';
   const printed = await sh(`robonet colonize on --on attic -- ${options}`, `${labPasswords.pi}\n`);
-  expect(printed).toContain('The sudo password goes to any device on this LAN that has or fakes a MAC address');
+  expect(printed).toContain('The sudo password goes only to machines that have proved to be yours');
   publicKey = /^ssh-.*/m.exec(printed)[0];
   await authorize(shed);
   await shed.powerOn();

@@ -48,6 +48,9 @@ export const EXAMPLES: Examples = {
   'members.forget': example(async (scene) => ({ ...(await deadHolder(scene)), adopts: true }), LAST),
   'members.leave': example({}, { from: async (scene) => (await newMember(scene)).node, ...LAST }),
   'access.revoke-operator': { operator: 'user' },
+  'onboarding.confirm': example({ hostKey: `SHA256:${'A'.repeat(43)}` }, { fails: /no listed machine/ }),
+  // The role needs the SSH library, which does not run in the simulator.
+  'onboarding.set-up': example({ node: 'nobody' }, { fails: /no node is called/ }),
   'onboarding.install': example({ mac: '3c:d9:2b:00:00:01' }, { fails: /no PC with the MAC address/ }),
   'objects.prune': { kinds: ['purged'] },
   'objects.prune-unreferenced': {},

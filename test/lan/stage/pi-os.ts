@@ -24,6 +24,12 @@ system_info: {network: {renderers: [netplan], activators: [netplan]}}
   'usr/lib/netplan/00-network-manager-all.yaml': 'network: {version: 2, renderer: NetworkManager}\n',
 };
 
+/** The lab's cards are veths with an address. Like a radio, this one gets no profile by default. */
+export const LAB_CARD = {
+  'etc/NetworkManager/conf.d/lab.conf':
+    '[main]\nno-auto-default=*\n[device]\nmatch-device=interface-name:eth0\nmanaged=1\nkeep-configuration=no\n',
+};
+
 /** A script for the board that leaves what a power cut can leave on Raspberry Pi OS. */
 export const EMPTY_NETPLAN = 'truncate -s 0 /etc/netplan/*.yaml; sync';
 

@@ -1,12 +1,8 @@
 import { defineChange } from '#agent/platform/changes/change.ts';
-import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import { nothing } from '#agent/platform/contract/inputs.ts';
-import { SUDO_SECRET } from './colonize/sudo-password.ts';
+import { endRole, setUpRole } from './colonize/changes.ts';
 import { contract } from './contract.ts';
+import { confirmMachine } from './public/confirm-change.ts';
 import { installPc } from './public/install-change.ts';
-
-/** The request that giving or ending the colonize role makes, for `approvals.preview`. */
-export const ROLE_REQUEST = { kind: 'act', operation: 'store-write', targets: [] } as const;
 
 export const blinkNode = defineChange({
   name: 'onboarding.blink',
@@ -34,34 +30,4 @@ export const reportCard = defineChange({
   },
 });
 
-const END_ROLE = 'end the colonize role of the mesh';
-
-/**
- * The change that ends the colonize role. The page has no button for it, because revoking a stored password is a second
- * request.
- */
-export const endRole = defineChange({
-  name: 'onboarding.end-role',
-  summary: 'End the colonize role of the mesh, and revoke its sudo password.',
-  method: 'onboarding.set-role',
-  input: nothing,
-  isDirect: true,
-  async plan(_, { api }) {
-    return { steps: [END_ROLE], approval: await api.call('approvals.preview', ROLE_REQUEST), resolved: null };
-  },
-  async run(_, { callApproved }) {
-    await callApproved('onboarding.set-role', { role: null });
-    await revokePassword(callApproved);
-    return {
-      message: 'The colonize role of the mesh has ended.',
-      result: { action: 'colonize off', steps: [END_ROLE], changed: true },
-    };
-  },
-});
-
-export async function revokePassword(callApproved: ApiCaller['call']): Promise<void> {
-  const isStored = (await callApproved('secrets.list', {})).some(({ name }) => name === SUDO_SECRET);
-  if (isStored) await callApproved('secrets.revoke', { name: SUDO_SECRET });
-}
-
-export const changes = [blinkNode, reportCard, installPc, endRole];
+export const changes = [blinkNode, reportCard, installPc, setUpRole, confirmMachine, endRole];

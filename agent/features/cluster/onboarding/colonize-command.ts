@@ -1,13 +1,13 @@
 /** `robonet colonize`: the role in which a node adopts new machines. */
 import { applianceFacts, findProvision, lastReports, tryOptions } from './colonize/appliance.ts';
 import { planOff, planOn } from './colonize/plan.ts';
-import { recipientLines, takePassword } from './colonize/sudo-password.ts';
+import { recipientLines, takePassword } from './colonize/options.ts';
 import { colonizes } from '#agent/platform/peers/colonize-skill.ts';
 import { requireRoot } from '#agent/service/service.ts';
 import { clientFor, localClient } from '#agent/cli/connection.ts';
 import { runChange, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
-import { endRole } from './changes.ts';
-import { assignRole, readRole, roleLines, wantsNetboot } from './role-command.ts';
+import { endRole } from './colonize/changes.ts';
+import { assignRole, describeRole, readRole, wantsNetboot } from './role-command.ts';
 import { performSteps, servicePlan } from './service-command.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -28,15 +28,16 @@ export async function showRole(invocation: Invocation, { output, signal }: VerbC
   const options = /^OPTIONS=("?)(.*)\1$/m.exec(facts.options ?? '')?.[2] ?? null;
   const reports = here === 'off' ? [] : lastReports();
   if (role !== null && here === 'off') {
+    const described = await describeRole(client, role, signal);
     const isHere = role.holder === status.self.name;
     output.document('colonize', {
       nodes,
       here: isHere ? 'on' : 'off',
       options: role.options.join(' '),
       reports: role.reports,
-      role,
+      role: described.role,
     });
-    output.line(...roleLines(role), '', ...role.reports.map((line) => printable(line)));
+    output.line(...described.lines, '', ...role.reports.map((line) => printable(line)));
     return undefined;
   }
   output.document('colonize', { nodes, here, options, reports, ...(role && { role }) });
@@ -57,7 +58,7 @@ export async function switchOn(invocation: Invocation, context: VerbContext): Pr
   const isForMesh = invocation.text('on') !== undefined || (invocation.text('context') || 'local') !== 'local';
   const words = invocation.arguments;
   const needsSecret = takePassword(words)?.file === '-';
-  if (executable === undefined || isForMesh || needsSecret || wantsNetboot(invocation))
+  if (executable === undefined || isForMesh || needsSecret || invocation.flag('newKey') || wantsNetboot(invocation))
     return assignRole(invocation, context);
   output.note(...recipientLines(words).map(printable));
   const steps = planOn(applianceFacts(), executable, words);

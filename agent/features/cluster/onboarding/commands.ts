@@ -15,14 +15,14 @@ import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 const colonizeVerb: VerbSpec = {
   name: 'colonize',
   summary: 'add new machines on the LAN automatically, or show which node does so',
-  examples: [['robonet colonize', 'the node with the role, its SSH key and its recent activity']],
+  examples: [['robonet colonize', 'the node with the role, the key line for new cards, and recent activity']],
   run: async (invocation, context) => (await import('./colonize-command.ts')).showRole(invocation, context),
   verbs: [
     {
       name: 'on',
       summary: 'watch the LAN and provision new machines, now and after every reboot',
       description:
-        "A node runs `provision --watch` with an SSH key of its own, whose public half is printed; a voter takes over if it fails. This needs approval. Without --on, a node that has `provision` installed runs it as a local service instead, with root's SSH keys. The options are first checked with a scan that changes nothing. Without --policy, new machines are only reported. With --ask-sudo-password or --sudo-password-file, the mesh keeps that password as a secret, and the command says which machines may receive it.",
+        "A node runs `provision --watch` with an SSH key of its own, and a voter takes over if it fails. An admin is shown a key line to put on new cards. A machine that has this line proves that it is yours, and becomes a confirmed node. This needs approval. Without --on, a node that has `provision` installed runs it as a local service instead, with root's SSH keys. The options are first checked with a scan that changes nothing. The role's default policy is `prepared`; with --netboot, and for a local service, machines with SSH are only reported. With --ask-sudo-password or --sudo-password-file, the mesh keeps that password as a secret, and sends it only to machines that have proved to be yours.",
       arguments: [
         { form: '[option...]', text: 'options for `provision --watch`, after --; use absolute paths', isForeign: true },
       ],
@@ -30,6 +30,10 @@ const colonizeVerb: VerbSpec = {
         {
           flags: '--on <node>',
           text: 'the node that provisions new machines (default: the one that answers this command)',
+        },
+        {
+          flags: '--new-key',
+          text: 'replace the key line, as after losing a card; cards with the earlier line no longer join',
         },
         { flags: '--netboot', text: 'also offer to install PCs that start from the network; downloads the PC image' },
         {
@@ -45,8 +49,8 @@ const colonizeVerb: VerbSpec = {
       ],
       examples: [
         [
-          'robonet colonize on --on attic -- --policy known-vendor --user pi --podman --verify --ask-sudo-password',
-          'provision every new Raspberry Pi that accepts the SSH key',
+          'robonet colonize on --on attic -- --user pi --ask-sudo-password',
+          'add every machine that has the printed key line',
         ],
         ['robonet colonize on --netboot', 'list PCs that start from the network in `robonet requests`'],
       ],
@@ -55,6 +59,24 @@ const colonizeVerb: VerbSpec = {
         [EXIT.notPermitted, 'not root'],
       ],
       run: async (invocation, context) => (await import('./colonize-command.ts')).switchOn(invocation, context),
+    },
+    {
+      name: 'confirm',
+      summary: 'add a listed machine that could not prove that it is yours',
+      arguments: [{ form: '<host-key>', text: 'the fingerprint of its SSH host key, from `robonet status`' }],
+      options: [dryRunOption],
+      examples: [
+        [
+          'robonet colonize confirm SHA256:uNiVztksCsDhcc0u9e8BujQXVUpKZIDTMczCvj3tD2s',
+          "it gets the sudo password, and your apps' data and passwords",
+        ],
+      ],
+      exits: [agentSilent, [EXIT.badInput, 'no such machine']],
+      run: changeCommand(
+        async () => (await import('./public/confirm-change.ts')).confirmMachine,
+        (invocation) => ({ hostKey: invocation.argument(0) ?? '' }),
+        { document: 'service' },
+      ),
     },
     {
       name: 'install',

@@ -1,27 +1,21 @@
 /** What the onboarding feature offers to clients and other features. */
 import * as z from 'zod';
-import { INSTALL_CONFIRMED_MS, REPORT_CHARACTERS_MAX } from './public/limits.ts';
+import { REPORT_CHARACTERS_MAX } from './public/limits.ts';
 import { pcDisk } from './public/pc-disks.ts';
-import { CONFIRMED_PCS, installedKey, macAddress, pcConfirmation } from './public/pcs.ts';
+import { macAddress } from './public/pcs.ts';
 import type { Stick } from './public/stick.ts';
-import {
-  activity,
-  adoptionKey,
-  arch,
-  assignment,
-  candidatesOf,
-  keyPair,
-  ROLE_KEY,
-  roleView,
-  wantedRole,
-} from './colonize/assignment.ts';
+import { activity, arch, hostKeyFingerprint, keyPair, roleView, wantedRole } from './public/assignment.ts';
 import { SUBJECTS } from './reports/report.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
-import { unpack } from '#agent/platform/codec/payload.ts';
-import type { Platform } from '#agent/platform/feature.ts';
-import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Releases } from './public/releases.ts';
+
+const KEY_LINE = {
+  touches: { admin: 'see the key line for new cards' },
+  reveals: { what: 'the key line for new cards' },
+  risk: 'read',
+  output: z.object({ line: z.string() }),
+} as const;
 
 export const contract = {
   rpc: {
@@ -39,6 +33,12 @@ export const contract = {
       reveals: { what: 'the SSH key of the colonize role' },
       input: z.object({}),
       output: keyPair.nullable(),
+    },
+    'onboarding.own-key-line': {
+      ...KEY_LINE,
+      summary: 'The key line for new cards, from a node that has the SSH key of the colonize role.',
+      access: 'site',
+      input: z.object({}),
     },
   },
   streams: {
@@ -68,6 +68,22 @@ export const contract = {
       safeguard: 'approval',
       timeline: 'change the colonize role',
       input: z.strictObject({ role: wantedRole.nullable() }),
+      output: z.object({ request: z.string() }),
+    },
+    'onboarding.key-line': {
+      ...KEY_LINE,
+      summary: 'The SSH key line with which a card proves that it is yours. Its comment is a secret.',
+      role: 'admin',
+      input: nothing,
+    },
+    'onboarding.confirm': {
+      summary: 'Let the colonize role provision and confirm the machine with this SSH host key.',
+      role: 'admin',
+      risk: 'high',
+      touches: 'unprotected',
+      safeguard: 'approval',
+      timeline: 'confirm the machine with the host key {hostKey}',
+      input: z.strictObject({ hostKey: hostKeyFingerprint.describe('its fingerprint from `onboarding.role`') }),
       output: z.object({ request: z.string() }),
     },
     'onboarding.install': {
@@ -126,32 +142,12 @@ export const contract = {
       'a node refused a release that is for another architecture, truncated or altered; nothing was changed',
     COLONIZE_BEGAN: 'this node watches the LAN and provisions the new machines that its policy allows',
     COLONIZE_FAILED: 'a new machine accepted the key of the colonize role, but provisioning it failed',
+    NEWCOMER_UNCONFIRMED: 'a new machine has not proved that it is yours; confirm it if it is',
     PC_INSTALLED: 'a PC has installed itself from the network, and was admitted',
     PC_INSTALL_FAILED: 'a PC could not install itself from the network, or has not joined afterwards',
     COLONIZE_ENDED: 'this node no longer provisions new machines: the role was disabled or its service exited',
   },
 } as const satisfies Contract;
-
-/** Whether a node that may hold the role has added this member, under a policy or a PC's confirmation that covers it. */
-export function isConfirmedByRole({ store, members }: Platform, member: NodeView): boolean {
-  const { aid, fingerprint, joinedAt, capabilities } = member;
-  const read = (key: string): unknown => {
-    const stored = store.raw.local.get(`onboarding/${key}`)?.value;
-    return stored && unpack(stored.subarray());
-  };
-  const role = assignment.optional().safeParse(read(ROLE_KEY)).data;
-  const candidates = role ? candidatesOf(role, members.list()).map((each) => each.aid) : [];
-  const hasAdopted = (holder: string): boolean =>
-    holder !== aid && read(adoptionKey(holder, fingerprint)) !== undefined;
-  if (role?.confirms === true && candidates.some(hasAdopted)) return true;
-  return (capabilities?.macs ?? []).some((mac) => {
-    const hasInstalled = (holder: string): boolean => holder !== aid && read(installedKey(holder, mac)) === fingerprint;
-    if (role?.netboot?.installsEmpty === true && candidates.some(hasInstalled)) return true;
-    const confirmed = pcConfirmation.optional().safeParse(read(CONFIRMED_PCS + mac)).data;
-    const hasJoinedThen = confirmed !== undefined && Math.abs((joinedAt ?? 0) - confirmed.at) < INSTALL_CONFIRMED_MS;
-    return hasJoinedThen && confirmed.holders.some(hasInstalled);
-  });
-}
 
 declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {

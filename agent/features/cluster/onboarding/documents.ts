@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { documentOf, flag, name, text } from '#agent/platform/documents/shared.ts';
 import { command, pending, request } from '#agent/platform/documents/waiting.ts';
-import { roleView } from './colonize/assignment.ts';
+import { roleView } from './public/assignment.ts';
 import { pcView } from './public/pcs.ts';
 import { contract } from './contract.ts';
 
@@ -37,7 +37,7 @@ export const documents = {
     running: flag.optional(),
     changed: flag.optional(),
     role: roleView.optional().describe('after `colonize on`'),
-  }).describe('`agent install`, `uninstall`, `start`, `stop`; `colonize on`, `off`, `install`'),
+  }).describe('`agent install`, `uninstall`, `start`, `stop`; `colonize on`, `off`, `confirm`, `install`'),
   colonize: documentOf('colonize', {
     nodes: z.array(name).describe('members that are online and have the role'),
     here: z.enum(['on', 'off', 'failing']).describe('`failing`: enabled, but its service is not running'),

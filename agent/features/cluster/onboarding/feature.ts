@@ -1,7 +1,7 @@
 /** Installing the agent and bringing new boards into the mesh. */
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
-import { SUDO_SECRET } from './colonize/sudo-password.ts';
+import { SUDO_SECRET } from './colonize/options.ts';
 
 export const onboarding: Feature = {
   name: 'onboarding',

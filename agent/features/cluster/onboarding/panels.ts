@@ -1,6 +1,7 @@
-/** Installing PCs from the network, on the web page. */
+/** The web page's panels for adding machines, and that for installing PCs from the network. */
 import type { Action, Block, Cell, Panel, PanelRequest, Values } from '#agent/platform/contract/panel.ts';
-import type { RoleView } from './colonize/assignment.ts';
+import type { RoleView } from './public/assignment.ts';
+import { machinesPanel } from './colonize/panel.ts';
 import { pcTable } from './public/pc-table.ts';
 import { netbootSteps } from './public/pcs.ts';
 
@@ -10,7 +11,7 @@ import { netbootSteps } from './public/pcs.ts';
  */
 const ONLY_REPORTING = ['--accept-new'];
 
-export const panels: readonly Panel[] = [{ id: 'pcs', title: 'Install a PC', load }];
+export const panels: readonly Panel[] = [machinesPanel, { id: 'pcs', title: 'Install a PC', load }];
 
 async function load({ api }: PanelRequest): Promise<readonly Block[]> {
   const [role, { self }] = await Promise.all([api.call('onboarding.role', {}), api.call('status', {})]);

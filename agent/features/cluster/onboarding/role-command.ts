@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved, approvingCaller } from '#agent/features/cluster/approvals/public/approval.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { ShownPlan } from '#agent/features/cluster/changes/public/wording.ts';
 import { selfCommand } from '#agent/platform/host/self-command.ts';
@@ -17,12 +17,11 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { parsePassword } from '#core/node/user-files/password.ts';
-import { seal } from '#agent/lib/secrets/envelope.ts';
 import { readValue } from '#agent/lib/secrets/read-value.ts';
-import { revokePassword, ROLE_REQUEST } from './changes.ts';
+import { DEFAULT_USER, sealPassword } from './colonize/changes.ts';
 import { exportAgents, tryOptions } from './colonize/appliance.ts';
-import { ARCHITECTURES, type RoleView } from './colonize/assignment.ts';
-import { ASK_PASSWORD, recipientLines, SUDO_SECRET, takePassword, usesSecret } from './colonize/sudo-password.ts';
+import { ARCHITECTURES, REPLACE_KEY, ROLE_REQUEST, type RoleView } from './public/assignment.ts';
+import { ASK_PASSWORD, recipientLines, takePassword, userOf, withDefaults } from './colonize/options.ts';
 import { netbootSteps } from './public/pcs.ts';
 
 const START_MS_MAX = 3 * MINUTE;
@@ -46,10 +45,22 @@ function netbootLines({ netboot, netbootObstacle }: RoleView): readonly string[]
   ];
 }
 
-export function roleLines(role: RoleView): readonly string[] {
-  const { holder, standbys, options, publicKey, architectures } = role;
+/**
+ * Returns the role with the cards' key line in place of its public key, if the caller is an admin, and the lines that
+ * describe it.
+ */
+export async function describeRole(
+  client: AgentClient,
+  role: RoleView,
+  signal: AbortSignal,
+): Promise<{ readonly role: RoleView; readonly lines: readonly string[] }> {
+  const { holder, standbys, options, architectures } = role;
   const missing = holder === null ? [] : ARCHITECTURES.filter((arch) => !architectures.includes(arch));
-  return [
+  const keyLine = await client.call('onboarding.key-line', {}, { signal }).then(
+    ({ line }) => line,
+    (error: unknown) => (isFault(error) ? error : Promise.reject(error)),
+  );
+  const lines = [
     `${holder ?? 'No node'} provisions new machines: provision --watch ${options.join(' ')}`,
     ...recipientLines(options),
     ...netbootLines(role),
@@ -59,31 +70,46 @@ export function roleLines(role: RoleView): readonly string[] {
         `It has no agent for ${arch}. To add one, run \`robonet colonize on --on ${holder ?? ''}\` on a computer with provision.`,
     ),
     '',
-    'In Raspberry Pi Imager, enable SSH with this public key and with your own. This one is removed after joining.',
-    publicKey,
-  ].map((line) => printable(line));
+    ...(typeof keyLine === 'string'
+      ? [
+          `In Raspberry Pi Imager, create the user ${userOf(options) ?? 'root'}, and enable SSH with your own key and with this whole line.`,
+          'Keep the line secret: a machine that has it becomes a confirmed node.',
+          keyLine,
+        ]
+      : [`The key line for new cards is not shown: ${keyLine.message}. ${keyLine.next}`]),
+  ];
+  return {
+    role: typeof keyLine === 'string' ? { ...role, publicKey: keyLine } : role,
+    lines: lines.map((line) => printable(line)),
+  };
 }
 
 export async function assignRole(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const client = clientFor(invocation);
   const status = await client.call('status', {}, { signal });
-  const node = findMember(membersOf(status), invocation.text('on') ?? status.self.aid);
   const before = await readRole(client, signal);
+  const node = findMember(
+    membersOf(status),
+    invocation.text('on') ?? (invocation.flag('newKey') ? before?.node : undefined) ?? status.self.aid,
+  );
   const earlier = before?.options ?? [];
   const release = invocation.text('release') ?? before?.netboot?.release;
-  const netboot = wantsNetboot(invocation) ? { release, installsEmpty: invocation.flag('installEmpty') } : undefined;
+  const netboot = wantsNetboot(invocation)
+    ? { release, installsEmpty: invocation.flag('installEmpty') }
+    : invocation.flag('newKey')
+      ? before?.netboot
+      : undefined;
   if (before?.netboot && !netboot) output.note('Without --netboot, network boots are no longer answered.');
   const given = invocation.arguments.length > 0 ? invocation.arguments : earlier;
-  // A new machine's host key is always unknown.
-  const words = given.some((word) => /^--(?:accept-new|host-keys)/.test(word))
-    ? [...given]
-    : [...given, '--accept-new'];
+  const words = withDefaults(given.length === 0 && !netboot ? ['--user', DEFAULT_USER] : given, !netboot);
+  const newKey = invocation.flag('newKey');
   const password = given === earlier ? undefined : takePassword(words);
   const options = password?.options ?? words;
   output.note(...recipientLines(options).map(printable));
   const what = [
     `give ${node.name} the colonize role: provision --watch ${options.join(' ')}`,
+    ...(newKey ? [REPLACE_KEY] : []),
     ...(netboot ? netbootSteps({ ...netboot, release: release ?? 'the address of your updates' }) : []),
   ].join('; ');
   const plan = async (): Promise<ShownPlan> => ({
@@ -93,29 +119,31 @@ export async function assignRole(invocation: Invocation, context: VerbContext): 
   const run = async (): Promise<undefined> => {
     output.note('checking the options with a LAN scan that changes nothing');
     await tryOptions(selfCommand(), options, signal, { ...invocation.env, ROBONET_PROGRAM: 'provision' });
-    if (password !== undefined) {
-      const voters = status.nodes.filter(({ voter, liveness }) => voter && liveness === 'up');
-      await storePassword(
-        client,
-        password.file,
-        [node, ...voters].map(({ aid }) => aid),
-        context,
-      );
-    }
+    const sudoPassword = password && (await sealPassword(client, node, await readPassword(password.file, signal)));
     await uploadAgents(client, status.self.capabilities?.arch, context);
     const { request } = await client.call(
       'onboarding.set-role',
-      { role: { node: node.aid, options, ...(netboot && { netboot }) } },
+      {
+        role: {
+          node: node.aid,
+          options,
+          ...(netboot && { netboot }),
+          ...(newKey && { newKey }),
+          ...(sudoPassword && { sudoPassword }),
+        },
+      },
       { signal },
     );
     await approved(client, { request, value: null }, context);
-    if (!usesSecret(options)) await revokePassword(approvingCaller(client, context));
     output.note(printable(`waiting for ${node.name} to prepare its agents`));
-    const role = await started(client, node.self || node.liveness === 'up' ? node.name : undefined, signal);
+    const running = await started(client, node.self || node.liveness === 'up' ? node.name : undefined, signal);
+    const { role, lines } = await describeRole(client, running, signal);
     output.document('service', { action: 'colonize on', steps: [what], changed: true, role });
-    output.line(...roleLines(role));
+    output.line(...lines);
     if (recipientLines(options).length === 0)
       output.note(`If sudo asks for a password, as on a card from Raspberry Pi Imager, add ${ASK_PASSWORD}.`);
+    if (options.includes('--verify') && options.includes('--accept-new'))
+      output.note('--verify has no effect here. A card is confirmed if it has the whole key line.');
     if (!options.some((word) => word.startsWith('--policy')))
       output.note('Without --policy, new machines with SSH are only reported.');
     return undefined;
@@ -123,14 +151,10 @@ export async function assignRole(invocation: Invocation, context: VerbContext): 
   return runLocalChange({ method: 'onboarding.set-role', plan, run }, invocation, context);
 }
 
-async function storePassword(client: AgentClient, file: string, nodes: string[], context: VerbContext): Promise<void> {
-  const name = SUDO_SECRET;
-  const parsed = parsePassword(await readValue(file === '-' ? undefined : file, context.signal, 'sudo password'));
+async function readPassword(file: string, signal: AbortSignal): Promise<string> {
+  const parsed = parsePassword(await readValue(file === '-' ? undefined : file, signal, 'sudo password'));
   if (parsed.kind === 'problem') throw new Fault(ERROR_CODE.credentialFileUnusable, `${file} ${parsed.why}`);
-  const readers = await client.call('secrets.readers', { name, nodes });
-  const { request } = await client.call('secrets.set', { name, envelope: seal(name, parsed.password, readers) });
-  await approved(client, { request, value: null }, context);
-  context.output.note(printable(`Stored it as the secret ${name} for ${readers.map((each) => each.name).join(', ')}.`));
+  return parsed.password;
 }
 
 /**

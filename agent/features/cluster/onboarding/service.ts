@@ -3,6 +3,7 @@ import { ColonizeRole } from './colonize/role.ts';
 import { CardNote } from './face/card-note.ts';
 import { StatusDisplay } from './face/face.ts';
 import { Light } from './face/light.ts';
+import { questionsAbout, unconfirmedMembers } from './colonize/newcomers.ts';
 import type { Stick } from './public/stick.ts';
 import { CardWatch } from './reports/card-watch.ts';
 import { shareReports } from './reports/reports.ts';
@@ -75,6 +76,7 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
     rpc: {
       'onboarding.activity': async () => (await role.mesh()).activity(),
       'onboarding.key': async (_, { from }) => (await role.mesh()).keyFor(from),
+      'onboarding.own-key-line': async () => ({ line: (await role.mesh()).ownKeyLine() }),
     },
     streams: {
       async *'onboarding.agent'({ arch }) {
@@ -84,6 +86,10 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
     api: {
       'onboarding.role': async () => (role.isAssigned ? (await role.mesh()).view() : null),
       'onboarding.set-role': async (wanted) => ({ request: await (await role.mesh()).request(wanted.role) }),
+      'onboarding.key-line': async (_, { principal }) => ({ line: await (await role.mesh()).keyLine(principal) }),
+      'onboarding.confirm': async ({ hostKey }, { principal }) => ({
+        request: await (await role.mesh()).requestConfirmation(hostKey, principal),
+      }),
       'onboarding.install': async (pc, { principal }) => ({
         request: await (await role.mesh()).requestInstallation(pc, principal),
       }),
@@ -107,7 +113,11 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
     },
     ready: () => void newcomer.settle().catch(platform.fatal),
     inventory: ({ outages }) => outages.flatMap(({ node: member, change }) => role.consequences(member, change)),
-    problems: () => [...cards.problems(), ...role.problems()],
+    problems: () => [
+      ...cards.problems(),
+      ...role.problems(),
+      ...questionsAbout(platform, unconfirmedMembers(platform)),
+    ],
     stop: async () => {
       newcomer.stop();
       cards.stop();

@@ -44,7 +44,7 @@ export const vocabulary: Vocabulary = {
         text:
           role === null
             ? 'The mesh has no colonize role; `robonet colonize` also lists nodes with a service of their own.'
-            : `${role.holder ?? 'No node'} provisions new machines. They must accept this key: ${role.publicKey}`,
+            : `${role.holder ?? 'No node'} provisions new machines. An admin finds the key line for cards with \`robonet colonize\`, or on the page under New machines.`,
       }),
     }),
   ],

@@ -2,6 +2,7 @@
 import { hash, randomBytes } from 'node:crypto';
 import type { OutputOf, ParsedInputOf, Rpc } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { NEWCOMER_QUESTION } from '#agent/platform/peers/newcomers.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { backoffMs } from '#core/time/backoff.ts';
@@ -43,6 +44,8 @@ export class Coordinator {
   readonly #reached = new Map<string, readonly string[]>();
   #storeFailingSince: number | undefined;
   #blackoutKeys: readonly string[] = [];
+  /** The subjects of the open questions that are queued, so that pruning the history does not repeat them. */
+  #askedAbout: readonly string[] = [];
   #role: 'none' | 'leader' | 'deputy' = 'none';
   #running: Promise<void> = Promise.resolve();
   #waiting: Promise<void> | undefined;
@@ -127,7 +130,10 @@ export class Coordinator {
     if (mesh.hasLeader || this.#role !== 'deputy') this.#role = role;
     if (role === 'none') mesh.problems.reset();
     else this.#evaluate();
-    if (role === 'leader') this.#reportBlackout();
+    if (role === 'leader') {
+      this.#reportBlackout();
+      this.#askAboutNewcomers();
+    }
     // An alert is stored before it is sent, so the next leader continues with the same id.
     if (mesh.hasLeader && !(await this.#save())) return;
     if (role !== 'none') this.#deliver();
@@ -158,6 +164,17 @@ export class Coordinator {
     );
     if (!isReported) this.#queue({ source: BLACKOUT_RULE, severity: 'critical', key, summary: blackout.summary });
     this.#blackoutKeys = blackout.keys;
+  }
+
+  /** Sends the question whether a new machine is the owner's, once for each machine. */
+  #askAboutNewcomers(): void {
+    const questions = this.#mesh.problems.problems.filter(({ problem }) => problem.code === NEWCOMER_QUESTION);
+    for (const { problem } of questions) {
+      const key = problem.subject ?? '';
+      const summary = `Is it yours? On your network, ${problem.text}. Answer on the roboNet page, or see \`robonet status\`.`;
+      if (!this.#askedAbout.includes(key)) this.#queue({ source: 'new-machine', severity: 'notice', key, summary });
+    }
+    this.#askedAbout = questions.map(({ problem }) => problem.subject ?? '');
   }
 
   /**

@@ -109,6 +109,8 @@ export interface Secrets {
    * feature can add them to its own request.
    */
   writesOf(secret: NewSecret): readonly Write[];
+  /** Like `writesOf`, for `secrets.revoke`. */
+  revocationOf(name: string): readonly Write[];
   /**
    * Decrypts an envelope that was sealed with public keys from `secrets.readers`. Returns undefined if this node is not
    * among its readers.

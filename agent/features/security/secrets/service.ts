@@ -115,6 +115,7 @@ export function start(platform: Platform): Service<'secrets'> {
       sealForSelf: (label, text) =>
         seal(label, text, [{ aid: members.self().aid, key: publicKeyOf(nodeKey(platform.state)) }]),
       writesOf: (secret) => store.qualify({ writes: writesOf(secret) }).writes,
+      revocationOf: (name) => store.qualify({ writes: deletionOf(name) }).writes,
       open: (label, sealed) => unseal(label, sealed, nodeKey(platform.state)),
       read,
       share,

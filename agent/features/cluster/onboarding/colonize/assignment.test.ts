@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { holderOf, READY_SKILL } from './assignment.ts';
+import { holderOf, READY_SKILL } from '../public/assignment.ts';
 import { MeshRole } from './mesh-role.ts';
 
 const role = { node: 'shed', origin: 'attic', options: [], publicKey: 'public' };
@@ -16,7 +16,7 @@ test('the named node holds the role, and a voter while it is down', () => {
 });
 
 test('only the named node and voters in good standing get the private key', () => {
-  const key = { public: 'public', private: 'private' };
+  const key = { public: role.publicKey, private: 'private' };
   const members = [...others, node('shed')];
   const mesh = new MeshRole({
     stateDirectory: '',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { READY_SKILL } from './assignment.ts';
+import { READY_SKILL } from '../public/assignment.ts';
 import { roleConsequences } from './consequences.ts';
 
 const member = (name, voter) => ({ aid: name, name, voter, liveness: 'up', capabilities: { skills: [READY_SKILL] } });

@@ -1,7 +1,7 @@
 /** What happens to the colonize role when its node is taken out. Pure. */
 import { type Consequence, isPermanent, type NodeChange } from '#agent/platform/health/consequence.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { type Assignment, holderOf } from './assignment.ts';
+import { type Assignment, holderOf } from '../public/assignment.ts';
 
 export function roleConsequences(
   role: Assignment,

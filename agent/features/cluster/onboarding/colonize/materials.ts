@@ -14,13 +14,17 @@ import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
 import { agentsFolderName } from '#provisioner/target/paths.ts';
-import { type Architecture, type KeyPair, keyPair } from './assignment.ts';
+import { type Architecture, type KeyPair, keyPair } from '../public/assignment.ts';
 
 /**
- * The stored SSH key and, in `sources`, where the agent of each architecture came from, so that an outdated agent is
- * replaced.
+ * The stored SSH key, the key that this node has proposed in a request, and in `sources` where the agent of each
+ * architecture came from, so that an outdated agent is replaced.
  */
-const saved = z.object({ key: keyPair.optional(), sources: z.record(z.string(), z.string()) });
+const saved = z.object({
+  key: keyPair.optional(),
+  proposedKey: keyPair.optional(),
+  sources: z.record(z.string(), z.string()),
+});
 
 export class Materials {
   readonly agentsFolder: string;
@@ -36,28 +40,37 @@ export class Materials {
     this.#saved = this.#file.readJson((json) => saved.parse(json)).value ?? { sources: {} };
   }
 
-  get key(): KeyPair | undefined {
-    return this.#saved.key;
+  /** The public half of the key that this node has last used for the role. */
+  get lastPublicKey(): string | undefined {
+    return this.#saved.key?.public;
   }
 
-  saveKey(key: KeyPair): void {
-    this.#save({ key });
+  /** Returns the pair with this public key, or undefined if this node lacks it. */
+  keyOf(publicKey: string): KeyPair | undefined {
+    return [this.#saved.key, this.#saved.proposedKey].find((key) => key?.public === publicKey);
   }
 
-  async ensureKey(): Promise<KeyPair> {
+  /** Saves the key of the approved role, unless it is saved already. */
+  useKey(key: KeyPair): void {
+    if (this.#saved.key?.public !== key.public) this.#save({ key });
+  }
+
+  /** Makes a key for a request, and returns its public half. The present key stays, because the request may be denied. */
+  async proposeKey(): Promise<string> {
     const { utils } = (await import('ssh2')).default;
-    while (this.#saved.key === undefined) {
+    for (;;) {
       const key = utils.generateKeyPairSync('ed25519', { comment: 'robonet-colonize' });
       // ssh2 cannot read a key of its own that begins with a zero byte.
-      if (!(utils.parseKey(key.private) instanceof Error)) this.saveKey(key);
+      if (utils.parseKey(key.private) instanceof Error) continue;
+      this.#save({ proposedKey: key });
+      return key.public;
     }
-    return this.#saved.key;
   }
 
-  /** Writes the private SSH key to a file, and returns its path for `provision --identity`. */
-  writeIdentity(): string {
-    const path = join(this.#directory, 'id_ed25519');
-    replaceFile(path, Buffer.from(this.key?.private ?? ''), 0o600);
+  /** Writes a file that only root can read, for an option of `provision`, and returns its path. */
+  writePrivate(name: string, text: string): string {
+    const path = join(this.#directory, name);
+    replaceFile(path, Buffer.from(text), 0o600);
     return path;
   }
 

@@ -11,33 +11,44 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { SECOND } from '#core/time/time.ts';
+import { keyLineOf } from '#provisioner/watch/card-proof.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { type Installing, requestInstallation } from '../netboot/confirm.ts';
-import { releasesOf } from '../netboot/release-copy.ts';
 import type { NetbootServer } from '../netboot/server.ts';
 import {
-  adoptionKey,
   type Architecture,
   ARCHITECTURES,
   type Assignment,
   assignment,
   candidatesOf,
+  CONFIRMED_HOSTS,
+  confirmsProven,
   holderOf,
+  hostKeyFingerprint,
   type KeyPair,
+  machineView,
+  proofKey,
   READY_SKILL,
   ROLE_KEY,
   type RoleActivity,
   type RoleView,
   type WantedRole,
-} from './assignment.ts';
+} from '../public/assignment.ts';
 import { isOwn, Materials } from './materials.ts';
-import { WatchLog } from './watch-log.ts';
-import { ASK_PASSWORD, SUDO_SECRET, usesSecret } from './sudo-password.ts';
+import { machineProblems } from './problems.ts';
+import { requestConfirmation, requestRole } from './requests.ts';
+import { type Machine, WatchLog } from './watch-log.ts';
+import { ASK_PASSWORD, SUDO_SECRET, usesSecret } from './options.ts';
 import type { Consequence, NodeChange } from '#agent/platform/health/consequence.ts';
 import { roleConsequences } from './consequences.ts';
 
 const CHECK_MS = 5 * SECOND;
 const FETCH_RETRY_MS = 60 * SECOND;
+
+const keyMissing = (): Fault =>
+  new Fault(ERROR_CODE.colonizeRoleRefused, 'no reachable node has the SSH key of the colonize role', {
+    next: 'Start a voter, or make a new key with `robonet colonize on --new-key`.',
+  });
 
 export class MeshRole {
   readonly materials: Materials;
@@ -49,39 +60,47 @@ export class MeshRole {
     | undefined;
   #netboot: NetbootServer | undefined;
   readonly #log = new WatchLog();
+  #confirmedHosts: { readonly text: string; readonly path: string } | undefined;
   #fetched = { revision: 0, at: 0 };
 
   constructor(platform: Platform, announce: (skills: readonly string[]) => void) {
     this.#platform = platform;
     this.#announce = announce;
     this.materials = new Materials(platform);
-    const wakeOn = [(wake: () => void) => platform.store.onChange(ROLE_KEY, wake)];
+    const wakeOn = [(wake: () => void) => platform.store.onChange('approved/', wake)];
     this.#loop = platform.loop('provisioning new machines', { every: CHECK_MS, wakeOn, startNow: true }, () =>
       this.#reconcile(),
     );
   }
 
-  /**
-   * Requests that the role be assigned, or ended with null, and returns the request's ID. An existing SSH key is kept,
-   * so that SD cards that were written earlier still work.
-   */
-  async request(role: WantedRole | null): Promise<string> {
-    const { store, members } = this.#platform;
-    if (role === null)
-      return (await store.requestApproval({ writes: [{ kind: 'delete', key: ROLE_KEY }] }, 'colonize off')).request;
-    const publicKey = this.#role()?.publicKey ?? (await this.materials.ensureKey()).public;
-    const value: Assignment = {
-      node: members.find(role.node).aid,
-      origin: members.self().aid,
-      options: role.options,
-      publicKey,
-      confirms: role.options.includes('--verify'),
-    };
-    if (role.netboot !== undefined) {
-      const release = role.netboot.release ?? (await releasesOf(this.#platform)).knownUrl();
-      value.netboot = { release, installsEmpty: role.netboot.installsEmpty === true };
+  request(role: WantedRole | null): Promise<string> {
+    return requestRole(this.#platform, this.materials, this.#role(), role);
+  }
+
+  requestConfirmation(hostKey: string, by: Principal): Promise<string> {
+    this.#confirmingRole();
+    return requestConfirmation(this.#platform, hostKey, by);
+  }
+
+  /** Returns the key line from this node, or else from another that has the key. That node checks `by` itself. */
+  async keyLine(by: Principal): Promise<string> {
+    const role = this.#confirmingRole();
+    let failure: unknown = keyMissing();
+    if (this.materials.keyOf(role.publicKey) !== undefined) return this.ownKeyLine();
+    for (const { aid } of this.#sources(role)) {
+      try {
+        return (await this.#platform.as(by).rpc.call(aid, 'onboarding.own-key-line', {})).line;
+      } catch (error) {
+        failure = error;
+      }
     }
-    return (await store.requestApproval({ writes: [{ kind: 'put', key: ROLE_KEY, value }] }, 'colonize on')).request;
+    throw failure;
+  }
+
+  ownKeyLine(): string {
+    const key = this.materials.keyOf(this.#confirmingRole().publicKey);
+    if (key === undefined) throw keyMissing();
+    return keyLineOf(key);
   }
 
   async requestInstallation(installing: Installing, by: Principal): Promise<string> {
@@ -108,6 +127,8 @@ export class MeshRole {
       standbys: standbys.map(({ name }) => name),
       options: role.options,
       publicKey: role.publicKey,
+      confirmsProven: confirmsProven(role),
+      machines: activity?.machines ?? [],
       architectures: activity?.architectures ?? [],
       reports: activity?.reports ?? [],
     };
@@ -118,17 +139,14 @@ export class MeshRole {
       revision: this.#watcher?.failure === undefined ? (this.#watcher?.revision ?? null) : null,
       architectures: ARCHITECTURES.filter((arch) => this.materials.has(arch)),
       reports: [...this.#log.reports],
+      machines: this.#machines().map((machine) => machineView.parse(machine)),
       netbootObstacle: this.#netboot ? this.#netboot.obstacle : 'it is starting',
       pcs: this.#netboot?.pcs.views() ?? [],
     };
   }
 
   problems(): readonly Problem[] {
-    const { clock, members } = this.#platform;
-    const isMember = (host: string): boolean =>
-      members.list().some(({ address, liveness }) => liveness === 'up' && address?.startsWith(`${host}:`) === true);
-    const failures = this.#watcher === undefined ? [] : this.#log.problems(clock.mono(), isMember);
-    return [...failures, ...(this.#netboot?.pcs.problems() ?? [])];
+    return [...machineProblems(this.#platform, this.#machines()), ...(this.#netboot?.pcs.problems() ?? [])];
   }
 
   consequences(node: NodeView, change: NodeChange): readonly Consequence[] {
@@ -138,7 +156,7 @@ export class MeshRole {
 
   keyFor(aid: string): KeyPair | null {
     const role = this.#role();
-    return role !== undefined && this.#isCandidate(role, aid) ? (this.materials.key ?? null) : null;
+    return role !== undefined && this.#isCandidate(role, aid) ? (this.materials.keyOf(role.publicKey) ?? null) : null;
   }
 
   async stop(): Promise<void> {
@@ -151,6 +169,28 @@ export class MeshRole {
   #role(): (Assignment & { readonly revision: number }) | undefined {
     const entry = this.#platform.store.local.get(ROLE_KEY);
     return entry && { ...assignment.parse(entry.value), revision: entry.revision };
+  }
+
+  /** Returns the role, or throws if its approval does not cover the confirming of machines. */
+  #confirmingRole(): Assignment {
+    const role = this.#role();
+    if (role !== undefined && confirmsProven(role)) return role;
+    throw new Fault(ERROR_CODE.colonizeRoleRefused, 'no node is set up to confirm new machines', {
+      next: 'Run `robonet colonize on -- --policy prepared --user USER --ask-sudo-password`.',
+    });
+  }
+
+  /** The other online nodes that may have the SSH key and the agents. */
+  #sources(role: Assignment): readonly NodeView[] {
+    const online = this.#platform.members.list().filter(({ self, liveness }) => !self && liveness === 'up');
+    return online.filter(({ aid }) => aid === role.origin || this.#isCandidate(role, aid));
+  }
+
+  #machines(): readonly Machine[] {
+    const { clock, members } = this.#platform;
+    const isMember = (host: string): boolean =>
+      members.list().some(({ address, liveness }) => liveness === 'up' && address?.startsWith(`${host}:`) === true);
+    return this.#watcher === undefined ? [] : this.#log.machines(clock.mono(), isMember);
   }
 
   #isCandidate(role: Assignment, aid: string): boolean {
@@ -184,13 +224,8 @@ export class MeshRole {
       if (holderOf(role, members.list())?.self === false) return;
       throw new Error(`this node cannot read the sudo password; run \`robonet colonize on\` with ${ASK_PASSWORD}`);
     }
-    const sources = members
-      .list()
-      .filter(
-        ({ aid, self, liveness }) =>
-          !self && liveness === 'up' && (aid === role.origin || this.#isCandidate(role, aid)),
-      );
-    await this.#fetchKey(role, sources);
+    const sources = this.#sources(role);
+    const key = await this.#fetchKey(role, sources);
     if (role.revision !== this.#fetched.revision || clock.mono() - this.#fetched.at > FETCH_RETRY_MS) {
       for (const arch of ARCHITECTURES) await this.#fetchAgent(arch, role, sources);
       this.#fetched = { revision: role.revision, at: clock.mono() };
@@ -200,12 +235,10 @@ export class MeshRole {
     const failure = this.#watcher?.failure;
     const isCurrent = this.#watcher?.revision === role.revision && this.#watcher.password === password;
     if (!isHolder || failure !== undefined || !isCurrent) await this.#stopWatcher();
-    if (isHolder && this.#watcher === undefined) await this.#startWatcher(role, role.revision, password);
+    if (isHolder) this.#writeConfirmedHosts();
+    if (isHolder && this.#watcher === undefined) await this.#startWatcher(role, key, password);
     this.#announce(isHolder && failure === undefined ? [READY_SKILL, COLONIZE] : [READY_SKILL]);
-    for (const fingerprint of this.#log.joined) {
-      if (role.confirms === true) await this.#platform.store.put(adoptionKey(members.self().aid, fingerprint), true);
-      this.#log.joined.delete(fingerprint);
-    }
+    await this.#recordProofs();
     if (failure !== undefined) throw failure;
   }
 
@@ -215,15 +248,31 @@ export class MeshRole {
     return (await this.#platform.use('secrets')).read(SUDO_SECRET, 'colonize', { allowStale: true }).catch(ignoreFault);
   }
 
-  async #fetchKey({ publicKey }: Assignment, sources: readonly NodeView[]): Promise<void> {
-    if (this.materials.key?.public === publicKey) return;
-    for (const { aid } of sources) {
-      const key = await this.#platform.rpc.call(aid, 'onboarding.key', {}).catch(ignoreFault);
-      if (key?.public === publicKey) return this.materials.saveKey(key);
+  async #fetchKey({ publicKey }: Assignment, sources: readonly NodeView[]): Promise<KeyPair> {
+    let key: KeyPair | null | undefined = this.materials.keyOf(publicKey);
+    for (const { aid } of sources)
+      if (key?.public !== publicKey) key = await this.#platform.rpc.call(aid, 'onboarding.key', {}).catch(ignoreFault);
+    if (key?.public !== publicKey) throw keyMissing();
+    this.materials.useKey(key);
+    return key;
+  }
+
+  /** Records the members that have proved themselves, which confirms them. */
+  async #recordProofs(): Promise<void> {
+    const { store, members } = this.#platform;
+    for (const fingerprint of this.#log.unrecorded) {
+      await store.put(proofKey(members.self().aid, fingerprint), true);
+      this.#log.markConfirmed(fingerprint);
     }
-    throw new Fault(ERROR_CODE.colonizeRoleRefused, 'no reachable node has the SSH key of the colonize role', {
-      next: 'For a new key, run `robonet colonize off` and then `robonet colonize on`.',
-    });
+  }
+
+  /** Writes the confirmed host keys to the file that the provisioner reads before each scan, and returns its path. */
+  #writeConfirmedHosts(): string {
+    const { entries } = this.#platform.store.at(CONFIRMED_HOSTS, hostKeyFingerprint).local.list('');
+    const text = entries.map(({ value }) => `${value}\n`).join('');
+    if (this.#confirmedHosts?.text !== text)
+      this.#confirmedHosts = { text, path: this.materials.writePrivate('confirmed-hosts', text) };
+    return this.#confirmedHosts.path;
   }
 
   /**
@@ -254,9 +303,14 @@ export class MeshRole {
     }
   }
 
-  async #startWatcher({ options, publicKey }: Assignment, revision: number, password: string): Promise<void> {
+  async #startWatcher(role: Assignment & { readonly revision: number }, key: KeyPair, password: string): Promise<void> {
+    const { options, publicKey, revision } = role;
     const { materials } = this;
     for (const arch of ARCHITECTURES) await materials.packIfOwn(arch);
+    const proofs = [
+      ...['--card-key', materials.writePrivate('id_ed25519.line', keyLineOf(key))],
+      ...['--confirmed-hosts', this.#writeConfirmedHosts()],
+    ];
     const command = [
       ...[
         '/usr/bin/env',
@@ -266,7 +320,8 @@ export class MeshRole {
         ...selfCommand(),
       ],
       ...['--watch', '--json', '--no-escrow', '--agents', materials.agentsFolder],
-      ...['--identity', materials.writeIdentity(), '--remove-key', publicKey],
+      ...['--identity', materials.writePrivate('id_ed25519', key.private), '--remove-key', publicKey],
+      ...(confirmsProven(role) ? proofs : []),
       ...options,
     ];
     const unit = await startRootUnit(command);
@@ -285,10 +340,12 @@ export class MeshRole {
     this.#watcher = undefined;
     unit?.child.stop();
     await unit?.ended;
+    this.#log.dropUnfinished();
   }
 
   #report(line: string): void {
     const text = this.#log.add(line, this.#platform.clock.mono());
     if (text !== undefined) this.#platform.log('info', `colonize: ${text}`);
+    if (this.#log.unrecorded.length > 0) this.#loop.wake();
   }
 }

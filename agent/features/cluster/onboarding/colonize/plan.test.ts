@@ -30,16 +30,21 @@ test.each(['', 'a\nLD_PRELOAD=x', 'a"', "a'", '$HOME', 'a\\'])('%j is no word fo
   expect(() => planOn(off, PROVISION, [word])).toThrow('cannot be passed to a service');
 });
 
-test('a machine that fails after the login is a problem until it joins', () => {
+test('a machine that fails after the login counts as failed until it joins', () => {
   const log = new WatchLog();
-  const add = (address, error) =>
-    log.add(JSON.stringify({ event: 'refused', address, name: null, maker: null, text: 'x', outcome: { error } }), 0);
-  const failed = (member) => log.problems(0, (address) => address === member).map(({ subject }) => subject);
+  const add = (address, error) => {
+    const machine = { address, name: null, mac: null, maker: null };
+    log.add(JSON.stringify({ ...machine, event: 'refused', text: '', outcome: { error } }), 0);
+  };
+  const failed = (member) => {
+    const machines = log.machines(0, (address) => address === member);
+    return machines.filter(({ state }) => state === 'failed').map(({ address }) => address);
+  };
   add('stranger', { code: 'RN-PROV-006', message: 'refused the login' });
-  for (const address of ['porch', 'shed']) add(address, { code: 'RN-PROV-021', message: 'installing Podman failed' });
+  for (const address of ['porch', 'shed']) add(address, { code: 'RN-PROV-021', message: 'apt failed' });
   expect(log.add('a note', 0)).toBe('a note');
-  expect(failed()).toEqual(['porch', 'shed']);
+  expect(failed()).toEqual(['shed', 'porch']);
+  expect(failed('shed')).toEqual(['porch']);
   add('porch', undefined);
-  expect(failed()).toEqual(['shed']);
-  expect(failed('shed')).toEqual([]);
+  expect(failed()).toEqual([]);
 });

@@ -16,7 +16,7 @@ import { diskOf } from '#test/kit/pc-disks.ts';
 import { maintainerIn } from '#test/kit/release-folder.ts';
 import { stageFacts } from '#test/kit/stage-facts.ts';
 import { NETWORK_SCRIPT } from '../installer/shell/scripts.ts';
-import { isConfirmedByRole } from '../contract.ts';
+import { isConfirmedByRole } from '../public/confirmation.ts';
 import { NETBOOT_FILES, releasedName } from '../public/netboot-files.ts';
 import { requestInstallation } from './confirm.ts';
 import { netbootHandler } from './http.ts';

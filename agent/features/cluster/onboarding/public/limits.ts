@@ -1,4 +1,4 @@
-/** Limits of reports. */
+/** Limits of reports, of new machines and of installations. */
 import { DAY, MINUTE } from '#core/time/time.ts';
 
 /** The most characters of a report about a failed SD card or update. The rest is cut off. */
@@ -16,6 +16,10 @@ export const AGENT_BYTES_MAX = 128 * 1024 * 1024;
 export const REPORTS_SHOWN = 20;
 /** How long `robonet status` shows a machine that could not be provisioned; longer than the pause between attempts. */
 export const FAILURE_SHOWN_MS = 2 * DAY;
+/** The most machines whose progress the provisioning node keeps. Those that refused the login are dropped first. */
+export const MACHINES_SHOWN = 64;
+/** The most unconfirmed members, and the most machines without a proof, that `robonet status` asks about at one time. */
+export const QUESTIONS_MAX = 5;
 /** The smallest disk on which roboNet installs itself. */
 export const INSTALL_DISK_BYTES_MIN = 7e9;
 /** The most disks in a PC. A PC with more is not installed. */

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { isConfirmedByRole } from '#agent/features/cluster/onboarding/contract.ts';
+import { isConfirmedByRole } from '#agent/features/cluster/onboarding/public/confirmation.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { hideFromAgents } from '#test/kit/builtins.ts';
@@ -72,6 +72,11 @@ test("the colonize role confirms only its holder's machines, and only if that wa
   const adoptOn = (agent) =>
     agent.platform('onboarding').store.put(`nodes/${viewOf(agent).aid}/adopted/${viewOf(guest).fingerprint}`, true);
   const isConfirmed = () => isConfirmedByRole(platform, viewOf(guest));
+  const proveOn = (agent) =>
+    agent.platform('onboarding').store.put(`nodes/${viewOf(agent).aid}/proven/${viewOf(guest).fingerprint}`, true);
+  await assign({ confirmsProven: true });
+  await proveOn(card);
+  expect(isConfirmed(), 'a proof that another member has recorded').toBe(false);
   await assign({ confirms: true });
   await adoptOn(card);
   expect(isConfirmed()).toBe(false);
@@ -79,6 +84,12 @@ test("the colonize role confirms only its holder's machines, and only if that wa
   await assign({});
   await adoptOn(a);
   expect(isConfirmed()).toBe(false);
+  await assign({ confirmsProven: true });
+  expect(isConfirmed(), 'a machine that 0.7 added without a proof').toBe(false);
+  await assign({});
+  await proveOn(a);
+  expect(isConfirmed(), 'a proof under a role that does not confirm').toBe(false);
+  await a.platform('onboarding').store.delete(`nodes/${aid}/proven/${viewOf(guest).fingerprint}`);
   await assign({ confirms: true });
   await a.node.verify('guest');
   await preparing;

@@ -3,7 +3,7 @@
  * the apps' secrets with it, whenever it is online.
  */
 import * as z from 'zod';
-import { isConfirmedByRole } from '#agent/features/cluster/onboarding/contract.ts';
+import { isConfirmedByRole } from '#agent/features/cluster/onboarding/public/confirmation.ts';
 import { AUTHORITY_SECRET } from '#agent/features/deploy/ingress/public/https.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
@@ -13,13 +13,14 @@ import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { hasSystemd } from '#agent/service/service.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
+import { SECOND } from '#core/time/time.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { appsFor, recordFirstLabels } from '../cluster/remote-apps.ts';
 import { isSelected } from '../cluster/nodes.ts';
 import type { Parts } from '../cluster/parts.ts';
+import { installPackages } from './package-installation.ts';
 import type { Preparation } from './preparation.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 
@@ -33,12 +34,6 @@ export const confirmation = z.object({
 type Confirmation = z.infer<typeof confirmation>;
 
 const CHECK_MS = 10 * SECOND;
-const INSTALLATION = {
-  every: 10 * MINUTE,
-  roundMsMax: HOUR,
-  startNow: true,
-  next: 'Connect the node to the internet. It tries again by itself.',
-};
 
 /**
  * Whether the owner has confirmed the node, so that it also keeps the private values of apps that are tied to other
@@ -186,15 +181,9 @@ export class Confirmations {
   }
 
   #install(): void {
-    const { health, loop, settings, use } = this.#parts.platform;
+    const { settings } = this.#parts.platform;
     if (this.#hasBegunInstalling || !settings.tasks || !hasSystemd()) return;
     this.#hasBegunInstalling = true;
-    const installing = loop('installing Podman, btrfs-progs and restic', INSTALLATION, async () => {
-      const images = await use('images');
-      const text = 'it is installing Podman, btrfs-progs and restic';
-      health.raise('packages', { code: 'NODE_UNPREPARED', severity: 'notice', text, next: 'Wait a few minutes.' });
-      await images.setUp().finally(() => health.clear('packages'));
-      installing.stop();
-    });
+    installPackages(this.#parts.platform);
   }
 }

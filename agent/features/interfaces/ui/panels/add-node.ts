@@ -14,6 +14,10 @@ export function addNodeBlock(api: ApiCaller, { self }: StatusAnswer): Details {
     title: 'Add a node',
     entries: [
       [
+        'For a Raspberry Pi that joins when you plug it in',
+        { text: 'Get the line for Imager', link: { panel: 'new-machines' } },
+      ],
+      [
         'Start a board from a new card, open this address, and choose Join',
         { text: 'http://robonet.local', code: true },
       ],

@@ -16,6 +16,13 @@ test.each([
 });
 
 test.each([
+  ['services.confirm-node', { node: 'F' }],
+  ['onboarding.confirm', { hostKey: 'SHA256:A' }],
+])('the question about a newcomer gets a Confirm button for %s', (method, input) => {
+  expect(buttonsOf(method, input)).toMatchObject([{ label: 'Confirm', method, input }]);
+});
+
+test.each([
   ['forget', { node: 'a' }, 'members.remove', 1],
   ['config.change', { restore: 'new' }, 'backups.replace-node', 2],
 ])(

@@ -7,6 +7,7 @@ import { acceptRisk } from '#agent/features/cluster/changes/public/changes.ts';
 import { changeSettings } from '#agent/features/cluster/config/public/changes.ts';
 import { settleIdentity } from '#agent/features/cluster/identity/public/changes.ts';
 import { revokeInvitation } from '#agent/features/cluster/members/public/admission-changes.ts';
+import { confirmMachine } from '#agent/features/cluster/onboarding/public/confirm-change.ts';
 import { dismissLostFiles } from '#agent/features/cluster/state/public/changes.ts';
 import { scheduleNodes } from '#agent/features/maintenance/autoupdate/public/changes.ts';
 import { followChannel } from '#agent/features/maintenance/update/public/schedule-changes.ts';
@@ -176,6 +177,9 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
       { label: 'Update now', after: () => ({ tone: 'active' }) },
     ),
   'access.verify': ({ node = '' }, _, api) => confirmAction(api, node),
+  'services.confirm-node': ({ node = '' }, _, api) => confirmAction(api, node),
+  'onboarding.confirm': ({ hostKey = '' }, _, api) =>
+    changeAction(api, confirmMachine, { hostKey }, { label: 'Confirm' }),
   'workflows.adopt': ({ name = '' }, _, api) => changeAction(api, adoptWorkflow, { name }, { label: 'Take over' }),
   'workflows.remove': ({ name = '' }, _, api) =>
     changeAction(api, removeWorkflow, { name }, { label: 'Remove', danger: true }),

@@ -11,8 +11,8 @@ import type { LabelledLink, Notice } from '#agent/platform/contract/panel.ts';
 import { SEVERITY_TONES } from './shared.ts';
 import { controlsFor } from './advice.ts';
 
-/** The codes of the notices about a request that waits for the owner's answer. */
-const AWAITS_ANSWER = /^(?:APPROVAL_WANTED|REQUESTS_WAITING)$/;
+/** The codes of the notices about a request or a machine that waits for the owner's answer. */
+const AWAITS_ANSWER = /^(?:APPROVAL_WANTED|REQUESTS_WAITING|NEWCOMER_UNCONFIRMED)$/;
 
 /** The panel to link to, for each pattern of problem codes. */
 const PAGES: readonly (readonly [RegExp, panel: string, title: string])[] = [
@@ -20,6 +20,7 @@ const PAGES: readonly (readonly [RegExp, panel: string, title: string])[] = [
   [/^(?:BACKUP_MISSING|ALERT_RECEIVER_MISSING|ALERT_UNDELIVERED|DISK_UNUSED)$/, 'setup', 'Set-up'],
   [/^(?:BACKUP|RESTORE)_/, 'backups', 'Backups'],
   [/^(?:DATA_DISK_|VOLUME_DISK_LOW$|DISK_FILLING$)/, 'disks', 'Disks'],
+  [/^COLONIZE_FAILED$/, 'new-machines', 'New machines'],
   [/^CLOCK_/, 'time', 'Time'],
   [/^FIXED_ADDRESS_/, 'network', 'Network'],
   [/^OBJECT_/, 'store', 'File store'],

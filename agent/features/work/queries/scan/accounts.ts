@@ -1,5 +1,6 @@
 /** Who can log in or become root. Pure. */
 import { hash } from 'node:crypto';
+import { withoutCardSecrets } from '#provisioner/watch/card-secret.ts';
 import type { Evidence } from './evidence.ts';
 import type { Finding } from './finding.ts';
 
@@ -56,7 +57,8 @@ function groups(evidence: Evidence): readonly Finding[] {
 /** Returns a finding for each authorized SSH key, named by the start of the fingerprint that `ssh-keygen -l` prints. */
 function keys(evidence: Evidence): readonly Finding[] {
   return evidence('key').flatMap((line): readonly Finding[] => {
-    const [, path, key, comment = ''] = /^([^:]+):(?!\s*#).*?(?:ssh|ecdsa|sk)-\S+\s+(\S+)\s*(.{0,40})/.exec(line) ?? [];
+    const [, path, key, comment = ''] =
+      /^([^:]+):(?!\s*#).*?(?:ssh|ecdsa|sk)-\S+\s+(\S+)\s*(.{0,40})/.exec(withoutCardSecrets(line)) ?? [];
     if (path === undefined || key === undefined) return [];
     const fingerprint = hash('sha256', Buffer.from(key, 'base64'), 'base64').slice(0, 16);
     const what = `SHA256:${fingerprint}${comment === '' ? '' : ` (${comment})`} in /${path}`;

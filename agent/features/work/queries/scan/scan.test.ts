@@ -51,6 +51,7 @@ const TAMPERING = [
   ['sed -i s/root:./root:secret-hash/ etc/shadow', 'high risk: password of root', false],
   ['sed -i s/:pi/:pi,eve/ etc/group', 'high risk: group member eve in sudo', false],
   ['put root/.ssh/authorized_keys "ssh-rsa BBBB eve"', '(eve) in /root/.ssh/authorized_keys', false],
+  [`put root/.ssh/authorized_keys "ssh-rsa BBBB robonet-card-${'5e'.repeat(16)}"`, '(robonet-card-) in /root', false],
   ['put etc/sudoers.d/x "ALL ALL=NOPASSWD: ALL"', 'high risk: sudo rule ALL', true],
   ['put etc/ssh/sshd_config.d/a.conf "PermitRootLogin yes"', 'high risk: SSH setting PermitRootLogin', true],
   ['put etc/ssh/sshd_config "AuthorizedKeysFile .ssh/authorized_keys /var/k"', 'SSH setting AuthorizedKeysFile', true],

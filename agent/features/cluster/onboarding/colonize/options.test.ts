@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { recipientLines, takePassword, usesSecret } from './sudo-password.ts';
+import { recipientLines, takePassword, usesSecret, withDefaults, withUser } from './options.ts';
 
 test.each([
   ['--ask-sudo-password', '-'],
@@ -16,12 +16,17 @@ test('a file for known hosts stays on the node', () => {
 });
 
 test.each([
-  ['--accept-new --policy known-vendor', 'fakes a MAC address of Raspberry Pi'],
-  ['--host-keys=accept-new --policy=known-vendor --maker Dell --maker HP', 'of Dell or HP'],
-  ['--accept-new --policy never --policy all', 'every device'],
-  ['--accept-new --policy invited attic', 'takes the name or address'],
-  ['--host-keys strict --policy all', 'already known'],
-])('with %s, the recipients are stated', (typed, text) => {
+  ['--accept-new --policy all', 'have proved to be yours'],
+  ['--host-keys strict --policy all', 'have a known host key'],
+])('with %s, the recipients of the sudo password are stated', (typed, text) => {
   expect(recipientLines(typed.split(' '))).toEqual([]);
   expect(recipientLines(`${typed} --sudo-password-file -`.split(' ')).join()).toContain(text);
+});
+
+test.each([
+  ['--user pi', '--policy prepared --accept-new --user owner'],
+  ['--policy=all -u pi --host-keys strict', '--policy=all --host-keys strict --user owner'],
+  ['--user=pi --accept-new --podman', '--policy prepared --accept-new --podman --user owner'],
+])('%s gets the defaults and another user, and keeps its other options', (typed, expected) => {
+  expect(withUser(withDefaults(typed.split(' ')), 'owner').join(' ')).toBe(expected);
 });

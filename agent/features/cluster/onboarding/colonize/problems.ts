@@ -1,0 +1,33 @@
+/** What `status` says about the machines that the colonize role has tried. */
+import type { Platform } from '#agent/platform/feature.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { type Newcomer, questionsAbout } from './newcomers.ts';
+import type { Machine } from './watch-log.ts';
+
+export function machineProblems(platform: Platform, machines: readonly Machine[]): readonly Problem[] {
+  return [...machines.flatMap(failureOf), ...questionsAbout(platform, machines.flatMap(listedOf))];
+}
+
+function failureOf({ name, address, state, text, errorCode, isProven, leftovers = [] }: Machine): readonly Problem[] {
+  const common = { code: 'COLONIZE_FAILED', scope: 'mesh', subject: address } as const;
+  if (leftovers.length > 0) {
+    const next = 'Replace the key line. To do that, run `robonet colonize on --new-key`.';
+    return [{ ...common, severity: 'warning', text: `the new node ${name} ${leftovers.join(', and ')}`, next }];
+  }
+  if (state !== 'failed') return [];
+  const next =
+    errorCode === ERROR_CODE.sudoPasswordRefused
+      ? 'Give roboNet the password that you set in Imager. To do that, run `robonet colonize on` again, and add --ask-sudo-password to its options.'
+      : 'Fix the cause on that machine. It is tried again by itself. `robonet colonize` shows the attempts.';
+  // Any machine on the LAN can fail on purpose, so only the owner's own raises a warning.
+  const severity = isProven === true ? 'warning' : 'notice';
+  return [{ ...common, severity, text: `the new machine ${name} has not joined: ${text}`, next }];
+}
+
+function listedOf({ id, name, address, state, hostKey }: Machine): readonly Newcomer[] {
+  if (state !== 'listed' || hostKey === undefined) return [];
+  const confirmation = remedy('repairs', `colonize confirm ${hostKey}`, ['onboarding.confirm', { hostKey }]);
+  return [{ id, text: `the new machine ${name} at ${address} lacks the secret of your key line`, confirmation }];
+}
