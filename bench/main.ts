@@ -72,8 +72,9 @@ const options: SuiteOptions = {
 
 // The suites measure the executables, so these must match the sources.
 if (process.env['ROBONET_DIST'] === undefined) {
-  const flags = positionals.length === 0 || positionals.includes('colonize') ? ['--release'] : [];
-  if (['everyday', 'household', 'sites'].includes(positionals.join()))
+  const flags =
+    positionals.length === 0 || positionals.some((name) => ['colonize', 'plug-in'].includes(name)) ? ['--release'] : [];
+  if (['everyday', 'household', 'plug-in', 'sites'].includes(positionals.join()))
     flags.push('--only', `agent-${process.arch},provision-${process.arch}`);
   execFileSync(process.execPath, ['scripts/build.ts', '--quiet', ...flags], { stdio: 'inherit' });
 }

@@ -27,6 +27,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   wire: async ({ brief, rounds, beside, say }) =>
     tabulate(await runWire({ isBrief: brief, rounds, beside, warmUpMs: 3_000, measureMs: 1_000, say }), wireTable),
   colonize: async ({ hosts, say }) => tabulate(await runColonize({ hostCounts: hosts, say }), colonizeTable),
+  'plug-in': async (options) => (await import('./colonize/plug-in/run.ts')).run(options),
   footprint: async ({ idleSeconds = 60, say }) =>
     tabulate(
       await runFootprint({

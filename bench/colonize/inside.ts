@@ -4,11 +4,10 @@
  */
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { runChecked } from '#test/lan/lab/command.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { Lab } from '#test/lan/lab/lab.ts';
+import { slowLink } from './slow-link.ts';
 
-const LINK_MBIT = 100;
 const [, , way = 'builtin', count, compression] = process.argv;
 const robonet = resolve('dist/robonet-linux-x64');
 const lab = await Lab.up((text) => void process.stderr.write(`${text}\n`));
@@ -84,23 +83,4 @@ async function untilMembers(laptop: Host, wanted: number): Promise<void> {
     await new Promise((resolveLater) => setTimeout(resolveLater, 100));
   }
   throw new Error(`fewer than ${String(wanted)} members are up after 60 s`);
-}
-
-/** Limits the traffic towards a host to 100 Mbit/s, like a port of a small switch. */
-async function slowLink(host: Host): Promise<void> {
-  await runChecked([
-    'tc',
-    'qdisc',
-    'add',
-    'dev',
-    host.card.port,
-    'root',
-    'tbf',
-    'rate',
-    `${String(LINK_MBIT)}mbit`,
-    'burst',
-    '64kb',
-    'latency',
-    '100ms',
-  ]);
 }

@@ -31,9 +31,9 @@ export interface Surroundings {
   readonly registry: string;
 }
 
-interface Volume {
+export interface Volume {
   readonly holder: string;
-  readonly copies: readonly { readonly isComplete?: boolean }[];
+  readonly copies: readonly { readonly node: string; readonly isComplete?: boolean }[];
 }
 
 /**

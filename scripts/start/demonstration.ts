@@ -19,7 +19,7 @@ import {
   type Surroundings,
 } from './app.ts';
 import { enableControllers, startHosts, USER } from './hosts.ts';
-import { plugIn } from './plug-in.ts';
+import { awaitCopy, plugIn } from './plug-in.ts';
 import { backUp, restore } from './restore.ts';
 import { note, perform, show, step, strong } from './screen.ts';
 
@@ -45,7 +45,7 @@ await demonstrate();
 process.exit(EXIT.ok);
 
 async function demonstrate(): Promise<void> {
-  step(2, 'Starting a virtual LAN: a laptop, three Pis with Podman, and two other hosts');
+  step(2, 'Starting a virtual LAN: a laptop, two Pis with Podman, and two other hosts');
   const lab = await Lab.up(note);
   const { laptop, pis: firstPis } = await startHosts(lab);
 
@@ -116,6 +116,8 @@ async function runApp(laptop: Host, pis: readonly Host[], surroundings: Surround
     return note(
       `The bad update and the power cut are left out: this computer's kernel offers no ${missing}, so the app's volume has no snapshots or copies.`,
     );
+
+  await awaitCopy(laptop, 'feeds');
 
   step(7, 'Deploying a bad update, which undoes itself');
   await failUpdate(laptop, surroundings.phone);

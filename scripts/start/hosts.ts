@@ -6,7 +6,7 @@ import { laptopPrograms, robonetProgram } from '#test/lan/stage/programs.ts';
 /** The ordinary account on every host. On the laptop it owns the SSH key. */
 export const USER = 'admin';
 
-/** Starts a laptop, three Pis that have Podman and btrfs but no roboNet, a node of another mesh, and a host whose SSH port is filtered. */
+/** Starts a laptop, two Pis that have Podman and btrfs but no roboNet, a node of another mesh, and a host whose SSH port is filtered. */
 export async function startHosts(lab: Lab): Promise<{ readonly laptop: Host; readonly pis: readonly Host[] }> {
   const laptop = await lab.addHost({
     name: 'laptop',
@@ -16,7 +16,6 @@ export async function startHosts(lab: Lab): Promise<{ readonly laptop: Host; rea
     programs: laptopPrograms(),
   });
   const pis = await lab.addHosts([
-    { name: 'pi-kitchen', kind: 'full', maker: 'raspberry-pi-4' },
     { name: 'pi-attic', kind: 'full', maker: 'raspberry-pi-5' },
     { name: 'pi-shed', kind: 'full', maker: 'raspberry-pi-zero', alterations: [announcingServices] },
   ]);
