@@ -22,6 +22,8 @@ export async function attachTerminal(open: Open, isPiped = false): Promise<numbe
   };
   body.on('drain', () => stdin.resume());
   stdin.on('data', onKeys).once('end', () => body.end());
+  // A confirmation prompt leaves standard input paused, and a listener does not resume it then.
+  stdin.resume();
   stdout.on('resize', onResize);
   try {
     for await (const item of open(size(), body)) {
