@@ -34,6 +34,7 @@ if (argv.length === 0) {
   process.exitCode = 64;
 } else {
   const runsUseCases = argv.includes('lan*');
-  if (runsUseCases && process.getuid?.() === 0) for (const download of DOWNLOADS) await download();
+  const journeyDownloads = argv.includes('lan-journeys') ? [debianImages] : [];
+  if (process.getuid?.() === 0) for (const download of runsUseCases ? DOWNLOADS : journeyDownloads) await download();
   process.exitCode = await runOuterNamespace(argv, spawn);
 }

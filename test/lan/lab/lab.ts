@@ -41,6 +41,8 @@ export interface HostOptions {
   readonly maker?: Maker;
   /** Another root file system than the blank tree. */
   readonly base?: string;
+  /** Starts from the disk of a host that is off, in any lab. `base` and `alterations` do not apply. */
+  readonly copyOf?: Host;
   /** Where the host's own files are kept; default in memory. */
   readonly directory?: string;
   /** Cards plugged into the LAN; default 1. The n-th has address 10.77.(n).x. */
@@ -140,6 +142,7 @@ export class Lab {
       base: options.base ?? (options.kind === 'full' ? await appsTree() : this.#base),
       authorizedKey: this.#key.publicText,
       alterations: options.alterations ?? [],
+      copyOf: options.copyOf?.description.root,
     });
     const keyOwner = options.ownsKey === true ? 'root' : options.ownsKey;
     if (typeof keyOwner === 'string') {

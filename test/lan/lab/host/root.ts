@@ -30,11 +30,14 @@ export interface RootOptions {
   /** Public key that opens the `admin` account. */
   readonly authorizedKey: string;
   readonly alterations: readonly Alteration[];
+  /** The root of a host that is off. The new root has its files and its identity, and leaves it unchanged. */
+  readonly copyOf?: HostRoot | undefined;
 }
 
 /** Mounts a fresh root and gives it its identity; about 30 ms. */
 export async function makeRoot(options: RootOptions): Promise<HostRoot> {
-  const { directory, base, name } = options;
+  const { directory, name, copyOf } = options;
+  const base = copyOf === undefined ? options.base : `${copyOf.upper}:${copyOf.lower}`;
   const root: HostRoot = {
     merged: join(directory, 'root'),
     upper: join(directory, 'upper'),
@@ -52,6 +55,7 @@ export async function makeRoot(options: RootOptions): Promise<HostRoot> {
     `lowerdir=${base},upperdir=${root.upper},workdir=${work}`,
     root.merged,
   ]);
+  if (copyOf !== undefined) return root;
   const at = (path: string): string => join(root.merged, path);
   await runChecked(['sh', '-e', join(import.meta.dirname, 'raspberry-pi-os.sh')], { cwd: root.merged });
   await writeFile(at('etc/hostname'), `${name}\n`);

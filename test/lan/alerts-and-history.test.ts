@@ -1,11 +1,11 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { stageBoard, stageFacts, stagings } from '#test/kit/stage-facts.ts';
-import { Terminal } from '../lab/terminal.ts';
-import { useLan } from '../stage/lan.ts';
-import { adopt, found, waitForMembers } from '../stage/mesh.ts';
-import { startReceiver, until } from '../stage/monitoring.ts';
-import { robonetProgram } from '../stage/programs.ts';
-import { expectNobodyQuarantined } from '../stage/sentinel.ts';
+import { Terminal } from './lab/terminal.ts';
+import { useLan } from './stage/lan.ts';
+import { adopt, found, waitForMembers } from './stage/mesh.ts';
+import { startReceiver, until } from './stage/monitoring.ts';
+import { robonetProgram } from './stage/programs.ts';
+import { expectNobodyQuarantined } from './stage/sentinel.ts';
 
 const sh = async (script, host = 'laptop') =>
   (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();

@@ -2,13 +2,13 @@ import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { levelOf } from '#agent/features/interfaces/voice/audio/endpointer.ts';
 import { decodeWav } from '#agent/features/interfaces/voice/audio/wav.ts';
-import { speechTree } from '../lab/base-tree.ts';
-import { record } from '../lab/report.ts';
-import { useLan } from '../stage/lan.ts';
-import { adopt, found, waitForMembers } from '../stage/mesh.ts';
-import { robonetProgram } from '../stage/programs.ts';
-import { expectNobodyQuarantined } from '../stage/sentinel.ts';
-import { ask, furnish, VoiceTerminal } from '../stage/voice.ts';
+import { speechTree } from './lab/base-tree.ts';
+import { record } from './lab/report.ts';
+import { useLan } from './stage/lan.ts';
+import { adopt, found, waitForMembers } from './stage/mesh.ts';
+import { robonetProgram } from './stage/programs.ts';
+import { expectNobodyQuarantined } from './stage/sentinel.ts';
+import { ask, furnish, VoiceTerminal } from './stage/voice.ts';
 
 const base = await speechTree();
 const sh = async (script, host = 'laptop') =>

@@ -1,14 +1,13 @@
-import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { record } from '../lab/report.ts';
-import { useLan } from '../stage/lan.ts';
-import { adopt, found, waitForMembers } from '../stage/mesh.ts';
-import { robonetProgram } from '../stage/programs.ts';
-import { expectNobodyQuarantined } from '../stage/sentinel.ts';
+import { record } from './lab/report.ts';
+import { useLan } from './stage/lan.ts';
+import { adopt, found, waitForMembers } from './stage/mesh.ts';
+import { robonetProgram } from './stage/programs.ts';
+import { expectNobodyQuarantined } from './stage/sentinel.ts';
 
 const NODES = ['laptop', 'attic-pi', 'raspberrypi', 'nas', 'shed'];
 const lan = useLan(
-  () => NODES.map((name) => ({ name, programs: { robonet: robonetProgram(), busybox: '/bin/busybox' } })),
+  () => NODES.map((name) => ({ name, programs: { robonet: robonetProgram() } })),
   async () => {
     await found(lan.host('laptop'));
     await adopt(lan.host('laptop'), NODES.slice(1).map(lan.host));
@@ -57,16 +56,6 @@ test('a renamed node answers to its new name', async () => {
   expect(await sh('robonet node rename raspberrypi cellar >&2; robonet run --on cellar -- uname -n')).toBe(
     'raspberrypi',
   );
-});
-
-test("the guide's file sets a label and starts a web server on the node that has it", async () => {
-  const [, file] = /```yaml\n([^]*?)```/.exec(
-    readFileSync(new URL('../../../docs/guides/configuration.md', import.meta.url), 'utf8'),
-  );
-  await lan.host('laptop').writeFile('/root/mesh.yaml', file);
-  expect(await sh('robonet apply /root/mesh.yaml --yes')).toContain('web: 1 of 1 replicas healthy on attic-pi');
-  expect(await sh('robonet config get log_level --node attic-pi')).toBe('debug');
-  expect(await sh('robonet apply /root/mesh.yaml')).toBe('The mesh matches the file.');
 });
 
 test('Sentinel quarantined nobody', () => expectNobodyQuarantined(lan));

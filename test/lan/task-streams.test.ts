@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { waitFor } from '../lab/wait-for.ts';
-import { eventsOf } from '../stage/documents.ts';
-import { useLan } from '../stage/lan.ts';
-import { adopt, found, waitForMembers } from '../stage/mesh.ts';
-import { robonetProgram } from '../stage/programs.ts';
-import { expectNobodyQuarantined } from '../stage/sentinel.ts';
+import { waitFor } from './lab/wait-for.ts';
+import { eventsOf } from './stage/documents.ts';
+import { useLan } from './stage/lan.ts';
+import { adopt, found, waitForMembers } from './stage/mesh.ts';
+import { robonetProgram } from './stage/programs.ts';
+import { expectNobodyQuarantined } from './stage/sentinel.ts';
 
 const lan = useLan(() => [
   { name: 'laptop', programs: { robonet: robonetProgram() } },

@@ -1,11 +1,9 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { waitFor } from '../lab/wait-for.ts';
-import { useLan } from '../stage/lan.ts';
-import { adopt, found, waitForMembers } from '../stage/mesh.ts';
-import { robonetProgram } from '../stage/programs.ts';
-import { expectNobodyQuarantined } from '../stage/sentinel.ts';
+import { waitFor } from './lab/wait-for.ts';
+import { useLan } from './stage/lan.ts';
+import { adopt, found, waitForMembers } from './stage/mesh.ts';
+import { robonetProgram } from './stage/programs.ts';
+import { expectNobodyQuarantined } from './stage/sentinel.ts';
 
 const NODES = ['attic', 'shed', 'porch'];
 const S3 = 'eval "$(robonet store s3 --env)"; export RESTIC_REPOSITORY="s3:$AWS_ENDPOINT_URL/backups";';
@@ -26,20 +24,10 @@ const lan = useLan(
     await adopt(lan.host('attic'), NODES.slice(1).map(lan.host));
     await waitForMembers(lan.host('attic'), NODES);
     await sh(`robonet node verify shed; robonet node verify porch
-      mkdir -p photos/2024; head -c 70000 /dev/urandom > report.pdf; head -c 7000000 /dev/urandom > photos/cat.jpg; : > 'photos/2024/grüße & co'`);
+      mkdir -p photos/2024; head -c 7000000 /dev/urandom > photos/cat.jpg; : > 'photos/2024/grüße & co'`);
+    await sh(`robonet store s3; ${S3} restic init`);
   },
 );
-
-test('the examples of the guide work', async () => {
-  const guide = readFileSync(join(import.meta.dirname, '../../../docs/guides/storage.md'), 'utf8');
-  const out = await sh([...guide.matchAll(/^```sh\n([^]+?)^```/gm)].map(([, block]) => block).join(''));
-  expect(out).toContain('stored docs/report.pdf (68.4 KiB), 3 copies');
-  expect(out).toContain('it survives the loss of any 2 nodes');
-  expect(out).toMatch(/\n70000$/);
-  await sh(
-    'diff -r photos copy-of-photos; robonet store get albums albums; diff -r photos albums; robonet store get archive/photos.tar - | tar -d',
-  );
-});
 
 test('rclone syncs in parts, checks, moves and purges', async () => {
   await sh(

@@ -1,10 +1,10 @@
-/** The examples of docs/guides/pools.md, from an operator's laptop that has no agent. */
+/** `map`, pools, semaphores and barriers, from an operator's laptop that has no agent. */
 import { expect, test } from 'vitest';
-import { waitFor } from '../lab/wait-for.ts';
-import { useLan } from '../stage/lan.ts';
-import { laptopPrograms } from '../stage/programs.ts';
-import { asAdmin } from '../stage/provisioning.ts';
-import { expectNobodyQuarantined } from '../stage/sentinel.ts';
+import { waitFor } from './lab/wait-for.ts';
+import { useLan } from './stage/lan.ts';
+import { laptopPrograms } from './stage/programs.ts';
+import { asAdmin } from './stage/provisioning.ts';
+import { expectNobodyQuarantined } from './stage/sentinel.ts';
 
 const run = (script) =>
   lan.host('laptop').run(['bash', '-eo', 'pipefail', '-c', `cd; ${script}`], { user: 'admin', timeoutMs: 180_000 });

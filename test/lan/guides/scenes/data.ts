@@ -1,0 +1,110 @@
+/** The guides to stored data, disks and backups. */
+import { s3Server } from '../../stage/backup-site.ts';
+import { UsbDisk } from '../../stage/usb-disk.ts';
+import { bootAgain, deployApp, installProgram, RECOVERY_KEY, SCHEDULE_BACKUP } from '../preconditions.ts';
+import type { Reader } from '../reader.ts';
+import type { Scenes } from '../scene.ts';
+
+const DISK_MEGABYTES = 4_096;
+const disks = new WeakMap<Reader, UsbDisk>();
+
+async function plugInDisk(reader: Reader, name: string): Promise<void> {
+  const disk = await UsbDisk.make(reader.host('attic'), name, DISK_MEGABYTES);
+  reader.cleanUp.defer(() => disk.close());
+  disks.set(reader, disk);
+}
+
+async function startS3(reader: Reader): Promise<void> {
+  const laptop = reader.host('laptop');
+  await reader.root('laptop', 'mkdir -p /srv/s3/bucket');
+  const words = ['serve', 's3', laptop.path('/srv/s3'), '--addr', `${laptop.address}:9000`, '--auth-key', 'key,secret'];
+  const { child } = laptop.startOnNetwork([s3Server(), ...words], { timeoutMs: 1_800_000 });
+  reader.cleanUp.defer(() => void child.kill());
+  await reader.write(
+    's3.env',
+    `AWS_ACCESS_KEY_ID=key\nAWS_SECRET_ACCESS_KEY=secret\nAWS_ENDPOINT_URL=http://${laptop.address}:9000\n`,
+  );
+}
+
+export const data: Scenes = {
+  backups: {
+    files: { 'documents/tax.txt': 'paid' },
+    // The mesh is minutes old.
+    placeholders: { '--as-of 7d': '--as-of 1s', '--as-of 14d': '--as-of 1s', '/media/usb/recovery.key': RECOVERY_KEY },
+    async prepare(reader) {
+      await startS3(reader);
+      await deployApp(reader, 'notes');
+      await deployApp(reader, 'photos', { volume: 'library', port: 8081 });
+      await reader.run(
+        `robonet app exec photos web -- sh -c 'mkdir /data/2025; echo sand >/data/2025/beach.jpg'`,
+        'robonet store put documents',
+      );
+    },
+    examples: {
+      'backup drill': { prints: /notes: ok: healthy on/ },
+      'backup get': { after: (reader) => reader.run('grep sand beach.jpg') },
+      '--from /mnt/usb/backup': { testedBy: 'test/lan/whole-restore.test.ts' },
+    },
+  },
+
+  'debian-release': {
+    async prepare(reader) {
+      await deployApp(reader, 'notes');
+      await reader.run(SCHEDULE_BACKUP, `cp ${RECOVERY_KEY} recovery.key`);
+    },
+    examples: { shutdown: { after: (reader) => bootAgain(reader, 'attic') } },
+  },
+
+  disks: {
+    placeholders: { '/dev/sda': (reader) => disks.get(reader)!.device },
+    prepare: (reader) => plugInDisk(reader, 'first'),
+    examples: {
+      '--replace': {
+        async before(reader) {
+          await disks.get(reader)!.unplug();
+          await plugInDisk(reader, 'second');
+        },
+      },
+    },
+  },
+
+  kv: {
+    placeholders: {
+      '--if-revision 1': (reader) => `--if-revision ${reader.lastSeen(/set garden\/pump at revision (\d+)/)}`,
+      '--if-revision 4': (reader) => `--if-revision ${reader.lastSeen(/set locks\/backup at revision (\d+)/)}`,
+      '--after 2': (reader) => `--after ${reader.lastSeen(/set garden\/valve at revision (\d+)/)}`,
+    },
+    examples: { 'kv watch': { prints: /put garden\/pump off\n\d+ delete garden\/pump\n\d+ delete garden\/valve/ } },
+  },
+
+  storage: {
+    files: { 'report.pdf': 'x'.repeat(70_000), 'photos/cat.jpg': 'cat', 'photos/2024/grüße & co': '' },
+    prepare: (reader) => reader.run('export RESTIC_PASSWORD=secret'),
+    examples: {
+      'store put report.pdf': { prints: /stored docs\/report\.pdf \(68\.4 KiB\), 3 copies/ },
+      'copy-of-photos': { after: (reader) => reader.run('diff -r photos copy-of-photos') },
+      'rclone copy': { after: (reader) => reader.run('robonet store get albums albums', 'diff -r photos albums') },
+      'results/size.txt': { prints: /70000/ },
+    },
+  },
+
+  volumes: {
+    placeholders: {
+      '--at 2h': '--at 1s',
+      '/var/lib/docker/volumes/notes/_data': '/home/admin/imported',
+    },
+    files: { 'imported/notes.db': 'imported' },
+    prepare: (reader) =>
+      installProgram(
+        reader,
+        'notes-server',
+        'mkdir -p data/pages; echo home | tee data/pages/home.md >data/debug.log; exec sleep 900',
+      ),
+    examples: {
+      'prune notes/data --file': { needsKey: 'it deletes a file from every snapshot' },
+      'volume recover': { testedBy: 'test/lan/disk-life.test.ts' },
+      'take-over': { testedBy: 'test/lan/two-nodes.test.ts' },
+      'volume import': { before: (reader) => reader.run('robonet service stop notes') },
+    },
+  },
+};

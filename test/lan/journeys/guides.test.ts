@@ -1,0 +1,4 @@
+/** The guides that a new user follows first. */
+import { followGuides } from '../guides/follow.ts';
+
+followGuides(['pools']);
