@@ -15,13 +15,33 @@ import { DIGEST } from './workloads.ts';
 const FOLDERS = { stateDirectory: '/var/lib/robonet', runDirectory: '/run/robonet' };
 const LISTENER = 'robonet-sync-gate.service';
 const manager = linuxMachine(FOLDERS).use(SERVICE_MANAGER);
-const volumeOf = (service) => `/srv/pool/${service}/data`;
+const volumeOf = (service) => `/srv/pool/${service}/live-1/data`;
 
 /** Perl's `syscall`, by name. */
 const NUMBERS =
   process.arch === 'x64'
-    ? { fsync: 74, fdatasync: 75, syncfs: 306, msync: 26, mmap: 9, pwritev2: 328, ioSetup: 206, ioSubmit: 209 }
-    : { fsync: 82, fdatasync: 83, syncfs: 267, msync: 227, mmap: 222, pwritev2: 287, ioSetup: 0, ioSubmit: 2 };
+    ? {
+        fsync: 74,
+        fdatasync: 75,
+        syncfs: 306,
+        msync: 26,
+        mmap: 9,
+        ioctl: 16,
+        pwritev2: 328,
+        ioSetup: 206,
+        ioSubmit: 209,
+      }
+    : {
+        fsync: 82,
+        fdatasync: 83,
+        syncfs: 267,
+        msync: 227,
+        mmap: 222,
+        ioctl: 29,
+        pwritev2: 287,
+        ioSetup: 0,
+        ioSubmit: 2,
+      };
 const call = (name, ...words) => `syscall(${[NUMBERS[name], ...words].join()}) >= 0`;
 const FILE = `open(F, '+>', 'file') && syswrite(F, 'x')`;
 const MAPPED = call('mmap', 0, 4096, 3, 1, 'fileno(F)', 0).replace(' >= 0', '');
@@ -31,6 +51,8 @@ const submit = (flags, operation) =>
   ($r = pack('x12 L S x2 L ${operation === 1 ? 'P Q' : 'Q Q'} x24', ${flags}, ${operation}, fileno(F), ${operation === 1 ? '$x, 1' : '0, 0'})) &&
   ${call('ioSubmit', "unpack('Q', $c)", 1, "$l = pack('P', $r)")}`;
 const openWith = (path, flags) => `sysopen(S, '${path}', ${flags})`;
+/** `FS_IOC_SETFLAGS`, as `chattr` calls it. */
+const setAttributes = (flags) => `${FILE} && ioctl(F, 0x40086602, $v = pack('Q', ${flags}))`;
 const O_RDWR_CREAT = 0x42;
 const O_DSYNC = 0x1000;
 const O_SYNC = 0x10_1000;
@@ -162,6 +184,7 @@ const linuxCases: Record<string, (service: string) => Promise<void>> = {
       `opendir(F, '.') && ${call('fsync', 'fileno(F)')}`,
       `${FILE} && ${call('msync', MAPPED, 4096, 4)}`,
       submit(0, 2),
+      `${FILE} && ioctl(F, 0x9408, 0)`,
     ])
       await expectHeld(gates, service, job(service, code));
     for (const code of [
@@ -171,24 +194,26 @@ const linuxCases: Record<string, (service: string) => Promise<void>> = {
       openWith('/dev/null', 2 | O_SYNC),
       openWith('file', O_SYNC),
       submit(0, 1),
+      setAttributes(0),
     ])
       await until(subject, job(service, code).hasReturned);
     assert.equal(gates.state(service).gap, undefined);
     gates.open(service);
   },
 
-  async 'a commit of SQLite waits once, after its journal has ended'(service) {
+  async "SQLite's preparation of its journal passes, and its sync of the database waits"(service) {
     const gates = await holding(subject, service);
     const syncJournal = call('fdatasync', 'fileno(J)');
     const begin = `open(J, '+>', 'file-journal') && syswrite(J, pack('x20 N N', 512, 4096)) && ${syncJournal}`;
-    const prepare = `${begin} && opendir(D, '.') && ${call('fsync', 'fileno(D)')} && ${syncJournal} && ${FSYNC}`;
-    for (const end of [`unlink('file-journal')`, `truncate(J, 0) && ${syncJournal}`]) {
-      const pending = job(service, `${prepare} && ${end}`);
-      await until(subject, () => gates.state(service).waiting);
-      assert.equal(statSync(`${volumeOf(service)}/file-journal`, { throwIfNoEntry: false })?.size ?? 0, 0);
+    const prepare = `${begin} && opendir(D, '.') && ${call('fsync', 'fileno(D)')} && ${syncJournal}`;
+    await until(subject, job(service, prepare).hasReturned);
+    for (const end of [`unlink('file-journal')`, 'truncate(J, 0)']) {
+      const pending = job(service, `${prepare} && ${FSYNC} && ${end}`);
       await staysBlocked(subject, pending);
+      assert.notEqual(statSync(`${volumeOf(service)}/file-journal`).size, 0);
       await expectHeld(gates, service, pending);
     }
+    await expectHeld(gates, service, job(service, `${begin} && truncate(J, 0) && ${syncJournal}`));
     // Another program's journal, and a folder's sync after the commit, confirm something.
     await expectHeld(gates, service, job(service, FSYNC.replace('file', 'file-journal')));
     const syncFolder = `unlink('file-journal') && opendir(D, '.') && ${call('fsync', 'fileno(D)')}`;
@@ -269,6 +294,15 @@ const linuxCases: Record<string, (service: string) => Promise<void>> = {
     gates.open(service);
   },
 
+  async 'every other request of ioctl reaches the kernel'(service) {
+    const failsWithEbadf = `!(${call('ioctl', -1, '$_ + 0', 0)}) && $! == 9`;
+    const gates = subject.startAgent();
+    const requests =
+      'grep { $_ != 0x9408 && $_ != 0x6602 && $_ != 0x5820 && $_ != 0x4c00 && $_ != 0x4c0a } 0 .. 0xffff';
+    await until(subject, job(service, `${failsWithEbadf} or die $_ for ${requests}; 1`).hasReturned);
+    assert.equal(gates.state(service).gap, undefined);
+  },
+
   async "Podman's profile still protects"(service) {
     // io_uring_setup and add_key.
     for (const number of [425, process.arch === 'x64' ? 248 : 217])
@@ -299,6 +333,68 @@ async function privilegedContainer(): Promise<void> {
   await manager.stop('strong');
 }
 
+async function expectGap(gates, service: string, pending: Call): Promise<object> {
+  const gap = await until(subject, () => gates.state(service).gap);
+  await staysBlocked(subject, pending);
+  gates.open(service);
+  await until(subject, pending.hasReturned);
+  return gap;
+}
+
+async function synchronousAttribute(): Promise<void> {
+  await start('strict');
+  const gates = await holding(subject, 'strict');
+  await expectGap(gates, 'strict', job('strict', setAttributes(8)));
+  await manager.stop('strict');
+  await sleep(300);
+  assert.equal(gates.state('strict').gap.cause, 'synchronous-writes');
+}
+
+async function filesBesideMountedFile(): Promise<void> {
+  const mounts = [
+    { type: 'volume', source: 'data', target: '/data' },
+    { type: 'volume', source: 'data', subpath: 'app.db', isFile: true, target: '/app/app.db' },
+    { type: 'host', source: '/usr', target: '/usr', readOnly: true },
+  ];
+  const syncOf = (path) => job('single', FSYNC.replace('file', path));
+  const besideFile = { cause: 'synchronous-writes', container: 'db', isBesideFile: true };
+  await start('single', { mounts, network: undefined });
+  const gates = await holding(subject, 'single');
+  await expectHeld(gates, 'single', syncOf('/app/app.db'));
+  await until(subject, syncOf('/elsewhere').hasReturned);
+  assert.equal(await gates.hasFilesBeside('single'), false);
+  assert.deepEqual(await expectGap(gates, 'single', syncOf('/app/log')), besideFile);
+  await manager.stop('single', true);
+  assert.deepEqual([gates.state('single').gap, await gates.hasFilesBeside('single')], [besideFile, true]);
+
+  await manager.removeLeftovers([]);
+  const [kept] = gates.keptContainers('single');
+  await run(['podman', 'cp', `${kept}:/app/log`, '/root/gate/log']);
+  assert.equal(readFileSync('/root/gate/log', 'utf8'), 'x');
+  await start('single', { mounts });
+  assert.equal(gates.state('single').gap, undefined);
+  await until(subject, job('single', `!-e '/app/log' && ${FILE.replace('file', '/app/app.db-wal')}`).hasReturned);
+  assert.deepEqual(await until(subject, () => gates.state('single').gap), besideFile);
+  await until(subject, job('single', `unlink('/app/app.db-wal')`).hasReturned);
+  await manager.stop('single');
+  assert.deepEqual(gates.keptContainers('single'), [kept]);
+  await gates.removeKeptContainers('single');
+  assert.doesNotMatch(await run(['podman', 'ps', '--all']), /single/);
+}
+
+async function exemptService(): Promise<void> {
+  await start('alone', {});
+  const gates = subject.startAgent();
+  gates.exempt('alone');
+  await manager.restart('alone', 'db');
+  await gates.attach('alone');
+  assert.equal(gates.state('alone').gap.cause, 'started-ungated');
+  gates.hold('alone');
+  await until(subject, subject.sync('alone').hasReturned);
+  gates.open('alone');
+  await manager.stop('alone');
+}
+
 async function unsupportedMachine(): Promise<void> {
   const settings = '/etc/containers/containers.conf.d/runtime.conf';
   mkdirSync('/etc/containers/containers.conf.d', { recursive: true });
@@ -327,7 +423,13 @@ async function main(): Promise<void> {
       await each(subject, service);
     }
   }
-  for (const each of [privilegedContainer, unsupportedMachine]) {
+  for (const each of [
+    privilegedContainer,
+    synchronousAttribute,
+    filesBesideMountedFile,
+    exemptService,
+    unsupportedMachine,
+  ]) {
     console.log(each.name);
     await each();
   }

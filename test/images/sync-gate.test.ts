@@ -10,9 +10,9 @@ import { useCards } from './card-mesh.ts';
 const describeCard = useCards();
 
 describeCard('kind arm64: the sync gate', { name: 'attic', kind: 'arm64' }, (mesh) => {
-  test("the app's container has the filter, under cgroup v2", async () => {
-    const facts = 'uname -m; stat -fc %T /sys/fs/cgroup; ls /run/robonet/sync-gate/notes-*';
-    expect(await mesh.onCard(facts)).toMatch(/^aarch64\ncgroup2fs\nstart gated robonet-container-notes/);
+  test('an app that is pinned to the card has no filter', async () => {
+    const facts = 'uname -m; stat -fc %T /sys/fs/cgroup; ls /run/robonet/containers/notes-*/web.hooks';
+    expect(await mesh.onCard(facts)).toBe('aarch64\ncgroup2fs\npeers.json');
   });
 
   test('the gate conforms, and the app beside it is unharmed', async () => {

@@ -45,7 +45,7 @@ const lan = useLan(
   },
 );
 
-test('new nodes can take over an app with private values after `provision` alone', async () => {
+test('new nodes can take over an app with private values after `provision` and one restart', async () => {
   await sh(
     'mkdir /srv/jotter; cd /srv/jotter; cat >compose.yaml; echo WORD=hush >.env; robonet app up --yes',
     'laptop',
@@ -53,6 +53,8 @@ test('new nodes can take over an app with private values after `provision` alone
   );
   await statusSays('jotter stops if a fails: no other node is online');
   expect(await provision(['b', 'c'])).toContain('b can now read app.jotter.');
+  await statusSays('robonet app restart jotter');
+  await sh('robonet app restart jotter');
   await statusSays('jotter survives the failure of any one node');
 }, 600_000);
 

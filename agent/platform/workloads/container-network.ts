@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { DYNAMIC_UIDS } from '../sandbox/accounts.ts';
 import { shellVariables } from './container-arguments.ts';
-import { CONTAINER_DATA, VIRTUAL_RANGE } from './containers.ts';
+import { CONTAINER_DATA, UNGATED_DATA, VIRTUAL_RANGE } from './containers.ts';
 import { DNS_FUNCTIONS, NETWORK_FUNCTIONS } from './shell/scripts.ts';
 
 /** Where Podman keeps each network, as NAME.json. */
@@ -41,6 +41,7 @@ export function networkScript(service: string, rest: string): string {
     SANDBOX_UIDS: `${String(DYNAMIC_UIDS.first)}-${String(DYNAMIC_UIDS.last)}`,
     NETWORKS_FOLDER,
     CONTAINER_DATA,
+    UNGATED_DATA,
   });
   return variables + DNS_FUNCTIONS + NETWORK_FUNCTIONS + rest;
 }

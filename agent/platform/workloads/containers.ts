@@ -6,6 +6,8 @@ import type { ContainerSpec } from './container-spec.ts';
 export const CONTAINERS_SKILL = 'containers';
 /** The folder for containers' data. Only root can enter it, because containers write files as root. */
 export const CONTAINER_DATA = '/var/lib/robonet-containers';
+/** `$RECORDS` in shell/sync-gate/ungated-data.pl. */
+export const UNGATED_DATA = `${CONTAINER_DATA}/.ungated`;
 export const IMAGE_REPOSITORY = 'localhost/robonet';
 
 /** The range of the peers' virtual addresses, which is reserved for benchmarks (RFC 2544) and so not routed. */

@@ -42,6 +42,9 @@ export interface GatedCommand {
   readonly prefix: readonly string[];
 }
 
+/** The file in a service's folder that ends its attachment. */
+export const EXEMPT = 'exempt';
+
 export const hasPerl = (): boolean => existsSync(PERL);
 
 export class GateSetup {
@@ -54,9 +57,9 @@ export class GateSetup {
     this.startScript = join(this.folder, 'start.pl');
   }
 
-  /** Whether the service's volumes have been attached to the gate since the boot. Others never get a standby. */
+  /** Whether the service's writers start under the filter. */
   isAttached(service: string): boolean {
-    return hasPerl() && existsSync(join(this.folder, service));
+    return hasPerl() && existsSync(join(this.folder, service)) && !existsSync(join(this.folder, service, EXEMPT));
   }
 
   /** Writes the scripts, and starts the listener unless it runs. Returns whether it does. */

@@ -152,6 +152,7 @@ export const peer: Examples = {
     to: holder,
     fails: /not taking over/,
   }),
+  'volumes.leaving': onApps(() => ({}), { to: holder }),
   'volumes.set-aside': onApps(
     (_scene, app) => ({ service: app, snapshot: '999-1-1-unreplicated', volumes: [], bytes: 0 }),
     { to: holder, fails: /does not take the snapshot/ },

@@ -181,11 +181,11 @@ export class SimMachine implements NetworkHost, FakeHost {
     this.workloads.hostFolders.clear();
   }
 
-  /** As `poweroff` does. */
-  async shutDown(): Promise<void> {
+  /** As `poweroff` does. `save` stands for what the apps do in their grace period. */
+  async shutDown(save?: () => Promise<void>): Promise<void> {
     const kernel = this.#kernel;
     await this.#within(kernel, async () => {
-      await this.workloads.shutDown();
+      await this.workloads.shutDown(save);
       if (!kernel.isKilled) await this.stopAgent();
       await sleep(500);
     });

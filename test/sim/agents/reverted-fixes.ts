@@ -78,7 +78,10 @@ export const REVERTED_FIXES: readonly RevertedFix[] = [
     fix: 'an app keeps running when the other of two nodes fails',
     seeds: [12],
     suits: (plan) => plan.nodes === 2 && beginsWith(plan, OUTAGES, 18_000),
-    changes: [change('volumes/holder/holder.ts', ' || !mayFailOver;', ';')],
+    changes: [
+      change('volumes/holder/holder.ts', ' || !mayFailOver;', ';'),
+      change('volumes/public/gating.ts', 'MEMBERS_MIN = 3', 'MEMBERS_MIN = 2'),
+    ],
   },
   {
     commit: 'd3cdbbeb',

@@ -476,6 +476,13 @@ export const contract = {
       input: ofService.extend({ epoch: z.int() }),
       output: snapshotId,
     },
+    'volumes.leaving': {
+      summary: 'The caller shuts down. Returns whether the volumes that this node holds no longer depend on it.',
+      access: 'member',
+      touches: 'unprotected',
+      input: z.object({}),
+      output: z.boolean(),
+    },
     'volumes.set-aside': {
       summary: "Have the holder fetch and list the caller's snapshot of unreplicated changes.",
       access: 'member',
@@ -662,6 +669,9 @@ export const contract = {
     VOLUME_LEASE_ENDED:
       'a service was paused, because its node was cut off or too slow to renew the lease of its volumes',
     VOLUME_WAITING: 'the holder of a volume is unreachable, and no standby may take over by itself',
+    VOLUME_SAVES_WAITING: "an app's syncs wait, because its node reaches neither its standbys nor a quorum",
+    VOLUME_RESTART_NEEDED: 'an app started when it could not fail over, and needs a restart for that',
+    VOLUME_CONTAINER_KEPT: 'a node keeps a former container, which has files that an app saved beside a mounted file',
     VOLUME_UNAVAILABLE: 'the disk of the holder is missing or has failed, or has lost data of a volume',
     VOLUME_INCOMPLETE: 'an app has made a btrfs subvolume in its volume, which snapshots and standbys lack',
     VOLUME_DAMAGED: "files in a node's copy of a volume fail their checksums",

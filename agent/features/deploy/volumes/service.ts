@@ -20,6 +20,8 @@ import { nameOf, type Parts } from './sets/parts.ts';
 import { sealLastChanges } from './holder/last-changes.ts';
 import { Nesting, nestingProblems } from './replication/nesting.ts';
 import { NodeLeases, renewAll } from './lease/node-leases.ts';
+import { Departures } from './lease/departures.ts';
+import { gateProblems } from './status/gate-problems.ts';
 import { Pool } from './storage/pool.ts';
 import { Problems } from './status/problems.ts';
 import { checkRenaming, renamingOf } from './sets/renaming.ts';
@@ -70,6 +72,7 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
     sets,
     leases: new NodeLeases(platform, sets),
     gates: platform.machine.use(SYNC_GATES),
+    departures: new Departures(platform),
     pool,
     attachedDevices: () => hardware.watch.devices(),
     copyAges: new Map(),
@@ -249,6 +252,7 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       'volumes.renew-all': ({ renewals }, { from }) =>
         renewAll(renewals, (request) => local.find(request.service)?.standby.renew(from, request)),
       'volumes.seal': ({ service, epoch }, { from }) => sealLastChanges(local.get(service).set, from, epoch),
+      'volumes.leaving': (_input, { from }) => local.doWithout(from),
       'volumes.set-aside': async ({ service, ...offered }, { from }) => {
         await acceptSetAside(local.get(service).set, from, offered);
         return null;
@@ -377,6 +381,7 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
     },
     problems: () => [
       ...problems.list(),
+      ...gateProblems(local.all()),
       ...nearLimit(
         local.all().map(({ set }) => set),
         sizes,
@@ -397,7 +402,10 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       const paused = Promise.all(local.all().map(async ({ holder }) => holder?.pause())).catch((error: unknown) =>
         platform.log('warning', `the lease of volumes was not extended for the agent's stop: ${messageOf(error)}`),
       );
-      await Promise.race([paused, systemClock.sleep(LIMITS.responseMsMax, { ref: false })]);
+      await Promise.all([
+        Promise.race([paused, systemClock.sleep(LIMITS.responseMsMax, { ref: false })]),
+        parts.departures.announce(localSets().map(({ record }) => record)),
+      ]);
     },
   };
 }

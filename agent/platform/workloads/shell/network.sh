@@ -186,6 +186,7 @@ suspend_service() {
 
 # Removes everything but the volumes. The network goes after the containers, so that an interrupted run can be repeated.
 remove_service() {
+  keep_containers || return
   podman ps --all --format='{{.Names}}' | grep "^robonet-$SERVICE\\." |
     xargs -r -n 1 podman rm --force --ignore --depend --time=0
   if known=$(podman network ls --quiet); then
@@ -196,5 +197,6 @@ remove_service() {
   fi
   nft "delete table $TABLE"
   nft "delete table $BRIDGE_TABLE"
+  forget_removed_containers
   rm -rf "$CONTAINER_DATA/.files/${SERVICE:?}"
 }

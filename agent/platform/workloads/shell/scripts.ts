@@ -4,7 +4,7 @@ export const KILLED_UNITS = shellScript(import.meta.url, 'killed-units.sh');
 export const HOST_PATH_FUNCTIONS = shellScript(import.meta.url, 'host-path.sh');
 export const MOUNT_FUNCTIONS = shellScript(import.meta.url, 'mounts.sh');
 export const DNS_FUNCTIONS = shellScript(import.meta.url, 'dns.sh');
-export const NETWORK_FUNCTIONS = shellScript(import.meta.url, 'network.sh');
+export const NETWORK_FUNCTIONS = shellScript(import.meta.url, 'network.sh', 'kept-containers.sh');
 export const FIREWALL_SCRIPT = shellScript(import.meta.url, 'firewall.sh');
 export const ROUTE_FUNCTIONS = shellScript(import.meta.url, 'routes.sh');
 export const SERVICE_SCRIPT = shellScript(import.meta.url, 'service.sh');
@@ -26,7 +26,8 @@ export const GATE_LISTENER = shellScript(
   import.meta.url,
   GATE_CALLS,
   'sync-gate/classify.pl',
-  'sync-gate/follow.pl',
+  'sync-gate/sqlite-journal.pl',
+  'sync-gate/ungated-data.pl',
   'sync-gate/listener.pl',
 );
 export const GATE_START = shellScript(import.meta.url, GATE_CALLS, 'sync-gate/start.pl');

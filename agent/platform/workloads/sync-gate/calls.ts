@@ -8,6 +8,8 @@ export interface Gap {
   readonly cause: GapCause;
   /** Absent if the cause is not one container's. */
   readonly container?: string | undefined;
+  /** True if it has saved files beside a mounted file, which no volume has. That lasts as long as the container. */
+  readonly isBesideFile?: boolean | undefined;
 }
 
 export interface GateState {
@@ -29,6 +31,8 @@ export interface SyncGates {
    * that reports a gap instead of an error.
    */
   attach(service: string): Promise<void>;
+  /** Lets the service's next starts go without the filter, until `attach`. */
+  exempt(service: string): void;
   /** Makes every later sync wait. That outlasts the agent, but after a boot every gate is open. */
   hold(service: string): void;
   /** Lets all waiting calls return, and later ones pass. */
@@ -36,17 +40,25 @@ export interface SyncGates {
   /** Lets the syncs up to this ticket return. Read the ticket before the snapshot that it stands for. */
   release(service: string, ticket: number): void;
   state(service: string): GateState;
+  /** Whether the service or one of its containers has been told to stop, and is still running. */
+  isStopping(service: string): Promise<boolean>;
+  /** Whether the service's containers on this machine still have files that they saved beside a mounted file. */
+  hasFilesBeside(service: string): Promise<boolean>;
+  /** The names in Podman of the containers that had such files when they were due to be removed. They never start again. */
+  keptContainers(service: string): readonly string[];
+  removeKeptContainers(service: string): Promise<void>;
   /** Calls the listener when a call begins to wait, or a gap begins. Returns a function that ends this. */
   onChange(listener: (service: string) => void): () => void;
 }
 
 /** Returns a clause that says why a service's syncs cannot be held. */
-export function describeGap({ cause, container }: Gap): string {
+export function describeGap({ cause, container, isBesideFile }: Gap): string {
   const subject = container === undefined ? 'it' : `its container ${container}`;
+  if (isBesideFile === true) return `${subject} saves files beside a mounted file, where no volume has them`;
   const clauses: Readonly<Record<GapCause, string>> = {
     'started-ungated': `${subject} was started without the sync gate`,
-    'synchronous-writes': `${subject} writes with O_SYNC or O_DSYNC, which the sync gate cannot hold`,
-    'io-uring': `${subject} uses io_uring, which the sync gate cannot hold`,
+    'synchronous-writes': `${subject} writes with O_SYNC, O_DSYNC, chattr +S or a loop device, which the sync gate cannot hold`,
+    'io-uring': `${subject} has set up io_uring, which the sync gate cannot hold`,
     'no-container': 'it runs outside a container, where the sync gate cannot hold its syncs',
     unsupported: 'its node lacks what the sync gate needs: Linux 5.19 or later, crun and perl-base',
   };

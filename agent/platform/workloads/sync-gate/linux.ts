@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { trySystemCall } from '#core/node/try-system-call.ts';
 import { SECOND } from '#core/time/time.ts';
+import { outputOf } from '../../sandbox/execution.ts';
 import { invocationOf } from '../../sandbox/systemd-run.ts';
 import { systemClock } from '../../time/clock.ts';
 import { ServiceFolder } from '../container-folder.ts';
@@ -12,8 +13,9 @@ import { containerUnit } from '../container-arguments.ts';
 import { readProc } from '../processes.ts';
 import { TRANSIENT_UNITS, unitOf } from '../systemd-driver.ts';
 import { type Gap, GAP_CAUSES, type GateState, type SyncGates } from './calls.ts';
-import { gateContainers } from '../container-gate.ts';
-import { GateSetup, hasPerl } from '../sync-gate-setup.ts';
+import { hasFilesBeside, keptContainersOf, lastingGapOf, removeKeptContainers } from './ungated-data.ts';
+import { gateContainers, ungateContainers } from '../container-gate.ts';
+import { EXEMPT, GateSetup, hasPerl } from '../sync-gate-setup.ts';
 
 const RECONNECT_MS = { first: 100, max: 10 * SECOND };
 
@@ -41,12 +43,18 @@ export class LinuxSyncGates implements SyncGates {
 
   async attach(service: string): Promise<void> {
     if (!hasPerl()) return;
-    this.#createFolder(service);
+    rmSync(join(this.#createFolder(service), EXEMPT), { force: true });
     await this.#setup.startListener();
     await gateContainers(this.#setup, service, this.#containersOf(service));
     this.#socket ??= this.#connect();
     if (!this.#watchers.has(service)) this.#watchGaps(service);
     if (this.state(service).waiting !== undefined) this.#notify(service);
+  }
+
+  exempt(service: string): void {
+    if (!this.#setup.isAttached(service)) return;
+    writeFileSync(join(this.#setup.folder, service, EXEMPT), '');
+    ungateContainers(this.#containersOf(service));
   }
 
   hold(service: string): void {
@@ -71,7 +79,8 @@ export class LinuxSyncGates implements SyncGates {
     const files = existsSync(folder) ? readdirSync(folder) : [];
     const isHolding = files.includes('held');
     const { syncs, waiting, released } = this.#tallyOf(service);
-    const gapOf = (): Gap | undefined => (hasPerl() ? this.#gapOf(service, files) : { cause: 'unsupported' });
+    const gapOf = (): Gap | undefined =>
+      hasPerl() ? (lastingGapOf(service) ?? this.#gapOf(service, files)) : { cause: 'unsupported' };
     return {
       isHolding,
       waiting: isHolding && waiting > released ? waiting : undefined,
@@ -82,6 +91,16 @@ export class LinuxSyncGates implements SyncGates {
       },
     };
   }
+
+  async isStopping(service: string): Promise<boolean> {
+    const units = [unitOf(service), containerUnit(service, '*')];
+    const { stdout } = await outputOf(['systemctl', 'list-units', '--no-legend', '--state=deactivating', ...units]);
+    return stdout.trim() !== '';
+  }
+
+  readonly hasFilesBeside = hasFilesBeside;
+  readonly keptContainers = keptContainersOf;
+  readonly removeKeptContainers = removeKeptContainers;
 
   onChange(listener: (service: string) => void): () => void {
     this.#listeners.add(listener);

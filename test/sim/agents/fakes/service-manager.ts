@@ -16,6 +16,8 @@ interface Surroundings<Running extends Program> {
   readonly createProgram: ProgramFactory<Running>;
   isFenceActive(service: string): boolean;
   isFrozen(service: string): boolean;
+  /** All programs of the service have started anew. */
+  onStart(service: string): void;
   /** The volume or other folder at a path of `AttachedVolumes`. */
   folderAt(path: string): VolumeFiles | undefined;
 }
@@ -193,8 +195,10 @@ export class FakeServiceManager<Running extends Program> {
       throw new Error(`systemd-run failed: unit ${volumes.fence} not found`);
     this.#starts += 1;
     const service = this.services.get(name) ?? new FakeService(this.#processHost, workload, this.#starts);
+    const keepsProgram = service.processes.some(({ program }) => program !== undefined);
     service.start(workload);
     this.services.set(name, service);
+    if (!keepsProgram) this.#surroundings.onStart(name);
   }
 
   #inspect(name: string): ProcessState | undefined {

@@ -27,6 +27,13 @@ class Gate {
 
 export class FakeSyncGates {
   isSupported = true;
+  /** The services that have been told to stop. */
+  readonly stopping = new Set<string>();
+  /** The services whose containers have saved files beside a mounted file. They outlive a boot. */
+  readonly withFilesBeside = new Set<string>();
+  /** The services whose next start gets the filter, and the runs that have started without it. */
+  readonly #filtered = new Set<string>();
+  readonly #unfilteredRuns = new WeakSet<object>();
   readonly #host: FakeHost;
   readonly #services: Services;
   readonly #gates = new Map<string, Gate>();
@@ -48,8 +55,14 @@ export class FakeSyncGates {
         this.#host.call('gates.attach', 20, () => {
           if (!this.#attached.has(service)) this.#of(service).syncs = 0;
           this.#attached.add(service);
+          this.#filtered.add(service);
           if (this.#of(service).calls.length > 0) this.#notify(service);
         }),
+      exempt: (service) => void this.#filtered.delete(service),
+      isStopping: (service) => this.#host.call('gates.isStopping', 10, () => this.stopping.has(service)),
+      hasFilesBeside: async (service) => this.withFilesBeside.has(service),
+      keptContainers: () => [],
+      removeKeptContainers: () => Promise.resolve(),
       hold: (service) => {
         this.#of(service).isHolding = true;
       },
@@ -76,8 +89,20 @@ export class FakeSyncGates {
       isHolding,
       waiting: isAttached ? calls.findLast(({ ticket }) => ticket < Infinity)?.ticket : undefined,
       syncs: isAttached ? syncs : 0,
-      gap: cause && { cause },
+      gap: this.withFilesBeside.has(service) ? { cause: 'synchronous-writes', isBesideFile: true } : cause && { cause },
     };
+  }
+
+  /** Call this when all of the service's programs start anew. */
+  onStart(service: string): void {
+    const run = this.#services.runOf(service);
+    if (run !== undefined) this.#unfilteredRuns[this.#filtered.has(service) ? 'delete' : 'add'](run);
+  }
+
+  /** A program syncs a file beside a mounted one. */
+  syncBeside(service: string, onReturn: () => void): void {
+    this.withFilesBeside.add(service);
+    this.#enter(service, Infinity, onReturn);
   }
 
   /** A program's `fsync`. It never returns once the service has ended. */
@@ -103,11 +128,14 @@ export class FakeSyncGates {
 
   powerCut(): void {
     this.#gates.clear();
+    this.#filtered.clear();
+    this.stopping.clear();
   }
 
   #gapOf(service: string): GapCause | undefined {
     const { gap } = this.#of(service);
     if (!this.isSupported) return 'unsupported';
+    if (this.#unfilteredRuns.has(this.#services.runOf(service) ?? {})) return 'started-ungated';
     return gap?.run === this.#services.runOf(service) ? gap?.cause : undefined;
   }
 

@@ -44,6 +44,7 @@ export class FakeWorkloads<Running extends Program = Program> {
       createProgram,
       isFenceActive: (service) => this.fences.isActiveNow(service),
       isFrozen: (service) => this.fences.isFrozen(service),
+      onStart: (service) => this.gates.onStart(service),
       // The copy in a drill starts on empty volumes.
       folderAt: (path) => (this.hostFolders.has(path) ? memoryFiles() : host.volumeAt(path)),
     });
@@ -97,9 +98,11 @@ export class FakeWorkloads<Running extends Program = Program> {
     process.crash();
   }
 
-  /** Stops the services, and resolves when the fences have ended. Then stop the agent, and call `powerCut`. */
-  shutDown(): Promise<void> {
+  /** Stops the services once `save` has ended, and resolves when the fences have ended. Then stop the agent, and call `powerCut`. */
+  async shutDown(save?: () => Promise<void>): Promise<void> {
     this.manager.isSystemStopping = true;
+    for (const name of this.manager.services.keys()) this.gates.stopping.add(name);
+    if (save !== undefined) await save();
     for (const name of this.manager.services.keys()) this.manager.end(name, 'stopped');
     return this.fences.shutDown();
   }

@@ -27,6 +27,13 @@ const longestSyncMs = (app) => Math.max(...app.syncs.map(({ tookMs }) => tookMs)
 const statusOn = async (world, machine) =>
   (await world.robonet('status --verbose', machine)).out.replaceAll(/\s+/g, ' ');
 
+/** Resolves with whether a sync returns within this time. */
+const syncsWithin = (machine, app, ms) =>
+  Promise.race([
+    new Promise((done) => machine.workloads.gates.sync(app.name, () => done(true))),
+    sleep(ms).then(() => false),
+  ]);
+
 /** The app must wait for its node, and then have all its writes. */
 async function expectWait(world, app) {
   const { holder } = app;
@@ -83,7 +90,10 @@ export const scenarios: Record<string, Scenario> = {
     assert(await world.until(() => app.holder !== holder, 25_000));
     assert.equal(folderOn(app.holder).read('journal'), undefined);
     await sleep(10_000);
-    assert.match(await statusOn(world, app.holder), /Everything that app1 had saved to disk is there/);
+    assert.match(
+      await statusOn(world, app.holder),
+      /As after a power cut, the last changes that app1 made on . may be lost/,
+    );
   },
 
   async 'of two complete standbys, the one without a card takes over'(world) {
@@ -238,6 +248,88 @@ export const scenarios: Record<string, Scenario> = {
     assert.deepEqual(await completeOn(holder), []);
     assert.match(await statusOn(world, holder), /app1 .*O_SYNC/);
     await expectWait(world, app);
+  },
+
+  async 'an app can save at its stop when all nodes shut down together'(world) {
+    const { app, holder, standbys } = await savingApp(world, 3, Infinity);
+    let hasSaved = false;
+    const save = async () => {
+      await sleep(3_000);
+      holder.programs(app.name)[0].context.volumes.get('/data').write('state', 'saved');
+      hasSaved = await syncsWithin(holder, app, 7_000);
+    };
+    await Promise.all([holder.shutDown(save), ...standbys.map((machine) => machine.shutDown())]);
+    assert(hasSaved);
+    for (const machine of world.machines) machine.powerOn();
+    assert(await world.until(() => world.serves(app)));
+    assert.equal(app.holder.programs(app.name)[0].context.volumes.get('/data').read('state'), 'saved');
+  },
+
+  async 'a stopping app waits for no slow standby'(world) {
+    const { app, holder, standbys } = await savingApp(world, 3, Infinity);
+    void inject(world, 'disk-hung', standbys[0], 10_000);
+    holder.workloads.gates.stopping.add(app.name);
+    holder.programs(app.name)[0].context.volumes.get('/data').write('state', 'saved');
+    assert(await syncsWithin(holder, app, 1_500));
+    assert.deepEqual(await completeOn(holder), [standbys[1].name]);
+  },
+
+  async 'an app that saves beside a mounted file stays on its node through a power cut, a reboot and a move'(world) {
+    const { app, holder, standbys } = await savingApp(world);
+    await new Promise((done) => holder.workloads.gates.syncBeside(app.name, done));
+    assert.match(await statusOn(world, holder), /app1 .*beside a mounted file.* Mount the folder/);
+    const { err } = await world.robonet(`volume move ${app.name} --to ${standbys[0].name}`);
+    assert.match(err, /a move would leave them behind/);
+    await holder.shutDown();
+    await sleep(20_000);
+    holder.powerOn();
+    assert(await world.until(() => world.serves(app)));
+    assert(app.holder === holder);
+    await expectWait(world, app);
+  },
+
+  async 'an app on two nodes has no filter'(world) {
+    const { app, holder } = await savingApp(world, 2);
+    assert.deepEqual(holder.workloads.gates.state(app.name).gap, { cause: 'started-ungated' });
+    assert.doesNotMatch(await statusOn(world, holder), /restart/);
+  },
+
+  async 'the change that allows a failover restarts an app that has no filter'(world) {
+    const { app, holder } = await savingApp(world);
+    const choose = (failover) => world.must(`service update ${app.name} --failover ${failover} --yes`);
+    await choose('manual');
+    await world.must(`app restart ${app.name} --yes`);
+    assert.deepEqual(holder.workloads.gates.state(app.name).gap, { cause: 'started-ungated' });
+    await choose('automatic');
+    await untilComplete(world, holder, 2, 90_000);
+  },
+
+  async '`status` offers the restart of an app that has no filter'(world) {
+    const { app, holder } = await savingApp(world);
+    holder.workloads.gates.setGap(app.name, 'started-ungated');
+    await sleep(10_000);
+    assert.match(
+      await statusOn(world, holder),
+      /cannot fail over until it has restarted once.*robonet app restart app1/,
+    );
+  },
+
+  async 'a former holder with files beside a mounted one does not withdraw the stated loss'(world) {
+    const { app, holder } = await savingApp(world, 3, Infinity);
+    const outage = inject(world, 'power-cut', holder, 40_000);
+    assert(await world.until(() => app.holder !== holder, 25_000));
+    holder.workloads.gates.withFilesBeside.add(app.name);
+    await outage;
+    await sleep(30_000);
+    assert.notEqual((await viewOf(holder)).loss, null);
+  },
+
+  async 'a holder without its cable says within seconds that saves are waiting'(world) {
+    const { holder } = await savingApp(world);
+    void inject(world, 'unplug', holder, 40_000);
+    await sleep(6_000);
+    assert.match(await statusOn(world, holder), /saves .*are waiting, because . has lost its quorum/);
+    await sleep(60_000);
   },
 
   async 'the standbys are complete again only with what an update has written'(world) {

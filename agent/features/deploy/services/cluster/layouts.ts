@@ -34,7 +34,16 @@ export interface Placed {
 
 type Wanted = Pick<
   VolumePlan,
-  'use' | 'volumes' | 'isManual' | 'acceptsLoss' | 'on' | 'candidates' | 'awaitingDevice' | 'devices' | 'allowed'
+  | 'use'
+  | 'volumes'
+  | 'isManual'
+  | 'acceptsLoss'
+  | 'on'
+  | 'candidates'
+  | 'awaitingDevice'
+  | 'devices'
+  | 'mountsFile'
+  | 'allowed'
 > &
   Pick<AppVolumes, 'receivers'>;
 
@@ -188,6 +197,9 @@ export class Layouts {
       on: spec.on,
       isManual: spec.failover === 'manual',
       acceptsLoss: spec.failover === 'always',
+      mountsFile: Object.values(spec.containers ?? {}).some(({ mounts = [] }) =>
+        mounts.some((mount) => mount.type === 'volume' && mount.isFile === true && mount.readOnly !== true),
+      ),
       candidates,
       awaitingDevice,
       devices: followedDevicesOf(spec),

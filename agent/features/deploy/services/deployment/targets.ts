@@ -25,12 +25,19 @@ import {
   wholeSource,
 } from '../records/stored-source.ts';
 import type { Draft } from './draft.ts';
+import { withRestartForFailover } from './failover-restart.ts';
 import { lastAppliedOf, withKeptSettings } from './kept-settings.ts';
 import { withConversions, withImageVolumes } from './image-volumes.ts';
 import { movedTag, planImages } from './images.ts';
 import { planKeptData, planRestoredData, planStartAfterFailure, versionWithoutItsData } from './rollback-data.ts';
 
 export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceSpec> {
+  const spec = await specOf(draft, target);
+  // A rollback must return to the very version that the snapshots name.
+  return target.kind === 'rollback' ? spec : withRestartForFailover(draft, spec);
+}
+
+async function specOf(draft: Draft, target: Target): Promise<ServiceSpec> {
   const { name, parts } = draft;
   const present = (): ServiceSpec => draft.current ?? parts.records.find(name).value.spec;
   switch (target.kind) {
@@ -149,7 +156,7 @@ async function catalogVersion(draft: Draft, spec: ServiceSpec, isUnattended: boo
   // A standing approval covers only images.
   if (isUnattended)
     throw refused(`the catalogue changes more than the images of ${name}`, `Run \`robonet app update ${name}\`.`);
-  const edited = await wantedSpec(draft, {
+  const edited = await specOf(draft, {
     kind: 'edit',
     files: { [CATALOG_FILE]: update.compose },
     variables: update.variables,

@@ -2,6 +2,7 @@
  * Keeps the complete standbys complete. A sync that waits at the gate returns once each of them has a later snapshot,
  * or has left the record's list. Calls that wait together share a round.
  */
+import { Mutex } from 'async-mutex';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
@@ -14,13 +15,15 @@ import type { LocalSet } from '../sets/local-set.ts';
 const POLL_MS = 250;
 /**
  * The pauses between the looks for a change that follows a sync, which is then sent at once. Programs complete a commit
- * without a further sync, as by renaming a file. On ext4, a power cut undoes that for 5 s.
+ * without a further sync, as by renaming a file or deleting a journal. On ext4, a power cut undoes that for 5 s.
  */
 const LOOKS_AFTER_SYNC_MS = [20, 40, 80, 160, 300, 600, 1_000, 1_000, 1_000];
 
 interface HolderCalls {
   /** Whether the record should list complete standbys: nothing else pins it, and the app accepts no loss. */
   readonly isListWanted: () => boolean;
+  /** Whether the service should start under the gate's filter. */
+  readonly needsFilter: () => boolean;
   /** Writes the record if it differs from the wanted one. */
   readonly updateRecord: () => Promise<void>;
 }
@@ -54,7 +57,12 @@ export class HeldSyncs {
   readonly #epoch: number;
   readonly #replicator: Replicator;
   readonly #holder: HolderCalls;
+  readonly #attachments = new Mutex();
   #isAttached = false;
+  /** What the gate was last told about the service's next starts. */
+  #hasFilter: boolean | undefined;
+  /** Since when the oldest sync of the present round has waited. */
+  #waitingSince: number | undefined;
   #isServing = false;
   /** True if a round must begin although no call waits. */
   #isRoundDue = false;
@@ -74,11 +82,31 @@ export class HeldSyncs {
     return this.#isServing;
   }
 
-  /** Connects to the gate, and applies the list to it. Call this before the service starts. */
-  async attach(): Promise<void> {
-    if (!this.#isAttached) await this.#set.parts.gates.attach(this.#set.workload);
-    this.#isAttached = true;
-    this.applyGate();
+  /** How long a sync has been waiting, or 0. */
+  get waitingMs(): number {
+    return this.#waitingSince === undefined ? 0 : sinceBoot() - this.#waitingSince;
+  }
+
+  /** Whether syncs wait only for the write of the record that drops a standby. */
+  get awaitsRecord(): boolean {
+    return this.#awaited.some((node) => this.standbys.isDropped(node));
+  }
+
+  /** Connects to the gate if it is needed, and applies the list to it. Call this before the service starts. */
+  attach(): Promise<void> {
+    return this.#attachments.runExclusive(async () => {
+      const { parts, workload } = this.#set;
+      const needsFilter = this.#holder.needsFilter();
+      // An earlier agent may have left syncs waiting.
+      const mustConnect = needsFilter
+        ? this.#hasFilter !== true
+        : !this.#isAttached && parts.gates.state(workload).isHolding;
+      if (mustConnect) await parts.gates.attach(workload);
+      this.#isAttached ||= mustConnect;
+      if (!needsFilter && (mustConnect || this.#hasFilter !== false)) parts.gates.exempt(workload);
+      this.#hasFilter = needsFilter;
+      this.applyGate();
+    });
   }
 
   /** Reviews the list. Call this in every round, and then `serve`. */
@@ -119,8 +147,9 @@ export class HeldSyncs {
         const gate = this.#set.parts.gates.state(this.#set.workload);
         if (!gate.isHolding) return;
         const { waiting, gap } = gate;
-        if (gap !== undefined) return await this.#openForGap();
         const ticket = waiting === this.#released ? undefined : waiting;
+        this.#waitingSince = ticket === undefined ? undefined : sinceBoot();
+        if (gap !== undefined) return await this.#openForGap();
         if (ticket !== undefined) looks = [...LOOKS_AFTER_SYNC_MS];
         if (ticket !== undefined || this.#isRoundDue) {
           await this.#round(ticket);
@@ -135,6 +164,7 @@ export class HeldSyncs {
       }
     } finally {
       this.#isServing = false;
+      this.#waitingSince = undefined;
     }
   }
 
@@ -166,6 +196,14 @@ export class HeldSyncs {
   #hasOldChange(): boolean {
     const isBehind = (node: string): boolean => (this.#replicator.statusOf(node).ageMs ?? 0) >= LIMITS.unsyncedRoundMs;
     return !this.#isDiskFailing && this.#awaited.some(isBehind);
+  }
+
+  /** Whether a wait of this length uses up the time that a stopping service has for saving. */
+  async #delaysStop(waitedMs: number): Promise<boolean> {
+    const { parts, workload } = this.#set;
+    if (waitedMs < LIMITS.stoppingSyncMsMax || this.#isDiskFailing) return false;
+    if (this.#awaited.every((node) => this.standbys.isDropped(node))) return false;
+    return parts.gates.state(workload).waiting !== undefined && parts.gates.isStopping(workload);
   }
 
   /** The call that makes a gap waits until the gate opens. */
@@ -226,7 +264,8 @@ export class HeldSyncs {
     const writes = new Attempts();
     let waitedMs = 0;
     while (!this.#hasEnded) {
-      if (waitedMs >= limitMs()) for (const node of lacking()) this.standbys.drop(node);
+      if (waitedMs >= limitMs() || (await this.#delaysStop(waitedMs)))
+        for (const node of lacking()) this.standbys.drop(node);
       if (lacking().length === 0) return;
       const needsWrite = lacking().some((node) => this.standbys.isDropped(node));
       const pending = [...work(), ...(needsWrite ? writes.start(this.#holder.updateRecord) : [])];

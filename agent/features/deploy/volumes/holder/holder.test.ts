@@ -35,7 +35,7 @@ function restarted(own, standby, pool = {}, guard = {}) {
     entry: { value: record, revision: 1 },
     parts: {
       leases: { renew: () => platform.rpc.call() },
-      gates: { attach: vi.fn(), state: () => ({}) },
+      gates: { attach: vi.fn(), exempt: vi.fn(), state: () => ({}) },
       platform,
       pool: { ...pool, budget: { windowMs: () => 2_000, charge: vi.fn() } },
       plans: new Map(),

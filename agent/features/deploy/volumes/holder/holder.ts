@@ -34,6 +34,7 @@ import { pastUndoneTakeover } from '../lease/split-brain.ts';
 import { assert } from '#core/errors/assert.ts';
 import { type HolderFacts, nextHolderStep } from './holder-step.ts';
 import { copiesWanted } from '../public/copies.ts';
+import { type GatingFacts, mainSiteSize, mayHaveCompleteStandby, needsFilter } from '../public/gating.ts';
 import { Wait } from '../public/wait.ts';
 
 export const canMove = (record: VolumeSet): boolean => volumesOfKind(record, 'local').length === 0;
@@ -41,6 +42,11 @@ const isReplicated = (record: VolumeSet): boolean => volumesOfKind(record, 'repl
 
 /** The activity of a holder whose service has been stopped, or whose node shuts down. */
 const STOPPING = 'stopping';
+
+interface StopOptions {
+  readonly keepsFence?: boolean;
+  readonly keepsContainers?: boolean;
+}
 
 export class Holder {
   readonly epoch: number;
@@ -70,6 +76,7 @@ export class Holder {
     this.renewal = new LeaseRenewal(set, this.replicator, (record) => this.#wanted(record));
     this.syncs = new HeldSyncs(set, this.replicator, {
       isListWanted: () => this.#isListWanted(this.#wantedWithoutList(set.record)),
+      needsFilter: () => needsFilter(this.#gating),
       updateRecord: () => this.renewal.step(),
     });
   }
@@ -78,7 +85,34 @@ export class Holder {
     if (this.#isGated) await this.syncs.review();
   }
 
-  /** Volumes that may ever get a standby are gated from their first start, so that a standby needs no restart. */
+  /**
+   * Stops depending on a node that shuts down. Resolves once the record needs neither its promises nor its vote, and
+   * throws if the record cannot be written.
+   */
+  async doWithout(node: string): Promise<void> {
+    if (this.#set.record.standbys.length === 0) return;
+    if (this.#set.record.standbys.includes(node)) this.syncs.standbys.drop(node);
+    await this.renewal.step();
+    this.syncs.applyGate();
+  }
+
+  /** Whether only a restart is missing for the service to get complete standbys. */
+  get needsRestart(): boolean {
+    const { parts, workload } = this.#set;
+    if (!this.#isGated || !mayHaveCompleteStandby(this.#gating)) return false;
+    return parts.gates.state(workload).gap?.cause === 'started-ungated';
+  }
+
+  get #gating(): GatingFacts {
+    const { parts, service, record } = this.#set;
+    const members = mainSiteSize(parts.platform.members.list());
+    return {
+      ...(parts.plans.get(service) ?? record.policy),
+      members,
+      hasLocalVolume: !canMove(record),
+    };
+  }
+
   get #isGated(): boolean {
     const { record, service } = this.#set;
     return isReplicated(record) && !isNodeSet(service);
@@ -141,7 +175,10 @@ export class Holder {
     const { parts, service, record, fence, self } = this.#set;
     const { use, candidates = [], awaitingDevice = [] } = parts.plans.get(service) ?? {};
     const canTakeOver = (node: string): boolean =>
-      candidates.includes(node) && !awaitingDevice.includes(node) && canReplicate(parts, node);
+      candidates.includes(node) &&
+      !awaitingDevice.includes(node) &&
+      canReplicate(parts, node) &&
+      !parts.departures.isLeaving(node);
     // A failed file system can be mounted again only when no service uses it.
     const isUnused = use === 'stopped' || use === 'removed' || parts.pool.hasFailed;
     return {
@@ -207,6 +244,7 @@ export class Holder {
       if (!canMove(this.#set.record)) throw refused(`${service} has a local volume, and cannot move`);
     };
     requireMovable();
+    await this.#requireNoFilesBeside();
     const beforeCopy = await checkHolds();
     if (beforeCopy !== null) return beforeCopy;
     return this.#exclusive(`moving to ${name}`, async () => {
@@ -220,11 +258,13 @@ export class Holder {
       }
       const afterCopy = await checkHolds();
       if (afterCopy !== null) return afterCopy;
-      await this.#whileStopped(async () => {
+      const move = async (): Promise<void> => {
+        await this.#requireNoFilesBeside();
         const base = await this.snapshotOfStopped();
         await this.replicator.flush(to);
         await this.#set.write((record) => handedOver(record, to, base));
-      }, this.#set.fence.isStopping);
+      };
+      await this.#whileStopped(move, { keepsFence: fence.isStopping, keepsContainers: this.#mayHaveFilesBeside });
       parts.platform.node.record({
         code: 'VOLUME_MOVED',
         severity: 'info',
@@ -234,6 +274,24 @@ export class Holder {
     }).finally(() => {
       this.#target = undefined;
     });
+  }
+
+  async #hasFilesBeside(): Promise<boolean> {
+    return this.#mayHaveFilesBeside && this.#set.parts.gates.hasFilesBeside(this.#set.workload);
+  }
+
+  get #mayHaveFilesBeside(): boolean {
+    const { parts, service } = this.#set;
+    return parts.plans.get(service)?.mountsFile === true || this.#set.hasDataInContainers;
+  }
+
+  async #requireNoFilesBeside(): Promise<void> {
+    const { service } = this.#set;
+    if (!(await this.#hasFilesBeside())) return;
+    throw refused(
+      `${service} has saved files beside a mounted file, and a move would leave them behind`,
+      `Run \`robonet app stop ${service}\`, at which a database takes those files in, and move it then. To let it move by itself, mount the folder instead of the file.`,
+    );
   }
 
   /**
@@ -467,6 +525,7 @@ export class Holder {
   async #shutDown(to: string | undefined): Promise<void> {
     try {
       if (to === undefined) return await this.#sendLastChanges();
+      if (await this.#hasFilesBeside()) return;
       await this.handOver(to);
       // The new holder may need this node's vote to confirm its epoch and to be assigned the service.
       const { parts, record } = this.#set;
@@ -488,7 +547,7 @@ export class Holder {
       await this.snapshotOfStopped();
       await Promise.allSettled(reachable.map((node) => this.replicator.flush(node)));
     };
-    await this.#exclusive(STOPPING, () => this.#whileStopped(send, true));
+    await this.#exclusive(STOPPING, () => this.#whileStopped(send, { keepsFence: true }));
   }
 
   #wanted(record: VolumeSet): VolumeSet {
@@ -501,7 +560,7 @@ export class Holder {
   }
 
   #isListWanted(next: VolumeSet): boolean {
-    return !next.isPinned && !next.isPaused && !acceptsLoss(next);
+    return !next.isPinned && !next.isPaused && !acceptsLoss(next) && mayHaveCompleteStandby(this.#gating);
   }
 
   /** Returns the wanted record, pinned only for reasons other than the lack of a complete standby. */
@@ -597,15 +656,15 @@ export class Holder {
   }
 
   /** Stops the service in order, and then ends the fence, which also kills a start that was under way. `work` runs on the disk queue. */
-  async #whileStopped<Result>(work: () => Promise<Result>, keepsFence = false): Promise<Result> {
+  async #whileStopped<Result>(work: () => Promise<Result>, options: StopOptions = {}): Promise<Result> {
     const set = this.#set;
     const { services } = set.parts.platform.workloads;
-    const keepsContainers = set.parts.plans.get(set.service)?.use === 'stopped';
+    const keepsContainers = options.keepsContainers === true || set.parts.plans.get(set.service)?.use === 'stopped';
     this.#isStopped = true;
     try {
       await services.stop(set.workload, keepsContainers);
       return await set.disk.runExclusive(async () => {
-        if (keepsFence) return work();
+        if (options.keepsFence === true) return work();
         set.isClosed = true;
         if (set.hasSystemd && isReplicated(set.record)) await set.fence.revoke();
         else await services.stop(set.workload, keepsContainers);

@@ -39,6 +39,11 @@ test.each([
   await expect(sealLastChanges(formerHolder(state), 'b', 2)).rejects.toThrow(message);
 });
 
+test('a former holder with data outside its volumes confirms no last state', async () => {
+  const set = { ...formerHolder(), hasDataInContainers: true };
+  await expect(sealLastChanges(set, 'b', 2)).rejects.toThrow('that are in no volume');
+});
+
 test("a failed disk confirms a stopped service's final snapshot only to a successor that began from it", async () => {
   const seal = (finalSnapshot, epoch) =>
     sealLastChanges({ ...formerHolder({ damage: ['./file'] }), finalSnapshot }, 'b', epoch);

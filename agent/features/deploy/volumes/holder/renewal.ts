@@ -55,7 +55,7 @@ export class LeaseRenewal {
     const isBroken =
       isDiskHung(parts) || sinceBoot() - (this.#replicator.brokenSince ?? Infinity) >= LIMITS.diskFailureMs;
     const finalSnapshot = isBroken && !parts.pool.isDiskFull ? this.#set.finalSnapshot : undefined;
-    const request = { ...fields, service, revision, epoch: this.#epoch, isBroken, finalSnapshot };
+    const request = { ...fields, service, revision, epoch: this.#epoch, isBroken, finalSnapshot, holdsAllSyncs: true };
     const response = await parts.leases.renew(node, request);
     const { record } = this.#set;
     if (record.epoch === this.#epoch) guard.onResponse(record, node, response.isSuperseded === true);

@@ -97,6 +97,12 @@ export class NodeLeases {
     return this.#cutOffSince !== undefined || sinceBoot() < this.#reconnectedBy;
   }
 
+  /** Whether this node reaches no majority of the voters now. */
+  get isCutOff(): boolean {
+    this.watchLinks();
+    return this.#cutOffSince !== undefined;
+  }
+
   /** Updates whether this node reaches a majority of the voters. Call this when the members change. */
   watchLinks(): void {
     const now = sinceBoot();

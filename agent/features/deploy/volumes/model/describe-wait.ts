@@ -14,6 +14,7 @@ export function describeWaitCause(service: string, cause: WaitCause): string {
     case 'busy-card':
       return `it ${cause.isUsual ? 'usually writes' : 'has just written'} more often than copies on SD cards can follow. Give its node and one other an SSD, or ${ALWAYS}`;
     case 'gap':
+      if (cause.gap.isBesideFile === true) return `${describeGap(cause.gap)}. Mount the folder instead of the file`;
       return cause.gap.cause === 'started-ungated'
         ? `${describeGap(cause.gap)}, so no other node has everything that it saves. Run \`robonet app restart ${service}\` once`
         : `${describeGap(cause.gap)}. If uptime matters more, ${ALWAYS}`;

@@ -120,6 +120,13 @@ export class LocalVolumes {
     this.#run(set, activitiesOf(service).syncs, () => holder.syncs.serve());
   }
 
+  /** Has each holder here do without a node that shuts down. Returns false if a record could not be written. */
+  async doWithout(node: string): Promise<boolean> {
+    this.#parts.departures.onAnnounced(node);
+    const results = await Promise.allSettled(this.all().map(async ({ holder }) => holder?.doWithout(node)));
+    return results.every(({ status }) => status === 'fulfilled');
+  }
+
   states(): ReadonlyMap<string, VolumeState> {
     const existing = this.all().filter(({ set }) => !isEmpty(set.record));
     return new Map(existing.map((sides) => [sides.set.service, stateOf(sides)]));
@@ -187,6 +194,7 @@ export class LocalVolumes {
         for (const name of volumes) await pool.disk.deleteFolder(join(folder, name));
         done.writeJson(true);
       }
+      if (sets.local.get(service) === undefined) await this.#parts.gates.removeKeptContainers(service);
       this.#deleted.add(id);
     }
   }

@@ -44,6 +44,8 @@ export interface VolumePlan {
   readonly isManual?: boolean | undefined;
   /** True if a standby takes over by itself even though it lacks changes that the service has synced. */
   readonly acceptsLoss?: boolean | undefined;
+  /** True if a container can write a single file of a volume, whose folder is then not in that volume. */
+  readonly mountsFile?: boolean | undefined;
   /** The identities of the only nodes that may run the service. Empty if all nodes may. */
   readonly on: readonly string[];
   /**

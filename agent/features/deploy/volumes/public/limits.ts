@@ -89,6 +89,10 @@ export const VOLUME_LIMITS = {
   syncSnapshotMsMax: 8 * SECOND,
   /** How long a sync waits for a standby to receive its snapshot. That standby then stops being complete. */
   syncTransferMsMax: 3 * SECOND,
+  /** How long a sync of a stopping service waits for its snapshot or a standby, so that its grace period suffices. */
+  stoppingSyncMsMax: 500,
+  /** How long a node that shuts down waits for the holders to do without it. */
+  departureMsMax: 10 * SECOND,
   /** How long a sync waits while the holder's own disk hangs or fails, so that a complete standby can take over. */
   failingDiskSyncMsMax: 90 * SECOND,
   /** The lasting time between the syncs of one app that can wait for a standby. Faster syncs leave it incomplete. */

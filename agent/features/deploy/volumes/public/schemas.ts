@@ -99,7 +99,11 @@ const waitCause = z.discriminatedUnion('kind', [
   z.object({ kind: z.enum(['busy', 'busy-card']), isUsual: z.boolean() }),
   z.object({
     kind: z.literal('gap'),
-    gap: z.object({ cause: z.enum(GAP_CAUSES), container: z.string().max(100).optional() }),
+    gap: z.object({
+      cause: z.enum(GAP_CAUSES),
+      container: z.string().max(100).optional(),
+      isBesideFile: z.boolean().optional(),
+    }),
   }),
 ]);
 export type WaitCause = z.infer<typeof waitCause>;
@@ -131,6 +135,7 @@ export const renewalRequest = z.object({
   ageMs,
   wall,
   isBroken: z.boolean(),
+  holdsAllSyncs: z.boolean().optional().describe('no sync has returned that a complete standby lacks'),
   finalSnapshot: snapshotId.optional().describe('it has all changes of a stopped service whose disk has failed'),
   windowMs,
 });

@@ -101,7 +101,7 @@ test.each([
     const set = new LocalSet(
       {
         platform,
-        gates: { open: vi.fn() },
+        gates: { open: vi.fn(), state: () => ({}), keptContainers: () => [] },
         leases: { read: vi.fn() },
         sets: { local: new Map([['db', { value, revision: 2 }]]) },
       },

@@ -163,6 +163,12 @@ export class LocalSet {
     return this.#fence.calls;
   }
 
+  /** Whether the service has saved files here that no snapshot has, so that snapshots cannot tell what it has lost. */
+  get hasDataInContainers(): boolean {
+    const { gates } = this.parts;
+    return gates.state(this.workload).gap?.isBesideFile === true || gates.keptContainers(this.workload).length > 0;
+  }
+
   get hasSystemd(): boolean {
     return this.parts.platform.workloads.services.hasSystemd();
   }
@@ -392,7 +398,7 @@ export class LocalSet {
   async #correctLoss(epoch: number): Promise<void> {
     const { parts, copy, service } = this;
     const stated = lossOfEpoch(this.record, this.self, epoch);
-    if (stated === undefined) return;
+    if (stated === undefined || this.hasDataInContainers) return;
     const earlier = copy.snapshots;
     const last = await this.snapshotOfPast(epoch, []);
     if (last === undefined) return;
@@ -418,7 +424,7 @@ export class LocalSet {
     const { snapshots } = this.copy;
     const inSnapshots = divergenceOf(this.record, this.self, epoch, snapshots);
     if (inSnapshots === undefined) return;
-    const isComplete = (await this.copy.wasWritten(epoch)) === false;
+    const isComplete = !this.hasDataInContainers && (await this.copy.wasWritten(epoch)) === false;
     const loss = isComplete ? inSnapshots : withLastWindow(inSnapshots, this.parts.platform.clock.now().wall);
     const { value, revision } = await this.read();
     await this.swap(revision, withDivergence(value, loss));

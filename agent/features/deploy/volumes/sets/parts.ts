@@ -8,6 +8,7 @@ import type { Device, NodeView } from '#mesh/node/state/views.ts';
 import type { VolumePlan } from '../public/interfaces.ts';
 import type { Report } from '../public/schemas.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
+import type { Departures } from '../lease/departures.ts';
 import type { NodeLeases } from '../lease/node-leases.ts';
 import type { Pool } from '../storage/pool.ts';
 import type { VolumeSet } from '../public/records.ts';
@@ -23,6 +24,7 @@ export interface Parts {
   readonly promises: PromiseServer;
   readonly leases: NodeLeases;
   readonly gates: SyncGates;
+  readonly departures: Departures;
   /** This node's devices, read at the time of the call. */
   readonly attachedDevices: () => readonly Device[];
   /** The age that was last given for the copy that could replace each service's volumes (`spare.ts`). */

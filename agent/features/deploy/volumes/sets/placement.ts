@@ -12,7 +12,7 @@ import { compareSnapshots, newestOf } from '../model/snapshots.ts';
 export function hasVotersForFailover(
   parts: Parts,
   { holder, standbys }: Pick<VolumeSet, 'holder' | 'standbys'>,
-  isReachable = ({ aid }: NodeView): boolean => !isAbsent(parts, aid),
+  isReachable = ({ aid }: NodeView): boolean => !isAbsent(parts, aid) && !parts.departures.isLeaving(aid),
 ): boolean {
   const { members, node } = parts.platform;
   const voters = members.list().filter((member) => member.voter && isReachable(member));

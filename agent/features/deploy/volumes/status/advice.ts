@@ -15,7 +15,7 @@ import { isRemote } from '#agent/platform/peers/remote.ts';
 export const show = (service: string): Remedy =>
   remedy('reads', `volume show ${service}`, ['volumes.list', { volume: service }]);
 
-const roleFor = ({ platform }: Parts, services: readonly string[]): Remedy['role'] =>
+export const roleFor = ({ platform }: Parts, services: readonly string[]): Remedy['role'] =>
   services.some((service) => isProtected(platform, service)) ? 'admin-key' : 'admin';
 
 function hasQuorum({ platform: { node, members } }: Parts, without?: string): boolean {

@@ -58,7 +58,7 @@ function problemOf(parts: Parts, lost: ServiceLoss, alike: readonly ServiceLoss[
       : `made on ${node} after ${since} were set aside, and are kept as a snapshot`;
   const services = namesOf(alike.map((each) => each.service));
   const data = hasSyncedAll
-    ? `Everything that ${services} had saved to disk is there. Only unfinished changes ${fate}.`
+    ? `As after a power cut, the last changes that ${services} ${fate}. Earlier ones are there.`
     : `The last changes that ${services} ${fate}.`;
   return {
     code: 'VOLUME_CHANGES_LOST',

@@ -165,6 +165,23 @@ test.each([
   expect(swap).toHaveBeenCalledTimes(swaps);
 });
 
+test.each([true, undefined])(
+  'a loss counts as unsynced only if the holder holds all syncs: %s',
+  async (holdsAllSyncs) => {
+    const { standby, set, swap } = standbyOf({ standbys: ['b'], completeStandbys: ['b'] });
+    Object.assign(set.parts.platform.members, { online: () => [{ aid: 'b' }] });
+    Object.assign(set.parts.platform, { signal: {}, rpc: { call: async () => standby.receiver.report() } });
+    Object.assign(set.parts, {
+      leases: {},
+      plans: new Map([['db', { use: 'running', layout: { successors: ['b'] } }]]),
+    });
+    Object.assign(set.lease, { isCurrent: true, silenceMs: () => 12_000 });
+    standby.renew('a', { epoch: 2, revision: 7, newest: '2-1-10', ageMs: 12_000, isBroken: false, holdsAllSyncs });
+    await standby.step();
+    expect(swap.mock.calls[0][1].loss.isUnsynced).toBe(holdsAllSyncs);
+  },
+);
+
 test('a complete standby whose takeover may still take effect confirms no further snapshot', async () => {
   const { standby, swap, entry } = standbyOf({ completeStandbys: ['b'] });
   swap.mockRejectedValueOnce(new Error('timed out'));

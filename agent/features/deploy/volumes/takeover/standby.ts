@@ -27,6 +27,8 @@ export class Standby {
   /** The epoch whose holder reports that its disk has failed. */
   #brokenEpoch: number | undefined;
   #finalSnapshot: string | undefined;
+  /** Whether the holder has stated that a complete standby lacks no sync. */
+  #holdsAllSyncs = false;
 
   constructor(set: LocalSet) {
     this.#set = set;
@@ -46,6 +48,7 @@ export class Standby {
     const isFromHolder = entry.value.holder === from && entry.value.epoch === request.epoch;
     if (isFromHolder) this.#brokenEpoch = request.isBroken ? request.epoch : undefined;
     if (isFromHolder) this.#finalSnapshot = request.finalSnapshot;
+    if (isFromHolder) this.#holdsAllSyncs = request.holdsAllSyncs === true;
     const terms = termsOf(entry.value);
     const promiseToFence = (): boolean => {
       const own = parts.sets.local.get(service);
@@ -214,7 +217,7 @@ export class Standby {
       snapshot: newest.id,
       ...(value.isPinned && { until: null }),
       ...(!isAutomatic && { isAccepted: true }),
-      ...(isAutomatic && completeStandbysOf(value).includes(self) && { isUnsynced: true }),
+      ...(isAutomatic && this.#holdsAllSyncs && completeStandbysOf(value).includes(self) && { isUnsynced: true }),
     };
     // An owner who asks for this copy may not want the holder's.
     const mayFetch = isAutomatic && !isLossless;

@@ -51,6 +51,19 @@ sub classify_submission {
   return $kind;
 }
 
+# Returns `attribute` for a file that gets `chattr +S` or `+D`. A loop device syncs its file inside the kernel.
+sub classify_request {
+  my ($pid, $descriptor, $request, $argument, $mounts) = @_;
+  my ($FS_SYNC_FL, $FS_DIRSYNC_FL, $FS_XFLAG_SYNC) = (0x8, 0x10000, 0x20);
+  $request &= $REQUEST_MASK;
+  my $word = $request == $LOOP_SET_FD ? $argument : unpack('L', read_memory($pid, $argument, 4)) // 0xffffffff;
+  my $is_loop = $request == $LOOP_SET_FD || $request == $LOOP_CONFIGURE;
+  return 'other' unless may_be_in_volume($pid, $is_loop ? $word : $descriptor, $mounts);
+  return 'synchronous-writes' if $is_loop;
+  return 'sync' if $request == $BTRFS_IOC_SYNC;
+  return $word & ($request == $FS_IOC_SETFLAGS ? $FS_SYNC_FL | $FS_DIRSYNC_FL : $FS_XFLAG_SYNC) ? 'attribute' : 'other';
+}
+
 my %NAMES;
 for my $name (keys %CALLS) {
   for my $index (0 .. $#ARCHITECTURES) {
@@ -69,7 +82,7 @@ sub is_sync_call { return name_of($_[0]) =~ /sync/ }
 
 sub is_file_sync { return name_of($_[0]) =~ /^f(?:data)?sync$/ }
 
-# Takes a struct seccomp_notif. Returns `sync`, `other`, or the cause of a gap (calls.ts).
+# Takes a struct seccomp_notif. Returns `sync`, `other`, `attribute`, or the cause of a gap (calls.ts).
 sub classify {
   my ($notification, $mounts) = @_;
   my ($pid, $number, $architecture, @words) = unpack('x8 L x4 L L x8 Q6', $notification);
@@ -83,6 +96,7 @@ sub classify {
   return classify_open($pid, 0, $words[2]) if $name eq 'open_by_handle_at';
   return classify_open($pid, $words[1], unpack('Q', read_memory($pid, $words[2], 8)) // ~0) if $name eq 'openat2';
   return classify_submission($pid, $architecture, $words[1], $words[2], $mounts) if $name eq 'io_submit';
+  return classify_request($pid, @words[0 .. 2], $mounts) if $name eq 'ioctl';
   return 'io-uring' if $name eq 'io_uring_setup';
   return may_be_in_volume($pid, $words[0], $mounts) ? 'synchronous-writes' : 'other';
 }

@@ -4,6 +4,7 @@
 #   agent.sock     takes `SERVICE TICKET`, which releases, and sends `SERVICE NEW_SYNCS NEWEST_WAITING_TICKET`
 #   calls          the calls that were received and not answered, one in each slot
 #   SERVICE/held   exists while the service's syncs must wait
+#   SERVICE/exempt exists while the service's next starts get no filter
 #   SERVICE/gap CAUSE CONTAINER CONNECTION   exists while a process under that filter may bypass the gate
 my ($folder) = @ARGV;
 
@@ -14,6 +15,7 @@ my ($IDLE_SECONDS, $EXIT_UNUSED) = (60, 3);
 my $UNTIL_OPEN = 9**9**9;
 # More syncs than this between two reports exceed every budget, so an open gate counts the rest without examining them.
 my $EXAMINED_SYNCS_MAX = 20;
+my $COMPANION_SECONDS = 5;
 
 sub uptime { return (split(' ', read_file('/proc/uptime')))[0] }
 
@@ -21,11 +23,15 @@ sub uptime { return (split(' ', read_file('/proc/uptime')))[0] }
 my (%connections, %filters);
 # By service: the calls that wait, and the syncs that the agent has not been told of.
 my (%waiting, %new_syncs);
-my ($filter_server, $agent_server, $agent, $agent_input, $thread_events);
-my ($slot_file, $slot_memory, @free_slots);
+my ($filter_server, $agent_server, $agent, $agent_input);
+# What `serve` polls. The list is undefined after a change.
+my (@descriptors, $poll_list);
+# The kernel takes only a slot that is zeroed, as the free ones are and the used ones are not.
+my ($slot_file, $slot_memory, @free_slots, @used_slots);
 # It starts at the microseconds since boot, so it exceeds every ticket and connection name of an earlier listener.
 my $serial = int(uptime() * 1e6);
 my ($used_at, $known_leases, $renewed_alone_since) = (uptime(), read_file("$folder/../fence/leases"));
+my $companions_sought_at = 0;
 my $script_inode = (stat $0)[1];
 
 socket(my $systemd, $AF_UNIX, $SOCK_DGRAM, 0) or die "socket: $!\n";
@@ -55,15 +61,15 @@ sub is_pending {
 # Lets the kernel carry the call out. That fails, harmlessly, if its process has been killed.
 sub answer {
   my ($call) = @_;
-  return stop_following($call->{commit}) if $call->{commit};
   my $CONTINUE = 1;
   my $response = pack('a8 x12 L', $call->{id}, $CONTINUE);
   ioctl($call->{filter}{handle}, $NOTIF_SEND, $response);
-  push @free_slots, $call->{slot};
+  push @used_slots, $call->{slot};
 }
 
 sub drop_agent {
   undef $agent;
+  undef $poll_list;
   undef $renewed_alone_since;
 }
 
@@ -92,48 +98,70 @@ sub wait_if_held {
   report($service);
 }
 
+# The agent holds first and then looks for gaps, so one of the two sees the other's file.
+sub record_gap {
+  my ($filter, $cause) = @_;
+  return if $filter->{gaps}{$cause}++;
+  create_file("$folder/$filter->{service}", "gap $cause $filter->{container} $filter->{name}");
+}
+
+sub record_beside {
+  my ($filter, @folders) = @_;
+  my $layer = @folders && $filter->{layout}{layer} or return;
+  record($filter, 'beside', "$layer$_", ++$serial) for @folders;
+}
+
+sub may_skip_examination {
+  my ($filter, $notification) = @_;
+  my $service = $filter->{service};
+  return 0 unless ($new_syncs{$service} // 0) > $EXAMINED_SYNCS_MAX && is_sync_call($notification) && !is_held($service);
+  return $filter->{layout} && !@{ $filter->{layout}{files} };
+}
+
 sub handle_call {
   my ($filter, $slot, $notification) = @_;
   my $service = $filter->{service};
   my $call = { filter => $filter, slot => $slot, id => substr($notification, 0, 8), ticket => $UNTIL_OPEN };
-  if (($new_syncs{$service} // 0) > $EXAMINED_SYNCS_MAX && is_sync_call($notification) && !is_held($service)) {
+  if (may_skip_examination($filter, $notification)) {
     $new_syncs{$service} += 1;
     return answer($call);
   }
   my $kind = classify($notification, $filter->{mounts});
-  return answer($call) if $kind eq 'other';
-  if ($kind eq 'sync') {
-    my $step = commit_step($filter, $notification);
-    my $waits_later = $step eq 'preparing' || $step eq 'database' && is_held($service) && follow($service, $notification);
-    return answer($call) if $waits_later;
+  my @beside = folders_synced_beside($filter, $notification, $kind);
+  return answer($call) if $kind eq 'other' && !@beside;
+  if ($kind eq 'sync' && !@beside) {
+    return answer($call) if prepares_journal($filter, $notification);
     $new_syncs{$service} += 1;
     $call->{ticket} = ++$serial;
   } elsif (is_pending($filter, $call->{id})) {
-    # The agent holds first and then looks for gaps, so one of the two sees the other's file.
-    create_file("$folder/$service", "gap $kind $filter->{container} $filter->{name}");
+    my $volume = $kind eq 'attribute' && volume_of(unpack('x8 L x20 L', $notification));
+    record($filter, 'attribute', $volume, ++$serial) if $volume;
+    record_beside($filter, @beside);
+    record_gap($filter, $kind eq 'io-uring' || $kind eq 'unsupported' ? $kind : 'synchronous-writes');
   } else {
     return answer($call);
   }
   wait_if_held($service, $call);
 }
 
-sub handle_commit {
-  my ($commit) = @_;
-  $new_syncs{ $commit->{service} } += 1;
-  wait_if_held($commit->{service}, { commit => $commit, ticket => ++$serial });
-}
-
 sub read_slot { return unpack("P$SLOT_BYTES", pack('Q', $slot_memory + $_[0] * $SLOT_BYTES)) }
 
+sub clear_used_slots {
+  for my $slot (splice(@used_slots)) {
+    sysseek($slot_file, $slot * $SLOT_BYTES, 0);
+    syswrite($slot_file, "\0" x $SLOT_BYTES);
+    push @free_slots, $slot;
+  }
+}
+
 # The kernel gives out each call once. It writes it straight into the mapped file, where the next listener finds it.
+# Returns the filter and the slot, or nothing.
 sub receive_call {
-  my ($filter) = @_;
+  my ($descriptor) = @_;
   my $slot = pop @free_slots // return;
-  sysseek($slot_file, $slot * $SLOT_BYTES, 0);
-  syswrite($slot_file, "\0" x $SLOT_BYTES);
-  my $result = syscall($SYS{ioctl}, fileno($filter->{handle}), $NOTIF_RECV, $slot_memory + $slot * $SLOT_BYTES);
-  return push @free_slots, $slot if $result < 0;
-  handle_call($filter, $slot, read_slot($slot));
+  return [$filters{$descriptor}, $slot] if syscall($SYS{ioctl}, $descriptor + 0, $NOTIF_RECV, $slot_memory + $slot * $SLOT_BYTES) >= 0;
+  push @used_slots, $slot;
+  return;
 }
 
 sub map_slots {
@@ -151,7 +179,7 @@ sub recover_calls {
     my $notification = read_slot($slot);
     my $id = substr($notification, 0, 8);
     my ($filter) = unpack('Q', $id) ? grep { is_pending($_, $id) } values %filters : ();
-    if ($filter) { handle_call($filter, $slot, $notification) } else { push @free_slots, $slot }
+    if ($filter) { handle_call($filter, $slot, $notification) } else { push @used_slots, $slot }
   }
 }
 
@@ -176,7 +204,9 @@ sub receive_filter {
   my ($service, $container) = $state =~ /"metadata":\s*"([\w-]+) ([\w.-]*)"/ or return forget_connection($connection);
   # From Linux 6.6 on, the listener then runs at once on the caller's processor.
   syscall($SYS{ioctl}, $descriptor, $NOTIF_SET_FLAGS, $SYNC_WAKE_UP);
-  $filters{$descriptor} = { %$connection, handle => $handle, service => $service, container => $container, mounts => {} };
+  my ($pid) = $state =~ /"pid":\s*(\d+)/;
+  $filters{$descriptor} =
+    { %$connection, handle => $handle, service => $service, container => $container, pid => $pid, mounts => {} };
 }
 
 # Its last process has ended.
@@ -229,11 +259,20 @@ sub open_if_abandoned {
   unlink(map { "$folder/$_/held" } list_folder($folder)) if $now > $renewed_alone_since + $IDLE_SECONDS;
 }
 
+sub seek_companions {
+  my ($now) = @_;
+  return if $now < $companions_sought_at + $COMPANION_SECONDS;
+  $companions_sought_at = $now;
+  for my $filter (values %filters) { record_beside($filter, folders_with_companions($filter)) }
+}
+
 sub every_second {
   my $now = uptime();
   tell_systemd('WATCHDOG=1');
   open_if_abandoned($now);
+  seek_companions($now);
   release($_, 0) for keys %waiting;
+  clear_used_slots();
   report($_) for keys %new_syncs;
   $used_at = $now if $agent || %filters || grep { is_held($_) } list_folder($folder);
   my $inode = (stat $0)[1];
@@ -242,29 +281,43 @@ sub every_second {
   exit 0 if $inode && $inode != $script_inode;
 }
 
+# A signal can interrupt a call until it is received. So all calls are received first, and other work is done before
+# they are answered, because an app may make its next call at once.
 sub serve {
-  my @servers = map { fileno($_) } grep { defined } $thread_events, $agent, $filter_server, $agent_server;
-  my @descriptors = ((@free_slots ? keys %filters : ()), keys %connections, @servers);
-  my $list = pack('(i s s)*', map { ($_, $POLLIN, 0) } @descriptors);
+  clear_used_slots() unless @free_slots;
+  if (!defined $poll_list || !@free_slots) {
+    my @servers = map { fileno($_) } grep { defined } $agent, $filter_server, $agent_server;
+    @descriptors = ((@free_slots ? keys %filters : ()), keys %connections, @servers);
+    $poll_list = pack('(i s s)*', map { ($_, $POLLIN, 0) } @descriptors);
+  }
+  my $is_full = !@free_slots;
   my $timeout = pack('q q', 1, 0);
-  return if syscall($SYS{ppoll}, $list, scalar @descriptors, $timeout, 0, 0) <= 0;
-  my @events = unpack('(x6 s)*', $list);
+  my $count = syscall($SYS{ppoll}, $poll_list, scalar @descriptors, $timeout, 0, 0);
+  my @events = $count > 0 ? unpack('(x6 s)*', $poll_list) : ();
+  my (@received, @others);
   for my $index (grep { $events[$_] } 0 .. $#events) {
     my $descriptor = $descriptors[$index];
-    if (my $filter = $filters{$descriptor}) {
-      my $POLLHUP = 0x10;
-      if ($events[$index] & $POLLIN) { receive_call($filter) } elsif ($events[$index] & $POLLHUP) { forget_filter($filter) }
-    } elsif ($connections{$descriptor}) {
-      receive_filter($connections{$descriptor});
-    } elsif ($descriptor == fileno($thread_events)) {
-      handle_commit($_) for advance_threads($thread_events);
-    } elsif ($descriptor == fileno($filter_server)) {
-      accept_connection();
-    } elsif ($descriptor == fileno($agent_server)) {
-      accept_agent();
-    } elsif ($agent && $descriptor == fileno($agent)) {
-      read_agent();
-    }
+    if ($events[$index] & $POLLIN && $filters{$descriptor}) { push @received, receive_call($descriptor) } else { push @others, $index }
+  }
+  clear_used_slots();
+  handle_call(@$_, read_slot($_->[1])) for @received;
+  undef $poll_list if @others || $is_full;
+  serve_other($descriptors[$_], $events[$_]) for @others;
+}
+
+sub serve_other {
+  my ($descriptor, $events) = @_;
+  my $POLLHUP = 0x10;
+  if (my $filter = $filters{$descriptor}) {
+    forget_filter($filter) if $events & $POLLHUP;
+  } elsif ($connections{$descriptor}) {
+    receive_filter($connections{$descriptor});
+  } elsif ($descriptor == fileno($filter_server)) {
+    accept_connection();
+  } elsif ($descriptor == fileno($agent_server)) {
+    accept_agent();
+  } elsif ($agent && $descriptor == fileno($agent)) {
+    read_agent();
   }
 }
 
@@ -273,9 +326,9 @@ my ($SCHED_FIFO, $priority) = (1, pack('i', 1));
 syscall($SYS{sched_setscheduler}, 0, $SCHED_FIFO, $priority) == 0 or setpriority(0, 0, -20);
 
 restore_descriptors();
-$thread_events = watch_threads();
 map_slots();
 recover_calls();
+clear_used_slots();
 $agent_server = listen_at("$folder/agent.sock");
 tell_systemd('READY=1');
 my $second = 0;

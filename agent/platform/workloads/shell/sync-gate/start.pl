@@ -27,15 +27,28 @@ sub has_listener {
   return connect($socket, unix_address("$folder/filters.sock"));
 }
 
+# Returns the pairs of a mask and a value that together match whatever has none of @values in the bits `$open`. A rule of
+# a profile can compare an argument only once, and one without a comparison would override the others.
+sub complement {
+  my ($open, $mask, $prefix, @values) = @_;
+  return [$mask, $prefix] unless @values;
+  my ($bit) = grep { $open & $_ } map { 1 << $_ } reverse 0 .. 15 or return;
+  return map {
+    my $half = $_;
+    complement($open & ~$bit, $mask | $bit, $prefix | $half, grep { ($_ & $bit) == $half } @values);
+  } 0, $bit;
+}
+
 sub rules_for {
   my ($name, $allows_by_default) = @_;
-  my ($flags, $mask) = @{ $CALLS{$name} }{qw(flags mask)};
+  my ($index, $mask, $values) = @{ $CALLS{$name} }{qw(argument mask values)};
   return qq({"names":["$name"],"action":"SCMP_ACT_NOTIFY"}) unless $mask;
-  my @values = grep { ($_ & $mask) == $_ } ($allows_by_default ? 1 : 0) .. $mask;
+  my @reported = map { [$mask, $_, 'NOTIFY'] } @$values;
+  my @allowed = $allows_by_default ? () : map { [@$_, 'ALLOW'] } complement($mask, 0, 0, @$values);
   return map {
-    my $action = $_ ? 'SCMP_ACT_NOTIFY' : 'SCMP_ACT_ALLOW';
-    qq({"names":["$name"],"action":"$action","args":[{"index":$flags,"value":$mask,"valueTwo":$_,"op":"SCMP_CMP_MASKED_EQ"}]})
-  } @values;
+    my ($bits, $value, $action) = @$_;
+    qq({"names":["$name"],"action":"SCMP_ACT_$action","args":[{"index":$index,"value":$bits,"valueTwo":$value,"op":"SCMP_CMP_MASKED_EQ"}]})
+  } @reported, @allowed;
 }
 
 # Takes a profile as Go writes it, because perl-base reads no JSON. Only calls that it allows anyway become reported, so

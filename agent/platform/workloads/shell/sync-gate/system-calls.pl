@@ -6,19 +6,25 @@ my ($MS_SYNC, $O_DSYNC, $O_ACCMODE, $RWF_ANY_SYNC) = (0x4, 0x1000, 0x3, 0x2 | 0x
 my ($X86_64, $X86, $ARM64, $ARM) = (0xc000003e, 0x40000003, 0xc00000b7, 0x40000028);
 my @ARCHITECTURES = ($X86_64, $X86, $ARM64, $ARM);
 
-# The calls that the filter reports, with their numbers on each of @ARCHITECTURES. One with `flags` is reported only if
-# that argument has a bit of `mask`.
+# The low 16 bits of the requests of `ioctl` that sync, or that let later writes bypass the gate.
+my ($BTRFS_IOC_SYNC, $FS_IOC_SETFLAGS, $FS_IOC_FSSETXATTR, $LOOP_SET_FD, $LOOP_CONFIGURE) = my @REQUESTS =
+  (0x9408, 0x6602, 0x5820, 0x4c00, 0x4c0a);
+my $REQUEST_MASK = 0xffff;
+
+# The calls that the filter reports, with their numbers on each of @ARCHITECTURES. One with `argument` is reported only
+# if the bits `mask` of that argument are one of `values`.
 my %CALLS = (
   fsync             => { numbers => [74, 118, 82, 118] },
   fdatasync         => { numbers => [75, 148, 83, 148] },
   syncfs            => { numbers => [306, 344, 267, 373] },
   sync              => { numbers => [162, 36, 81, 36] },
-  msync             => { numbers => [26, 144, 227, 144], flags => 2, mask => $MS_SYNC },
-  open              => { numbers => [2, 5, undef, 5], flags => 1, mask => $O_DSYNC },
-  openat            => { numbers => [257, 295, 56, 322], flags => 2, mask => $O_DSYNC },
-  open_by_handle_at => { numbers => [304, 342, 265, 371], flags => 2, mask => $O_DSYNC },
+  msync             => { numbers => [26, 144, 227, 144], argument => 2, mask => $MS_SYNC, values => [$MS_SYNC] },
+  open              => { numbers => [2, 5, undef, 5], argument => 1, mask => $O_DSYNC, values => [$O_DSYNC] },
+  openat            => { numbers => [257, 295, 56, 322], argument => 2, mask => $O_DSYNC, values => [$O_DSYNC] },
+  open_by_handle_at => { numbers => [304, 342, 265, 371], argument => 2, mask => $O_DSYNC, values => [$O_DSYNC] },
   openat2           => { numbers => [437, 437, 437, 437] },
-  pwritev2          => { numbers => [328, 379, 287, 393], flags => 5, mask => $RWF_ANY_SYNC },
+  pwritev2          => { numbers => [328, 379, 287, 393], argument => 5, mask => $RWF_ANY_SYNC, values => [2, 4, 6] },
+  ioctl             => { numbers => [16, 54, 29, 54], argument => 1, mask => $REQUEST_MASK, values => \@REQUESTS },
   io_submit         => { numbers => [209, 248, 2, 246] },
   io_uring_setup    => { numbers => [425, 425, 425, 425] },
 );
@@ -26,16 +32,14 @@ my %CALLS = (
 # The first argument is Node's name of this machine's architecture.
 my $IS_X86 = shift(@ARGV) eq 'x64';
 my %SYS = (
+  fsync              => $IS_X86 ? 74 : 82,
   ioctl              => $IS_X86 ? 16 : 29,
   mmap               => $IS_X86 ? 9 : 222,
   ppoll              => $IS_X86 ? 271 : 73,
-  ptrace             => $IS_X86 ? 101 : 117,
   recvmsg            => $IS_X86 ? 47 : 212,
-  rt_sigprocmask     => $IS_X86 ? 14 : 135,
   sched_setscheduler => $IS_X86 ? 144 : 119,
   seccomp            => $IS_X86 ? 317 : 277,
   sendmsg            => $IS_X86 ? 46 : 211,
-  signalfd4          => $IS_X86 ? 289 : 74,
 );
 
 my ($AF_UNIX, $SOCK_STREAM, $SOCK_DGRAM, $SOL_SOCKET, $SCM_RIGHTS, $MSG_NOSIGNAL) = (1, 1, 2, 1, 1, 0x4000);
@@ -71,7 +75,7 @@ sub send_descriptor {
 
 # Puts this process under a filter that reports %CALLS. Returns the filter's descriptor, or -1.
 sub install_filter {
-  my ($LOAD, $IF_EQUAL, $IF_ANY_BIT, $RETURN) = (0x20, 0x15, 0x45, 0x06);
+  my ($LOAD, $AND, $IF_EQUAL, $RETURN) = (0x20, 0x54, 0x15, 0x06);
   my ($ALLOW, $NOTIFY) = (0x7fff0000, 0x7fc00000);
   my ($SET_MODE_FILTER, $SPEC_ALLOW, $NEW_LISTENER, $WAIT_KILLABLE_RECV) = (1, 0x4, 0x8, 0x20);
   my @program = ([$LOAD, 0, 0, 0]);
@@ -79,7 +83,8 @@ sub install_filter {
     my $number = $call->{numbers}[$IS_X86 ? 0 : 2] // next;
     my @steps = ([$RETURN, 0, 0, $NOTIFY]);
     if ($call->{mask}) {
-      @steps = ([$LOAD, 0, 0, 16 + 8 * $call->{flags}], [$IF_ANY_BIT, 0, 1, $call->{mask}], @steps, [$RETURN, 0, 0, $ALLOW]);
+      my @checks = map { ([$IF_EQUAL, 0, 1, $_], @steps) } @{ $call->{values} };
+      @steps = ([$LOAD, 0, 0, 16 + 8 * $call->{argument}], [$AND, 0, 0, $call->{mask}], @checks, [$RETURN, 0, 0, $ALLOW]);
     }
     push @program, [$IF_EQUAL, 0, scalar @steps, $number], @steps;
   }
