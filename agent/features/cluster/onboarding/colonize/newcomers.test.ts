@@ -16,7 +16,7 @@ async function succeed(...words) {
   expect(result, result.err).toMatchObject({ code: 0 });
   return result;
 }
-const problems = async () => (await a.client.call('status', {})).problems;
+const problems = async () => JSON.parse((await a.robonet(['status', '--json'])).out).problems;
 
 beforeAll(async () => {
   hook = await startWebhook();
