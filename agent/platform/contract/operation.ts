@@ -40,6 +40,8 @@ export interface OperationKind<Input = unknown> {
   readonly needsAdmin: boolean;
   /** Returns the operation's title, such as `retiring attic`. */
   title(input: Input): string;
+  /** Returns a few facts by which a program finds the operation. Unlike the input they outlast it, and viewers see them. */
+  labels?(input: Input): Readonly<Record<string, string | number>>;
   /** Returns the names of the locks that the operation holds. No two running operations share a lock. */
   locks(input: Input): readonly string[];
   /**

@@ -158,14 +158,14 @@ export class Attempt {
   async #onlyWatch(text: string, remainder: string): Promise<void> {
     this.#endsOnFailure = true;
     if (this.#current().progress.remainder === undefined)
-      await this.#write({ activity: cut(text), remainder: cut(remainder), locks: [] });
+      await this.#write({ activity: cut(text), isWaiting: false, remainder: cut(remainder), locks: [] });
   }
 
   /** Runs one step and records its progress. It is public because the simulator injects power cuts here. */
   async perform(text: string, step: () => Promise<unknown>): Promise<void> {
     this.#obstacle.clearWait();
     if (text === this.#lastStep) await this.#sleep();
-    if (text !== this.#lastBegun) await this.#write({ activity: cut(text) });
+    if (text !== this.#lastBegun) await this.#write({ activity: cut(text), isWaiting: false });
     this.#lastBegun = text;
     this.#signal.throwIfAborted();
     await step();
@@ -262,7 +262,9 @@ export class Attempt {
   async #wait(text: string): Promise<void> {
     // A text that changes with each retry must not cause a write for a month.
     if (!this.#current().progress.isStuck)
-      await this.#write({ activity: cut(text) }).catch((error: unknown) => isTransient(error) || Promise.reject(error));
+      await this.#write({ activity: cut(text), isWaiting: true }).catch(
+        (error: unknown) => isTransient(error) || Promise.reject(error),
+      );
     await this.#sleep();
   }
 

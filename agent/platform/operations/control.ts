@@ -94,6 +94,7 @@ export class Control {
       ...BEGINNING,
       kind: kind.name,
       title: cut(kind.title(input)),
+      ...(kind.labels && { labels: kind.labels(input) }),
       author: describePrincipal(by),
       node: self,
       canMove,

@@ -20,7 +20,7 @@ export const PROGRESS_KEYS = 'trusted/progress/';
 const SEQUENCE_KEY = 'trusted/sequence';
 
 /** Each attempt derives these fields again, so a local operation does not write to the disk for them alone. */
-const DERIVED_FIELDS: readonly string[] = ['activity', 'remainder', 'locks'];
+const DERIVED_FIELDS: readonly string[] = ['activity', 'isWaiting', 'remainder', 'locks'];
 
 const intent = z.object({
   kind: z.string(),
@@ -34,6 +34,8 @@ export type Intent = z.output<typeof intent>;
 const progress = operationView
   .pick({ kind: true, title: true, author: true, state: true, node: true, canMove: true, activity: true })
   .extend({
+    labels: operationView.shape.labels,
+    isWaiting: operationView.shape.isWaiting,
     locks: z.array(z.string()),
     /** The id of the operation whose step started this one, or null. A child has its parent's rights and locks. */
     parent: z.string().nullable(),

@@ -27,6 +27,10 @@ export const operationView = z.object({
   id: operationId,
   kind: z.string(),
   title: z.string(),
+  labels: z
+    .record(z.string(), z.union([z.string(), z.number()]))
+    .optional()
+    .describe('what it concerns, such as an app'),
   author: z.string(),
   state: z
     .enum(['running', 'stopped', 'done', 'failed', 'cancelled'])
@@ -35,6 +39,7 @@ export const operationView = z.object({
   nodeName: z.string(),
   canMove: z.boolean().describe('another node continues it if its own fails'),
   activity: z.string().describe('its present step, or what it waits for; once it is done, what it has left out'),
+  isWaiting: z.boolean().optional().describe('`activity` says what it waits for, or why it tries again'),
   remainder: z.string().optional().describe('set once it is too late to cancel it; says what to do instead'),
   isStuck: z.boolean(),
   steps: z.int().describe('the number of finished steps'),

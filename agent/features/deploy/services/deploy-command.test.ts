@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { diffOf } from './public/difference.ts';
 import { startFakeAgent } from '#test/kit/fake-agent.ts';
-import { judgeRollout } from './deployment/rollout.ts';
+import { judgeRollout } from './deployment/judge-rollout.ts';
+import { describeStatus } from './deployment/rollout.ts';
 
 const JOURNAL = [
   { text: 'serving /srv/www', version: 'a54755e5' },
@@ -24,7 +25,11 @@ async function failedUpdate(option) {
       ({ kind } = target);
       return { name: 'web', id: '1' };
     },
-    'services.deployment': () => ({ name: 'web', version, ...judgeRollout({ kind, version }, view, false) }),
+    'services.deployment': () => ({
+      name: 'web',
+      version,
+      ...describeStatus(judgeRollout({ version }, view, false), { kind, version }, view),
+    }),
     async *'services.logs'() {
       yield* JOURNAL.map((line) => ({ at: 0, ...line, node: 'pi', isError: false }));
     },

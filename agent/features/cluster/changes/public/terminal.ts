@@ -26,12 +26,14 @@ export interface TerminalOptions<Resolved, Result> {
   readonly document?: string | null;
   /** Returns the ID that `--confirm` takes, for a command that runs only a plan which the user has seen. */
   readonly planId?: (plan: Plan<Resolved>) => string;
-  /** Replaces the usual text of the plan, for one that is printed as a difference. */
+  /** Replaces the usual texts, for a plan that is printed as a difference. */
   readonly layout?: {
     /** Prints what precedes the steps of a dry run, and returns them. */
     dryRun(plan: Plan<Resolved>): LocalPlan;
     /** Prints the plan, and throws unless it may run. Returns whether it has waited for a person's answer. */
     confirm(plan: Plan<Resolved>): Promise<boolean>;
+    /** Prints the outcome's message, details and skipped parts. */
+    outcome?(outcome: Outcome<Result>): Promise<void>;
   };
   /** Prints further output, such as a table, after the outcome's message. */
   readonly print?: (outcome: Outcome<Result>, context: VerbContext) => void;
@@ -44,6 +46,8 @@ export interface TerminalOptions<Resolved, Result> {
   readonly exitCode?: (outcome: Outcome<Result> | undefined, plan: Plan<Resolved>) => ExitCode | undefined;
   /** Harmless work that the plan depends on, such as taking a snapshot. A dry run skips it. */
   readonly prepare?: (client: AgentClient) => Promise<void>;
+  /** Sends files of this computer that the confirmed plan needs, before the change runs. */
+  readonly upload?: (plan: Plan<Resolved>) => Promise<void>;
   /** Replaces `clientFor`, for example with `localClient` or `clientOfOtherMember`. */
   readonly connect?: (invocation: Invocation, signal: AbortSignal) => AgentClient | Promise<AgentClient>;
 }
@@ -86,15 +90,18 @@ export async function runChange<Given, Input, Resolved, Result>(
       requireConfirmed(idOf(plan), present, 'Run the command again to confirm the new plan.');
     }
   }
+  await options.upload?.(plan);
   const outcome = await applyChange(change, given, plan, (ended) =>
     runnerOf(client, { ...context, signal: AbortSignal.any([signal, ended]) }),
   );
   const { message, details = [], hints = [], skipped = [], lost = [], result } = outcome;
   if (options.document === undefined) output.document('change', { change: change.name, message, skipped, lost });
   else if (options.document !== null) output.document(options.document, result ?? {});
-  output.line(...[...(message === '' ? [] : [message]), ...details].map(printable));
-  options.print?.(outcome, context);
-  if (!output.json) output.complain(...shortfallsOf(outcome).map(printable));
+  if (layout?.outcome === undefined) {
+    output.line(...[...(message === '' ? [] : [message]), ...details].map(printable));
+    options.print?.(outcome, context);
+    if (!output.json) output.complain(...shortfallsOf(outcome).map(printable));
+  } else await layout.outcome(outcome);
   output.note(...hints.map(printable));
   return options.exitCode?.(outcome, plan) ?? exitCodeOf(outcome);
 }

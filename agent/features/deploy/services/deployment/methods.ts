@@ -10,8 +10,9 @@ import { loadSource, publicSource, wholeSource } from '../records/stored-source.
 import { isOpen } from '#agent/platform/operations/view.ts';
 import { isDeployment, partsOfId } from '../public/operations.ts';
 import type { Preparations } from './preparations.ts';
-import { applyNow, checkFiles, makePlan } from './planner.ts';
-import { awaitDeployment, tagged } from './status.ts';
+import { commitDeployment } from './commit.ts';
+import { checkFiles, makePlan } from './planner.ts';
+import { awaitDeployment, tagged } from './watch.ts';
 import { withPresentPins } from './images.ts';
 
 type Method =
@@ -33,7 +34,7 @@ export function deploymentMethods(
 ): Pick<ApiHandlers, `services.${Method}`> {
   const { platform, records } = parts;
   const commitNow = async (request: DeployRequest, context: ApiContext): Promise<Applied> =>
-    applyNow(await makePlan(parts, registry, request, context));
+    commitDeployment(await makePlan(parts, registry, request, context));
 
   return {
     'services.plan': async (input, context) => (await makePlan(parts, registry, input, context)).plan,
@@ -58,7 +59,7 @@ export function deploymentMethods(
     'services.apply': async ({ spec: given, dryRun, ...request }, context) => {
       const spec = withPresentPins(given, (await records.definitions.get(request.name))?.value.spec);
       const planned = await makePlan(parts, registry, { ...request, target: { kind: 'spec', spec } }, context);
-      return dryRun ? planned.preview : applyNow(planned);
+      return dryRun ? planned.preview : commitDeployment(planned);
     },
     'services.restart': ({ name }, context) => commitNow({ name, target: { kind: 'restart' } }, context),
     'services.rollback': ({ name }, context) => commitNow({ name, target: { kind: 'rollback' } }, context),

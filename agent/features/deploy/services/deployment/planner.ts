@@ -38,10 +38,10 @@ export interface Planned {
   /** What `commit` would return. */
   readonly preview: Applied;
   /**
-   * Commits the deployment with one compare-and-swap, or requests its approval. Call this after the draft's steps. A
+   * Commits the deployment with one compare-and-swap, or requests its approval. Only `commitDeployment` calls this. A
    * new secret is part of that approval request, or else gets its own request, which is passed to `awaitApproval`.
    */
-  readonly commit: (id: string | undefined, awaitApproval: (request: string) => Promise<void>) => Promise<Applied>;
+  readonly commit: (id: string, awaitApproval: (request: string) => Promise<void>) => Promise<Applied>;
 }
 
 /**
@@ -149,13 +149,6 @@ async function planRequest(
     return store(final);
   };
   return { request: asked, plan, draft, preview: applied, commit };
-}
-
-/** Runs a plan's steps and commits it within the caller's request. Use this only for a plan without a new secret. */
-export async function applyNow({ draft: { steps, signal }, commit }: Planned, id?: string): Promise<Applied> {
-  const awaitApproval = (): Promise<void> => Promise.reject(new Error('only an operation can wait for an approval'));
-  for (const step of steps) await step({ signal, report: () => undefined });
-  return commit(id, awaitApproval);
 }
 
 export async function checkFiles(

@@ -4,7 +4,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { StepContext } from '#agent/platform/feature.ts';
 import { isTransient } from '#agent/platform/operations/rules.ts';
 import { type Salted, salted } from '#agent/platform/operations/signature.ts';
-import type { Millis } from '#core/time/time.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { requestingAs } from '#mesh/driver/requester.ts';
 import type { Parts } from '../cluster/parts.ts';
 import type { DeployRequest } from '../public/deployment.ts';
@@ -18,12 +18,11 @@ import {
   UNCHANGED,
   unsignedDeployment,
 } from '../public/operations.ts';
-import { KEYS } from '../records/records.ts';
-import { applyNow, makePlan, type Planned } from './planner.ts';
-import { conflict, type Registry } from './registry.ts';
-import { despiteRestarts } from './restarting-nodes.ts';
+import { commitDeployment } from './commit.ts';
+import { makePlan, type Planned } from './planner.ts';
+import type { Registry } from './registry.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { Fault, ignoreFault } from '#core/errors/fault.ts';
+import { Fault } from '#core/errors/fault.ts';
 
 const PROGRESS_LINES = 5;
 
@@ -32,8 +31,8 @@ export interface LiveState {
   progress: readonly string[];
   /** While this is true, the commit may take effect even if the operation has been cancelled. */
   isCommitting: boolean;
-  /** Until this time, the voters are expected to approve the awaited request by themselves. */
-  quietUntil: Millis;
+  /** True while the voters are expected to approve the awaited request by themselves. */
+  isUpToVoters: boolean;
 }
 
 export class Preparations {
@@ -61,7 +60,7 @@ export class Preparations {
     if (keepsDefinition) {
       const prefix = plan.spec.replicas === 0 ? STILL_STOPPED : UNCHANGED;
       const id = deploymentIdOf(prefix + handle.slice(0, 8), { node, version });
-      await applyNow(planned, id);
+      await commitDeployment(planned, { id });
       return id;
     }
     const isChild = by.operation !== undefined;
@@ -95,7 +94,7 @@ export class Preparations {
   /** Fetches what the new version needs, and commits it. Returns false if the commit has left no record. */
   async commit(context: StepContext<DeploymentOrder>): Promise<boolean> {
     const { id, input, principal } = context;
-    const live: LiveState = { progress: [], isCommitting: false, quietUntil: 0 };
+    const live: LiveState = { progress: [], isCommitting: false, isUpToVoters: false };
     const { handle = '' } = input;
     this.#live.set(id, live);
     let isRetried = false;
@@ -135,7 +134,7 @@ export class Preparations {
   }
 
   async #carryOut(planned: Planned, context: StepContext<DeploymentOrder>, live: LiveState): Promise<boolean> {
-    const { platform, records, progress } = this.#parts;
+    const { records, progress } = this.#parts;
     const { input, signal, emit, approved } = context;
     const { name } = input;
     const id = deploymentIdOf(context.id, input);
@@ -145,34 +144,20 @@ export class Preparations {
       progress.emit('change');
     };
     const awaitApproval = async (request: string): Promise<void> => {
-      const isUpToVoters = input.handle === undefined || !planned.plan.needsApproval;
-      if (isUpToVoters) live.quietUntil = platform.clock.mono() + LIMITS.responseMsMax;
+      live.isUpToVoters = input.handle === undefined || !planned.plan.needsApproval;
       live.isCommitting = false;
-      await approved(request, { method: 'services.deploy', input: { name } });
+      const askPerson = systemClock.after(LIMITS.responseMsMax, () => {
+        live.isUpToVoters = false;
+        progress.emit('change');
+      });
+      await approved(request, { method: 'services.deploy', input: { name } }).finally(() => askPerson.cancel());
       live.isCommitting = true;
     };
-    for (const step of planned.draft.steps) {
-      await despiteRestarts(platform, signal, () => step({ signal, report }));
-      signal.throwIfAborted();
-    }
-    live.isCommitting = true;
-    const { request } = await planned.commit(id, awaitApproval);
-    if (request === null) return records.deploymentsOf(name).last?.id === id;
-    if (signal.aborted && !platform.signal.aborted) await platform.node.approvals.cancel(request);
-    const isOvertaken = (): boolean =>
-      (records.definitions.local.get(name)?.revision ?? 0) !== input.revision &&
-      records.deploymentsOf(name).last?.id !== id;
-    // Its transaction can no longer apply, so nobody should be asked to approve it.
-    const unsubscribe = platform.store.onChange(KEYS.definitions + name, () => {
-      // The other keys of the same transaction may be applied after this one.
-      queueMicrotask(() => void (isOvertaken() && platform.node.approvals.cancel(request).catch(ignoreFault)));
-    });
-    await awaitApproval(request)
-      .catch((error: unknown) => Promise.reject(isOvertaken() ? conflict(name) : error))
-      .finally(unsubscribe);
-    // An approved transaction does nothing if the definition has changed meanwhile.
-    if ((await records.deployments.get(name))?.value.last?.id !== id) throw conflict(name);
-    return true;
+    const onPrepared = (): void => {
+      live.isCommitting = true;
+    };
+    await commitDeployment(planned, { id, signal, report, onPrepared, awaitApproval });
+    return records.deploymentsOf(name).last?.id === id;
   }
 }
 

@@ -16,7 +16,8 @@ import type { Parts } from '../cluster/parts.ts';
 import type { Registry } from './registry.ts';
 import { sourceBefore } from './replaced-sources.ts';
 import { hasVolumes } from '../data/volume-link.ts';
-import { applyNow, makePlan } from './planner.ts';
+import { commitDeployment } from './commit.ts';
+import { makePlan } from './planner.ts';
 
 export class Revert {
   readonly #parts: Parts;
@@ -109,7 +110,7 @@ export class Revert {
       current === undefined ? `robonet service restore ${name}` : `robonet service update ${name} --rollback`;
     if (needsApproval) return void this.#skips.push({ name, reason: `it needs approval again; run \`${command}\`` });
     if (change === 'unchanged' && !this.#hasOtherSource(name, spec)) return;
-    if (!dryRun) this.#written.set(name, (await applyNow(planned)).version);
+    if (!dryRun) this.#written.set(name, (await commitDeployment(planned)).version);
     const fields = current && fieldDiffs(current.value.spec, spec).map(labelOf).join(', ');
     this.#changes.push({ name, action: fields === undefined ? 'restore it' : `change ${fields || 'its source'} back` });
   }

@@ -1,19 +1,18 @@
-/** How far a committed deployment has come, judged from its service. Pure. */
+/** Words the status of a committed deployment: its progress, and its error with the next step. Pure. */
 import { describeWait } from '#agent/features/cluster/holds/public/describe-wait.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { errorReport } from '#core/node/command-line/report.ts';
 import { MAIN_CONTAINER } from '../public/containers.ts';
 import type { DeploymentView } from '../public/deployment.ts';
 import { errors } from '../public/errors.ts';
 import { appLog, choiceOfData, goBack, keepVersion } from '../public/remedies.ts';
 import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
 import { STATUS } from '#agent/platform/health/common-remedies.ts';
-import { Fault } from '#core/errors/fault.ts';
-import { errorReport } from '#core/node/command-line/report.ts';
 import type { ServiceView } from '../public/schemas.ts';
-import type { LastDeployment } from '../records/records.ts';
-import { hasPassedChecks, isRolledOut } from '../public/state-words.ts';
+import type { RolloutStatus } from '../records/rollout-status.ts';
+import { type Deployment, updatedReplicas } from './judge-rollout.ts';
 
 export type Rollout = Pick<DeploymentView, 'phase' | 'progress' | 'error' | 'unplaced' | 'isPostponed' | 'failedOn'>;
-type Deployment = Pick<LastDeployment, 'version' | 'undo'> & Partial<LastDeployment>;
 
 export const failed = (fault: Fault): Rollout => ({ phase: 'failed', progress: [], error: errorReport(fault) });
 
@@ -33,83 +32,60 @@ export const stoppedMeanwhile = (name: string): Rollout =>
     }),
   );
 
-/**
- * Returns the phase and progress of a committed deployment. `canUndo` is true if the last healthy version will replace
- * this version should it fail.
- */
-export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo: boolean): Rollout {
-  const { version, undo, isComplete } = deployment;
-  const { name, stalled, unplaced } = view;
-  if (view.version !== (undo?.version ?? version)) return superseded(name);
-  // After a change of nodes is undone, the replica stays on the wrong node until its volumes have moved back.
-  const isAllowed = (node: string): boolean => view.spec.on.length === 0 || view.spec.on.includes(node);
-  const updated = view.replicas.filter(
-    (replica) => replica.version === view.version && replica.state !== 'unreachable' && isAllowed(replica.node),
-  );
-  const underWay = updated.filter(({ wait }) => wait?.reason !== 'hold');
-  const waits = view.replicas.flatMap(({ node, postponed }) =>
-    postponed === undefined ? [] : describeWait(node, name, postponed),
-  );
-  // A replica stays healthy until its node has seen the stop, which is no progress.
-  const progressing = underWay.filter(({ state }) => view.spec.replicas > 0 || state === 'stopping');
-  const progress = [
-    ...progressing.map((each) => `${each.node}: ${each.state}${each.detail === null ? '' : `, ${each.detail}`}`),
-    ...(view.pendingOn ?? []).map((node) => `${node}: waiting for its replica`),
-    ...waits,
-  ];
-  const isPostponed = waits.length > 0 && underWay.every((each) => hasPassedChecks(each) && each.isMonitored !== true);
-  // A replica that an earlier deployment has stopped starts once its node has seen this one.
-  const failing = updated.find(
-    (replica) => replica.state === 'failing' && replica.runsInPart !== true && replica.awaitsChoiceAfter === undefined,
-  );
-  const stopped = view.replicas.find(
-    ({ awaitsChoiceAfter: id }) => id !== undefined && (id === deployment.id || undo !== undefined),
-  );
-  const culprit = view.replicas.find(({ failedVersion }) => failedVersion === version);
-  const isHealthy = isComplete === true || isRolledOut(view);
-  const unhealthy = (text: string, effect: string = errors.serviceUnhealthy.effect): Fault =>
-    new Fault(errors.serviceUnhealthy, text, { effect, ...adviceFor(deployment, view, failing) });
+/** Returns a status as clients see it. The service's `view` supplies only progress lines and advice, never the phase. */
+export function describeStatus(status: RolloutStatus, deployment: Deployment, view: ServiceView): Rollout {
+  const { phase, reason, node } = status;
+  if (phase === 'failed' || phase === 'undone')
+    return { ...failed(faultOf(status, deployment, view)), phase, failedOn: node };
+  const { undo } = deployment;
+  return {
+    phase,
+    progress: [...(undo === undefined ? [] : [`The update has failed: ${undo.reason}`]), ...progressOf(view)],
+    error: null,
+    ...(reason === 'postponed' && { isPostponed: true }),
+    ...(reason === 'unplaced' && view.unplaced !== null && { unplaced: view.unplaced }),
+  };
+}
 
-  // Until the scheduler has undone the deployment or given it up, the choices would not do what they say.
-  if (stopped !== undefined && (undo !== undefined || !canUndo || view.spec.mode === 'global'))
-    return { ...failed(stoppedFault(deployment, view)), failedOn: stopped.node };
+function progressOf(view: ServiceView): string[] {
+  const { name, spec, replicas, pendingOn = [] } = view;
+  const progressing = updatedReplicas(view)
+    .filter(({ wait }) => wait?.reason !== 'hold')
+    // A replica stays healthy until its node has seen the stop, which is no progress.
+    .filter(({ state }) => spec.replicas > 0 || state === 'stopping');
+  return [
+    ...progressing.map(({ node, state, detail }) => `${node}: ${state}${detail === null ? '' : `, ${detail}`}`),
+    ...pendingOn.map((node) => `${node}: waiting for its replica`),
+    ...replicas.flatMap(({ node, postponed }) => (postponed === undefined ? [] : describeWait(node, name, postponed))),
+  ];
+}
+
+function faultOf(status: RolloutStatus, deployment: Deployment, view: ServiceView): Fault {
+  const { phase, reason, node = '', detail = '' } = status;
+  const { version, undo } = deployment;
+  const { name } = view;
+  const unhealthy = (text: string, effect: string = errors.serviceUnhealthy.effect): Fault =>
+    new Fault(errors.serviceUnhealthy, text, { effect, ...adviceFor(deployment, view, status) });
+  if (reason === 'data-kept') return stoppedFault(deployment, view);
   if (undo !== undefined) {
-    const cause = `the new version (${version.slice(0, 7)}) of ${name} failed: ${undo.reason}`;
     const earlier = `The earlier version (${undo.version.slice(0, 7)})`;
-    const failedOn = (culprit ?? updated[0])?.node;
-    if (isHealthy)
-      return {
-        ...failed(unhealthy(cause, `The update was undone. ${earlier} runs again.`)),
-        phase: 'undone',
-        failedOn,
-      };
-    if (failing !== undefined)
-      return { ...failed(unhealthy(cause, `${earlier} returned, but fails too: ${failing.detail ?? ''}.`)), failedOn };
-    return {
-      phase: 'undoing',
-      progress: [`The update has failed: ${undo.reason}`, ...progress],
-      error: null,
-      ...(isPostponed && { isPostponed }),
-    };
+    return unhealthy(
+      `the new version (${version.slice(0, 7)}) of ${name} failed: ${undo.reason}`,
+      phase === 'undone'
+        ? `The update was undone. ${earlier} runs again.`
+        : `${earlier} returned, but fails too: ${detail}.`,
+    );
   }
-  if (isHealthy) return { phase: 'done', progress, error: null };
-  if (!canUndo && stalled != null)
-    return { ...failed(unhealthy(`${name} is stalled: ${stalled}`)), failedOn: culprit?.node };
-  const isLeftRunning = failing?.isLeftRunning === true;
-  const link = failing?.isServing === true ? view.links?.[0] : undefined;
-  const kept =
+  if (reason === 'stalled') return unhealthy(`${name} is stalled: ${detail}`);
+  const cause = `${name} is failing on ${node}: ${detail}`;
+  if (reason === 'failing') return unhealthy(cause);
+  const link = reason === 'left-serving' ? view.links?.[0] : undefined;
+  return unhealthy(
+    cause,
     link === undefined
       ? 'It keeps running, because stopping it during a migration could damage its data.'
-      : `This version is deployed. It keeps running at ${link}.`;
-  const effect = isLeftRunning ? kept : undefined;
-  if (failing !== undefined && ((!canUndo && failing.isMonitored !== true) || isLeftRunning))
-    return {
-      ...failed(unhealthy(`${name} is failing on ${failing.node}: ${failing.detail ?? ''}`, effect)),
-      failedOn: failing.node,
-    };
-  if (isPostponed) return { phase: 'rolling-out', progress, error: null, isPostponed };
-  const waitsForNode = unplaced !== null && updated.every((each) => hasPassedChecks(each) && each.isMonitored !== true);
-  return { phase: 'rolling-out', progress, error: null, ...(waitsForNode && { unplaced }) };
+      : `This version is deployed. It keeps running at ${link}.`,
+  );
 }
 
 /** Returns the error of a failed version whose data was kept, with the owner's choices. */
@@ -126,9 +102,9 @@ function stoppedFault({ version, undo }: Deployment, { name, spec }: ServiceView
 function adviceFor(
   { kind, undo }: Deployment,
   { name, spec, previous }: ServiceView,
-  failing: ServiceView['replicas'][number] | undefined,
+  { isBlocked, exitCode }: RolloutStatus,
 ): Advice {
-  if (failing?.isBlocked === true) return advise`Remove that cause; ${STATUS} has the next step.`;
+  if (isBlocked === true) return advise`Remove that cause; ${STATUS} has the next step.`;
   const isApp = spec.containers !== undefined && !(MAIN_CONTAINER in spec.containers);
   const canRollBack = previous !== null && kind !== 'rollback';
   if (isApp && kind === 'rollback' && undo !== undefined && spec.volumes !== undefined)
@@ -148,7 +124,7 @@ function adviceFor(
   if (isApp) return advise`Read ${appLog(name)}. Then correct the file, and deploy it again.${otherwise}`;
   const log = remedy('reads', `service logs ${name}`, ['services.logs', { name }], { role: 'user' });
   const hint =
-    failing?.exitCode === 0
+    exitCode === 0
       ? 'A service must stay in the foreground; for a command that ends, use `robonet run`.'
       : advise`Read ${log}.`;
   return advise`${hint} Correct it with \`robonet service update ${name}\`.${otherwise}`;

@@ -1,74 +1,31 @@
-/** The state of a deployment, on any node: from its operation, and after its commit from the store. */
-import { hash } from 'node:crypto';
-import { Wakeup } from '#agent/platform/control/wakeup.ts';
+/** The state of a deployment, on any node: from its operation, and after its commit from the leader's record. */
 import type { OperationView } from '#agent/platform/operations/view.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
-import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
-import { matches } from '../cluster/nodes.ts';
 import type { Parts } from '../cluster/parts.ts';
-import { PRIVATE_VALUES } from '../public/containers.ts';
-import { type DeploymentView, hasEnded, isUncommitted } from '../public/deployment.ts';
+import { type DeploymentView, isUncommitted } from '../public/deployment.ts';
 import { errors } from '../public/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
-import { deploymentIdOf, isDeployment, partsOfId, STILL_STOPPED, UNCHANGED } from '../public/operations.ts';
-import type { ServiceView } from '../public/schemas.ts';
+import { deploymentIdOf, orderOf, partsOfId, STILL_STOPPED, UNCHANGED } from '../public/operations.ts';
 import { versionOf } from '../public/versions.ts';
-import { KEYS } from '../records/records.ts';
+import { statusOf } from '../records/records.ts';
+import type { RolloutStatus } from '../records/rollout-status.ts';
 import { listServices } from '../status/views.ts';
-import { fallbackOf } from './outcomes.ts';
+import { assessRollout } from './outcomes.ts';
 import type { Preparations } from './preparations.ts';
-import { failed, judgeRollout, type Rollout, stoppedMeanwhile, superseded } from './rollout.ts';
+import { type Deployment, isInEffect } from './judge-rollout.ts';
+import { describeStatus, failed, type Rollout, stoppedMeanwhile, superseded } from './rollout.ts';
 
-/** Events that follow each other within this time cause one query of the nodes. */
-const COALESCE_MS = 20;
-/** The time after a commit within which the scheduler has asked the nodes for their holds and stored the first stage. */
-const FIRST_STAGE_MS_MAX = LIMITS.scheduleMs + 3 * LIMITS.responseMsMax;
-
-interface Query {
+export interface Query {
   readonly name: string;
   /** Undefined for the service's latest deployment. */
   readonly id?: string | undefined;
 }
 
-/** Returns a deployment's state once it differs from the one with the tag `after`, or after some seconds. */
-export async function awaitDeployment(
-  parts: Parts,
-  { after, ...query }: Query & { readonly after?: string | undefined },
-  signal: AbortSignal,
-): Promise<DeploymentView | null> {
-  const { platform, progress } = parts;
-  if (after === undefined) return tagged(await deploymentOf(parts, query));
-  const operations = await platform.use('operations');
-  const wakeup = new Wakeup();
-  const subscriptions = [
-    operations.onChange(wakeup.wake),
-    ...[KEYS.deployments, KEYS.placements].map((keys) => platform.store.onChange(keys + query.name, wakeup.wake)),
-  ];
-  progress.on('change', wakeup.wake);
-  try {
-    const deadline = systemClock.mono() + LIMITS.deploymentWaitMsMax;
-    for (;;) {
-      const view = tagged(await deploymentOf(parts, query));
-      if (view?.tag !== after || hasEnded(view) || systemClock.mono() > deadline) return view;
-      await systemClock.sleep(COALESCE_MS, { signal });
-      // Only the leader is told when a replica's state changes.
-      await wakeup.sleep(LIMITS.deploymentRefreshMs, signal);
-    }
-  } finally {
-    progress.off('change', wakeup.wake);
-    for (const unsubscribe of subscriptions) unsubscribe();
-  }
-}
-
-export function tagged<View extends DeploymentView | null>(view: View): View {
-  return view && { ...view, tag: hash('sha256', JSON.stringify({ ...view, tag: undefined })).slice(0, 16) };
-}
-
 /** Returns null if no id is given and the service has had no deployment. */
-async function deploymentOf(parts: Parts, { name, id }: Query): Promise<DeploymentView | null> {
+export async function deploymentOf(parts: Parts, { name, id }: Query): Promise<DeploymentView | null> {
   const { records } = parts;
   const isRecorded = (other: string | undefined): boolean =>
     other !== undefined && records.deploymentsOf(name).last?.id === other;
@@ -80,25 +37,11 @@ async function deploymentOf(parts: Parts, { name, id }: Query): Promise<Deployme
     await records.deployments.get(name);
   }
   const { last } = records.deploymentsOf(name);
-  if (last !== undefined && last.id === (wanted ?? last.id))
-    return {
-      id: last.id,
-      name,
-      version: last.version,
-      startedAt: last.at,
-      request: null,
-      ...(await judge(parts, name, last)),
-    };
-  if (found !== undefined) {
-    const spec = records.definitions.local.get(name)?.value.spec;
-    const known = [last?.version, spec && versionOf(spec)];
-    const version = known.find((each) => each?.startsWith(found.version)) ?? found.version;
-    // A stop keeps the version, and its rollout is complete at once, which says nothing about an earlier deployment.
-    if (spec?.replicas === 0 && !found.id.startsWith(STILL_STOPPED))
-      return { ...found, version, ...stoppedMeanwhile(name) };
-    const undo = last?.version === version ? last.undo : undefined;
-    return { ...found, version, ...(await judge(parts, name, { version, undo })) };
+  if (last !== undefined && last.id === (wanted ?? last.id)) {
+    const rollout = await rolloutOf(parts, name, last, hasOtherLeader(parts) ? undefined : statusOf(last));
+    return { id: last.id, name, version: last.version, startedAt: last.at, request: null, ...rollout };
   }
+  if (found !== undefined) return withoutRecord(parts, found);
   if (id === undefined) return null;
   const lost = new Fault(
     errors.serviceDefinitionRefused,
@@ -111,42 +54,40 @@ async function deploymentOf(parts: Parts, { name, id }: Query): Promise<Deployme
   return { id, name, version: '', startedAt: 0, request: null, ...failed(lost) };
 }
 
-async function judge(parts: Parts, name: string, deployment: Parameters<typeof judgeRollout>[0]): Promise<Rollout> {
-  const canUndo = fallbackOf(parts, name) !== undefined;
+/** Whether the leader runs another release, as it may during an upgrade. A leader of release 0.7 records no status. */
+function hasOtherLeader({ platform: { members } }: Parts): boolean {
+  const release = members.online().find(({ leader }) => leader)?.capabilities?.agentVersion;
+  return release !== undefined && release !== members.self().capabilities?.agentVersion;
+}
+
+/**
+ * Returns the state of a deployment that has changed nothing, or whose record a later deployment has replaced. It
+ * shares the fate of its version.
+ */
+async function withoutRecord(parts: Parts, found: DeploymentView): Promise<DeploymentView> {
+  const { name, id } = found;
+  const { last } = parts.records.deploymentsOf(name);
+  const spec = parts.records.definitions.local.get(name)?.value.spec;
+  const known = [last?.version, spec && versionOf(spec)];
+  const version = known.find((each) => each?.startsWith(found.version)) ?? found.version;
+  // A stop keeps the version, and its rollout is complete at once, which says nothing about an earlier deployment.
+  if (spec?.replicas === 0 && !id.startsWith(STILL_STOPPED)) return { ...found, version, ...stoppedMeanwhile(name) };
+  const undo = last?.version === version ? last.undo : undefined;
+  return { ...found, version, ...(await rolloutOf(parts, name, { version, undo }, undefined)) };
+}
+
+/** Describes the `recorded` status. Without one, this node assesses the rollout as the leader would. */
+async function rolloutOf(
+  parts: Parts,
+  name: string,
+  deployment: Deployment,
+  recorded: RolloutStatus | undefined,
+): Promise<Rollout> {
   const reports = parts.nodes.reports(LIMITS.remoteResponseMsMax, name);
-  const [view] =
-    parts.records.definitions.local.get(name) === undefined ? [] : await listServices(parts, name, reports);
-  if (view === undefined) return superseded(name);
-  const { unplaced, isPostponed, ...rollout } = judgeRollout(deployment, view, canUndo);
-  return {
-    ...rollout,
-    ...(isPostponed === true && !mayUpdateAnother(parts, view, deployment.at) && { isPostponed }),
-    ...(unplaced !== undefined && !isSharing(parts, name, deployment.at) && { unplaced }),
-  };
-}
-
-/**
- * Whether the scheduler may be about to update a replica that is not postponed. A node shows its postponement as soon
- * as the scheduler has asked it, which is before the scheduler stores the first stage. A replica that is still outdated
- * after that waits for a postponed one, such as a canary.
- */
-function mayUpdateAnother({ platform }: Parts, { version, replicas }: ServiceView, committedAt = 0): boolean {
-  if (platform.clock.wall() - committedAt > FIRST_STAGE_MS_MAX) return false;
-  const outdated = replicas.filter((each) => each.version !== version && each.isPinned !== true);
-  return outdated.some(({ state, postponed }) => state !== 'unreachable' && postponed === undefined);
-}
-
-/**
- * Whether a remote device may still be waiting for a global app's private values. They are sent only after the commit,
- * which takes a while on a slow link.
- */
-function isSharing({ platform, records }: Parts, name: string, committedAt = 0): boolean {
-  const spec = records.definitions.local.get(name)?.value.spec;
-  if (spec?.mode !== 'global' || spec.secrets[PRIVATE_VALUES] === undefined) return false;
-  if (platform.clock.wall() - committedAt > LIMITS.remoteSharingMsMax) return false;
-  const { replicas, stoppedOn = [] } = records.placementOf(name);
-  const settled = new Set([...replicas.map(({ node }) => node), ...stoppedOn]);
-  return platform.members.online().some((node) => isRemote(node) && matches(node, spec) && !settled.has(node.aid));
+  const exists = parts.records.definitions.local.get(name) !== undefined;
+  const [view] = exists ? await listServices(parts, name, reports) : [];
+  if (view === undefined || !isInEffect(deployment, view)) return superseded(name);
+  return describeStatus(recorded ?? assessRollout(parts, deployment, view), deployment, view);
 }
 
 async function findOperation({ platform, records }: Parts, { name, id }: Query): Promise<DeploymentView | undefined> {
@@ -160,12 +101,11 @@ async function findOperation({ platform, records }: Parts, { name, id }: Query):
     return (await ask(mayRun ? node.aid : members.self().aid)) ?? undefined;
   }
   const planners = members.online().filter((node) => !isRemote(node));
-  const views = await Promise.all(planners.map(({ aid }) => ask(aid).catch(ignoreFault)));
-  const committedAt = records.deploymentsOf(name).last?.at ?? 0;
-  return views
-    .filter((view) => view != null)
-    .filter((view) => isUncommitted(view) || (view.phase === 'failed' && view.startedAt > committedAt))
-    .sort((a, b) => b.startedAt - a.startedAt)[0];
+  const responses = await Promise.all(planners.map(({ aid }) => ask(aid).catch(ignoreFault)));
+  const views = responses.filter((view) => view != null);
+  const revision = records.definitions.local.get(name)?.revision ?? 0;
+  // A failed preparation is the latest news until the definition that it was to replace has changed.
+  return views.find(isUncommitted) ?? views.find((view) => view.phase === 'failed' && view.revision === revision);
 }
 
 /** Returns what this node's records of operations say about a deployment. After the commit, the phase is `rolling-out`. */
@@ -184,22 +124,23 @@ export async function recordedHere(
   } satisfies Partial<DeploymentView>;
   if (id !== undefined && named?.operation.startsWith(UNCHANGED) === true)
     return { ...committed, id, version: named.version, startedAt: 0 };
-  const operation = (await platform.use('operations'))
-    .list()
-    .filter((each) => isDeployment(each) && each.title.endsWith(` ${name}`))
-    .findLast((each) => each.id === (named?.operation ?? each.id));
+  const operations = (await platform.use('operations')).list();
+  const operation = operations.findLast((each) =>
+    named === undefined ? orderOf(each)?.name === name : each.id === named.operation,
+  );
   if (operation === undefined) return null;
-  // An operation that has ended has no input.
-  const { node = operation.node, version = named?.version ?? '' } = (operation.input ?? {}) as Record<string, string>;
-  const { state, startedAt, remainder, awaitedRequest, activity } = operation;
+  const order = orderOf(operation);
+  if (order !== undefined && order.name !== name) return null;
+  const { node = operation.node, version = named?.version ?? '', revision } = order ?? {};
+  const { state, startedAt, remainder, awaitedRequest, activity, isWaiting } = operation;
   const view = { ...committed, id: id ?? deploymentIdOf(operation.id, { node, version }), version, startedAt };
   if (state === 'done' || remainder !== undefined) return view;
   const live = preparations.liveStateOf(operation.id);
   if (state !== 'running' && live?.isCommitting !== true)
-    return { ...view, phase: 'failed', error: errorOf(operation) };
-  const request = platform.clock.mono() < (live?.quietUntil ?? 0) ? null : awaitedRequest;
-  const progress = [...(live?.progress ?? []), ...(/^(?:trying again|waiting for)/.test(activity) ? [activity] : [])];
-  return { ...view, phase: request === null ? 'preparing' : 'approval', request, progress };
+    return { ...view, revision, phase: 'failed', error: errorOf(operation) };
+  const request = live?.isUpToVoters === true ? null : awaitedRequest;
+  const progress = [...(live?.progress ?? []), ...(isWaiting === true ? [activity] : [])];
+  return { ...view, revision, phase: request === null ? 'preparing' : 'approval', request, progress };
 }
 
 function errorOf({ error }: OperationView): DeploymentView['error'] {

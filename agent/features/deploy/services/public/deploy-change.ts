@@ -6,6 +6,8 @@ import { startOperation } from '#agent/features/cluster/operations/public/client
 import { defineChange, type Outcome, type Runner } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
+import { ignoreFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import {
   type DeploymentPlan,
   type DeploymentView,
@@ -14,7 +16,7 @@ import {
   deployTarget,
 } from './deployment.ts';
 import { completeDeployment, viewOf } from './follow-deployment.ts';
-import { changeOrderOf, deploymentIdOf, mustOutlastRestart, signedDeployment } from './operations.ts';
+import { changeOrderOf, deploymentIdOf, mustOutlastRestart, partsOfId, signedDeployment } from './operations.ts';
 import { planOf } from './plan-texts.ts';
 import { describeRollout } from './describe-rollout.ts';
 import { awaitStoppedContainers } from './replica-changes.ts';
@@ -44,6 +46,9 @@ export const deployService = defineChange({
     const { waiting, deployment } = await completeDeployment(api, started, context, {
       approve: (id) => context.approved(id, { method: 'services.deploy', input: { name } }),
       until: isDetached || stopsSome ? 'committed' : leavesPostponed ? 'postponed' : undefined,
+    }).catch(async (error: unknown) => {
+      await dismissIfStopped(api, started).catch(ignoreFault);
+      throw error;
     });
     if (stopsSome && !isDetached) return awaitStoppedContainers(name, context);
     const view = waiting ?? (await viewOf(api, name, context));
@@ -51,7 +56,11 @@ export const deployService = defineChange({
     const nodes = before?.replicas.map(({ aid }) => aid);
     const { unconfirmed = [] } = nodes === undefined ? {} : await api.call('services.await-stop', { name, nodes });
     if (unconfirmed.length > 0) return { message: '', skipped: [unconfirmedStopText(name, unconfirmed)], result: view };
-    return outcomeOf(view, (isDetached && plan.lines.length > 0) || deployment.isPostponed === true);
+    const isUnderWay = (isDetached && plan.lines.length > 0) || deployment.isPostponed === true;
+    const outcome = outcomeOf(view, isUnderWay);
+    const hasSentFiles = !isUnderWay && !isDetached && plan.effects.some(({ kind }) => kind === 'file-sent');
+    if (!hasSentFiles || outcome.skipped !== undefined) return outcome;
+    return { ...outcome, skipped: await undeliveredEdits(api, request) };
   },
 });
 
@@ -92,12 +101,30 @@ async function start(
   return { name: request.name, id: deploymentIdOf(id, input) };
 }
 
+/** The user has seen why a signed deployment stopped, so `status` need not report it. */
+async function dismissIfStopped(api: ApiCaller, started: Pick<DeploymentView, 'id'>): Promise<void> {
+  const { operation: id } = partsOfId(started.id);
+  const operations = await api.call('operations.list', { knownHere: true });
+  if (operations.some((each) => each.id === id && each.state === 'stopped'))
+    await api.call('operations.cancel', { id });
+}
+
+/** Plans again, and returns a sentence for each edited file that the node did not write into its volume. */
+function undeliveredEdits(api: ApiCaller<ClientOptions>, request: DeployRequest): Promise<readonly string[]> {
+  return planDeployment(api, { ...request, ifRevision: undefined }).then(
+    ({ effects }) => effects.filter(({ kind }) => kind === 'file-conflict').map(({ text }) => text),
+    (error: unknown) => [`Cannot check that your edits arrived: ${messageOf(error)}. Deploy them again.`],
+  );
+}
+
 function outcomeOf(view: ServiceView, isUnderWay: boolean): Outcome<ServiceView> {
   const { name, spec } = view;
   const { lines, complaints, exit } = describeRollout(view, isUnderWay);
-  if (isUnderWay) return { message: `The change of ${name} is stored.`, result: view };
-  if (exit === EXIT.ok)
-    return { message: `${name} is ${spec.replicas === 0 ? 'stopped' : 'running'}.`, details: complaints, result: view };
+  if (exit === EXIT.ok) {
+    const state = spec.replicas === 0 ? 'stopped' : 'running';
+    const message = isUnderWay ? `The change of ${name} is stored.` : `${name} is ${state}.`;
+    return { message, details: complaints, result: view };
+  }
   const skipped = complaints.length > 0 ? complaints : [`${name} is ${view.state}.`];
   return { message: `${lines[0] ?? name}.`, skipped, hasFailed: exit === EXIT.failed, result: view };
 }

@@ -5,18 +5,16 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/prompt.ts';
 import { type LocalPlan, runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { archiveOf, withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
+import type { Outcome } from '#agent/platform/changes/change.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
-import { ignoreFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { messageOf } from '#core/node/command-line/report.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { nativePath } from '#core/node/portable-path.ts';
 import { printable } from '#core/terminal/table.ts';
 import { describePrivileges } from './containers.ts';
-import { deployService, type DeployInput, planDeployment } from './deploy-change.ts';
+import { deployService, type DeployInput } from './deploy-change.ts';
 import type { DeploymentPlan, DeployRequest } from './deployment.ts';
 import { describeRollout } from './describe-rollout.ts';
-import { signedDeployment } from './operations.ts';
 import { idleRestartStep, remarksOf, textsOf } from './plan-texts.ts';
 import type { ServiceView } from './schemas.ts';
 import { reportVolumes } from './volume-options.ts';
@@ -93,39 +91,18 @@ export function runDeployment(
   const client = clientFor(invocation);
   const isDetached = invocation.flag('detach');
   let request: CommandRequest;
-  let exit: ExitCode | undefined;
   const inputOf = async (isDryRun: boolean): Promise<DeployInput> => {
     const asked = typeof given === 'function' ? await given(isDryRun) : given;
     request = { reason: invocation.text('reason'), canary: invocation.text('canary'), ...asked };
     return { ...requestOf(request), isDetached, ...(leavesPostponed && { leavesPostponed }) };
   };
-  const run: typeof deployService.run = async (plan, runner) => {
-    await importFolders(client, request, plan, context);
-    const {
-      message,
-      skipped,
-      result: view,
-    } = await deployService.run(plan, runner).catch(async (error: unknown) => {
-      await dismissStopped(client, plan.name).catch(ignoreFault);
-      throw error;
-    });
-    const mayStillRun = message === '';
-    exit = EXIT.tryAgain;
-    const hasStoppedSome = request.target.kind === 'stop' && plan.spec.replicas > 0;
-    if (hasStoppedSome && !mayStillRun) exit = EXIT.ok;
-    if (mayStillRun || hasStoppedSome || view === undefined) return { message, skipped, ...(view && { result: view }) };
-    if (view.spec.volumes !== undefined && view.spec.replicas > 0) await reportVolumes(client, view.name, context);
-    const isPostponed = leavesPostponed && view.replicas.some(({ postponed }) => postponed !== undefined);
-    exit = reportRollout(view, context, (isDetached && plan.lines.length > 0) || isPostponed);
-    const hasSentFiles = plan.effects.some(({ kind }) => kind === 'file-sent') && !isDetached && !isPostponed;
-    if (exit === EXIT.ok && hasSentFiles) exit = await checkDelivery(client, request, context);
-    return { message: '', result: view };
-  };
-  return runChange({ ...deployService, run }, inputOf, invocation, context, {
+  return runChange(deployService, inputOf, invocation, context, {
     connect: () => client,
+    upload: ({ resolved }) => importFolders(client, request, resolved, context),
     document: layout.document,
-    exitCode: () => exit,
+    exitCode: (outcome) => (outcome !== undefined && mayStillRun(outcome) ? EXIT.tryAgain : undefined),
     layout: {
+      outcome: (outcome) => printOutcome(client, request, outcome, context),
       dryRun: ({ resolved }) => layout.dryRun(resolved, request, context),
       async confirm({ resolved: plan }) {
         layout.printChanges(plan, request, context);
@@ -138,9 +115,31 @@ export function runDeployment(
   });
 }
 
+/** Whether a node has not confirmed a stop. Only that outcome has no message. */
+const mayStillRun = ({ message }: Outcome): boolean => message === '';
+
+/** Prints a deployment's outcome, with the nodes of its replicas and volumes in place of the page's one sentence. */
+async function printOutcome(
+  client: AgentClient,
+  { target }: DeployRequest,
+  outcome: Outcome<ServiceView>,
+  context: VerbContext,
+): Promise<void> {
+  const { output } = context;
+  const { message, details = [], skipped = [], result: view } = outcome;
+  if (view !== undefined && !mayStillRun(outcome)) {
+    const isRunning = view.spec.replicas > 0;
+    const hasStoppedSome = target.kind === 'stop' && isRunning;
+    if (view.spec.volumes !== undefined && isRunning && !hasStoppedSome)
+      await reportVolumes(client, view.name, context);
+    output.line(...(hasStoppedSome ? [message] : describeRollout(view, false).lines).map(printable));
+  }
+  output.complain(...[...details, ...skipped].map(printable));
+}
+
 /** Prints the result of a rollout, and returns the exit code. */
-export function reportRollout(view: ServiceView, { output }: VerbContext, isUnderWay = false): ExitCode {
-  const { lines, complaints, exit } = describeRollout(view, isUnderWay);
+export function reportRollout(view: ServiceView, { output }: VerbContext): ExitCode {
+  const { lines, complaints, exit } = describeRollout(view, false);
   output.line(...lines.map(printable));
   output.complain(...complaints.map(printable));
   return exit;
@@ -174,21 +173,4 @@ export async function importFolders(
     const body = withProgress(archiveOf(nativePath(resolve(folder, path))), context, { bytes: 0 });
     await client.call('volumes.import', { volume: `${name}/${volume}`, on }, { signal, body });
   }
-}
-
-/** The user has seen why a signed deployment stopped, so `status` need not report it. */
-async function dismissStopped(client: AgentClient, name: string): Promise<void> {
-  for (const { id, kind, title, state } of await client.call('operations.list', { knownHere: true }))
-    if (kind === signedDeployment.name && state === 'stopped' && title.endsWith(` ${name}`))
-      await client.call('operations.cancel', { id });
-}
-
-/** Plans again to find edits that the node did not apply, and reports them. Returns the exit code. */
-async function checkDelivery(client: AgentClient, request: CommandRequest, context: VerbContext): Promise<ExitCode> {
-  const problems = await planDeployment(client, requestOf(request), context.signal).then(
-    ({ effects }) => effects.filter(({ kind }) => kind === 'file-conflict').map(({ text }) => text),
-    (error: unknown) => [`Cannot check that your edits arrived: ${messageOf(error)}. Run \`robonet app up\` again.`],
-  );
-  for (const text of problems) context.output.complain(printable(text));
-  return problems.length === 0 ? EXIT.ok : EXIT.partlyFailed;
 }

@@ -154,6 +154,7 @@ export const deploymentView = z.object({
   name: serviceName,
   version: z.string(),
   startedAt: z.number(),
+  revision: z.int().optional().describe('of the definition that it would replace; only before the commit'),
   phase: z
     .enum(['preparing', 'approval', 'rolling-out', 'undoing', 'done', 'failed', 'undone'])
     .describe('the service is unchanged during the first two; the last three end the deployment'),

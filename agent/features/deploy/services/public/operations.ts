@@ -79,9 +79,12 @@ const ACTIVITIES: Readonly<Record<string, string>> = {
   start: 'starting',
 };
 
-const unsignedOrder = appChange
-  .pick({ name: true, revision: true, version: true })
-  .extend({ node: z.string(), handle: z.string(), isChild: z.boolean(), action: z.string() });
+const labels = appChange.pick({ name: true, revision: true, version: true }).extend({ node: z.string() });
+type Labels = z.output<typeof labels>;
+
+const labelsOf = ({ name, revision, version, node }: Labels): Labels => ({ name, revision, version, node });
+
+const unsignedOrder = labels.extend({ handle: z.string(), isChild: z.boolean(), action: z.string() });
 
 /**
  * The operation that `services.deploy` starts, with its caller's rights. It holds no lock, so that a rollback never
@@ -97,13 +100,20 @@ export const unsignedDeployment: OperationKind<z.output<typeof unsignedOrder>> =
   patienceMs: HOUR,
   settleMs: SETTLE_MS,
   title: ({ name, action }) => `${ACTIVITIES[action] ?? 'deploying'} ${name}`,
+  labels: labelsOf,
   locks: () => [],
   permits: () => false,
 };
 
-/** The title of such an operation ends with the name of its service. */
 export const isDeployment = ({ kind }: OperationView): boolean =>
   kind === unsignedDeployment.name || kind === signedDeployment.name;
+
+/**
+ * Returns what an operation deploys, or undefined if it is no deployment. One that release 0.7 started has no labels,
+ * and no input after its end.
+ */
+export const orderOf = (operation: OperationView): Labels | undefined =>
+  isDeployment(operation) ? labels.safeParse(operation.labels ?? operation.input).data : undefined;
 
 const changeOrder = appChange.extend({
   node: z.string(),
@@ -134,6 +144,7 @@ export const signedDeployment: OperationKind<ChangeOrder> = {
   patienceMs: HOUR,
   settleMs: SETTLE_MS,
   title: ({ name }) => `deploying ${name}`,
+  labels: labelsOf,
   locks: ({ name }) => [appLock(name)],
   permits: ({ name }, call) => plansOrDeploys(name, call),
   approves: makesAppChange,

@@ -14,6 +14,7 @@ import { errors } from '../public/errors.ts';
 import { hasImageVolume } from '../public/implied-volumes.ts';
 import { type Change, rollbackVersion } from './history.ts';
 import { versionOf, isGlobal } from '../public/versions.ts';
+import { type RolloutStatus, rolloutStatus } from './rollout-status.ts';
 import { overrides } from './overrides.ts';
 import { describeSnapshot } from '#agent/features/deploy/volumes/public/describe-snapshot.ts';
 
@@ -157,8 +158,17 @@ const lastDeployment = z.object({
   undo: z.object({ version: z.string(), reason: z.string() }).optional(),
   /** True once the service has been healthy after the deployment, or after its undo. */
   isComplete: z.boolean(),
+  /** Only the leader writes this. Read it with `statusOf`. A status that only a later release knows is ignored. */
+  status: rolloutStatus.optional().catch(undefined),
 });
 export type LastDeployment = z.infer<typeof lastDeployment>;
+
+/** Returns the recorded status. A deployment has none until its first phase ends, or if release 0.7 recorded it. */
+export function statusOf({ status, undo, isComplete }: LastDeployment): RolloutStatus {
+  if (status !== undefined) return status;
+  if (undo === undefined) return { phase: isComplete ? 'done' : 'rolling-out' };
+  return { phase: isComplete ? 'undone' : 'undoing' };
+}
 
 const versionSource = sourceReference.extend({ version: z.string() });
 

@@ -101,6 +101,7 @@ export class Scheduler {
 
   async #step(entry: Entry<Definition>, reports: Reports, settled: Set<string>): Promise<void> {
     const { key: name, value } = entry;
+    const deployment = this.#parts.records.deployments.local.get(name);
     const responses = new Map<string, NodeReport | undefined>();
     const ask = (nodes: readonly string[]): Promise<unknown> =>
       Promise.all(nodes.map(async (node) => responses.set(node, await reports(node))));
@@ -127,9 +128,9 @@ export class Scheduler {
     }
     const isPostponed = [...verdicts.values()].includes(true);
     if (verdicts.size === 0 && isSteady) this.#postponements.forget(name);
-    await recordOutcome(this.#parts, this.#registry, name, reports);
+    const isUnderWay = await recordOutcome(this.#parts, this.#registry, deployment, reports);
     await endFallback(this.#parts, entry);
-    if (isSteady && !isPostponed) settled.add(name);
+    if (isSteady && !isPostponed && !isUnderWay) settled.add(name);
   }
 
   /**
