@@ -101,11 +101,25 @@ const OTHER_WRITE = [/^\S+ ([^/]*).*$/s, 'change protected data of $1'] as const
 /**
  * Describes a feature's operation for approvers, such as `run id on attic (grant: user=pi)`. `targets` may be empty.
  */
-export function featureText({ name, input }: FeatureArgs, targets: string): string {
+export function featureText(args: FeatureArgs, targets: string): string {
+  const { text, fields, unseen } = featureParts(args, targets);
+  return `${text}${fields.length === 0 ? '' : ` (${fields.join('; ')})`}${unseen === undefined ? '' : `; ${unseen}`}`;
+}
+
+interface FeatureParts {
+  readonly text: string;
+  /** The fields of the input that `text` leaves out, each as `field: value`. */
+  readonly fields: readonly string[];
+  /** Says what the approval covers although it is not in the request. */
+  readonly unseen?: string | undefined;
+}
+
+export function featureParts({ name, input }: FeatureArgs, targets: string): FeatureParts {
   const on = targets === '' ? '' : ` on ${targets}`;
   const known = FEATURE_OPERATIONS.get(name);
   const fields = fieldsOf(input);
-  if (known === undefined || fields === undefined) return `run ${name} ${input}${on}, which this node CANNOT EXPLAIN`;
+  if (known === undefined || fields === undefined)
+    return { text: `run ${name} ${input}${on}, which this node CANNOT EXPLAIN`, fields: [] };
   const reworded = (plain: string): string =>
     (known.rewordings ?? []).reduce((result, [pattern, words]) => result.replace(pattern, words), plain);
   const text = reworded(known.text.replaceAll(/\{(\w+)\}/g, (_placeholder, field: string) => valueText(fields[field])));
@@ -119,9 +133,7 @@ export function featureText({ name, input }: FeatureArgs, targets: string): stri
     return typeof value === 'string' && value.length >= max;
   });
   const warning = isCut ? 'do more than this node CAN SHOW, beginning with: ' : '';
-  const details = rest.length === 0 ? '' : ` (${rest.join('; ')})`;
-  const unseen = known.unseen === undefined ? '' : `; not shown: ${known.unseen}`;
-  return `${warning}${text}${on}${details}${unseen}`;
+  return { text: `${warning}${text}${on}`, fields: rest, unseen: known.unseen && `not shown: ${known.unseen}` };
 }
 
 /** Replaces the generated names in a list of secrets with what those secrets hold. */

@@ -18,6 +18,7 @@ import { readSiteOrder, type SiteOrder } from '#mesh/federation/site-order.ts';
 import { type Aid, aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
 import { changeOf } from './governed.ts';
 import { electorateOf, type Ledger } from './ledger.ts';
+import { type OrderSummary, summarizeOrder } from './order-summary.ts';
 import { readPushArgs } from './push-args.ts';
 import { isSpecialVote } from './vote-args.ts';
 import { splitReason } from '#mesh/approvals/requester.ts';
@@ -36,6 +37,12 @@ export interface CommandView {
   readonly operation: string;
   /** The full description of the command, for users. */
   readonly what: string;
+  /** What it asks for, as one plain phrase that completes "NAME wants to …". */
+  readonly summary?: string | undefined;
+  /** What an approval covers besides `summary`. A store transaction has `effects` instead. */
+  readonly grants?: readonly string[] | undefined;
+  /** Who denied it, and why. The agent adds this for a day after a person's denial. */
+  readonly denial?: { readonly by: string; readonly reason: string } | undefined;
   /**
    * The parts of the description `what`, most dangerous first. The agent adds them while a store transaction awaits
    * approval.
@@ -102,6 +109,7 @@ export function commandView(ledger: Ledger, state: RequestState, live?: LiveFact
     id: hex(request.id),
     operation: order.operation,
     what: orderWords(ledger, order),
+    ...orderSummary(ledger, order),
     risk: operationOf(order.operation)?.risk ?? 'none',
     targets: order.targets.map(named),
     members: electorate.memberCount,
@@ -150,6 +158,13 @@ export function orderWords(ledger: Ledger, order: Order): string {
     return `${operationOf(order.operation)?.what ?? ''}: ${operator.name} (${operator.role}, ${fingerprintOf(operator.key)})`;
   const detail = detailOf(ledger, order);
   return `${operationOf(order.operation)?.what ?? order.operation}${targets === '' ? '' : `: ${targets}`}${detail === null ? '' : ` (${detail})`}`;
+}
+
+function orderSummary(ledger: Ledger, order: Order): OrderSummary {
+  if (hasEncryptedArgs(order) || order.operation === 'store-write')
+    return { summary: orderWords(ledger, order), grants: [] };
+  const targets = order.targets.map((aid) => knownAs(ledger, aid)).join(', ');
+  return summarizeOrder(order, targets, order.operation.startsWith('feature-') ? null : detailOf(ledger, order));
 }
 
 /** The arguments in words; null where the command's name and targets say it all. */

@@ -21,6 +21,7 @@ export interface FakeAgent {
 /** A mesh without operators, in which every high-risk command passes its checks. */
 const DEFAULTS: Partial<ApiHandlers> = {
   'approvals.all-dependants': () => [],
+  'approvals.denials': () => [],
   'approvals.losses': () => ({ losses: [] }),
   'approvals.operators': () => [],
   'approvals.preview': () => ({ what: '', needed: 1, voters: 1, needsPerson: false, waitingFor: null }),

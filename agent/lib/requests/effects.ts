@@ -7,6 +7,7 @@ import {
   type WriteContext,
   type WriteRule,
 } from '#agent/platform/contract/request-text.ts';
+import { counted, listOf } from '#agent/platform/contract/answers.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { Write } from '#mesh/store/types.ts';
 
@@ -16,6 +17,8 @@ export interface ApproverView {
   readonly stored: (key: string) => Uint8Array | undefined;
   readonly nameOf: (node: string) => string;
 }
+
+const PURPOSES_MAX = 3;
 
 const keyOf = (write: Write): string => ('key' in write ? write.key : write.prefix);
 
@@ -36,6 +39,16 @@ export function effectsOf(writes: readonly Write[], view: ApproverView): readonl
   if (effects.length === 0) return [unexplained('it has no visible effect')];
   const distinct = new Map(effects.map((effect) => [JSON.stringify(effect), effect]));
   return [...distinct.values()].toSorted((a, b) => DANGERS.indexOf(a.danger) - DANGERS.indexOf(b.danger));
+}
+
+/** Returns what a request with these effects asks for, in one phrase that every role may read. */
+export function summarize(effects: readonly Effect[]): string {
+  const [first = unexplained('it has no visible effect'), ...others] = effects.filter(({ isDetail }) => !isDetail);
+  const purposes = [...new Set(effects.flatMap(({ purpose }) => purpose ?? []))];
+  // A harmless purpose must not stand for a request that does something unknown.
+  if (purposes.length > 0 && first.danger !== 'unexplained') return printable(listOf(purposes, PURPOSES_MAX));
+  const more = others.length === 0 ? '' : `, and make ${counted(others.length, 'more change')}`;
+  return printable(first.publicText ?? first.text) + more;
 }
 
 function explain(write: Write, writes: readonly Write[], { rules, stored, nameOf }: ApproverView): Explanation {

@@ -8,7 +8,8 @@ import { decodeRequestEntry } from '#mesh/approvals/request.ts';
 import { readWords } from '#mesh/approvals/word-args.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import { stagedKey, stagedWrites } from '#mesh/store/approved.ts';
-import { effectsOf, featureOf, unexplained } from './effects.ts';
+import { withDenial } from './denials.ts';
+import { effectsOf, featureOf, summarize, unexplained } from './effects.ts';
 import type { Write } from '#mesh/store/types.ts';
 
 type Approver = Pick<Platform, 'node' | 'features' | 'members' | 'workloads'>;
@@ -42,7 +43,7 @@ export function writesOf({ node }: Pick<Platform, 'node'>, entry: Uint8Array): r
 
 export async function explainRequest(approver: Approver, view: CommandView): Promise<CommandView> {
   if (view.phase === 'open' && REMOVALS.includes(view.operation)) return withOnlyCopies(approver, view);
-  if (view.operation !== 'store-write' || view.phase !== 'open') return view;
+  if (view.operation !== 'store-write' || view.phase !== 'open') return withDenial(approver, view);
   const all = await effectsOfRequest(approver, view.id);
   const effects = all.map(({ danger, text, publicText, isDetail }) => ({
     danger,
@@ -52,8 +53,8 @@ export async function explainRequest(approver: Approver, view: CommandView): Pro
   }));
   // An approved transaction is no longer staged.
   const latest = approver.node.highRiskRequest(view.id);
-  if (latest.phase !== 'open') return latest;
-  return { ...view, effects, what: effects.map(({ text }) => text).join('; ') };
+  if (latest.phase !== 'open') return withDenial(approver, latest);
+  return { ...view, effects, summary: summarize(all), what: effects.map(({ text }) => text).join('; ') };
 }
 
 /**
@@ -67,7 +68,8 @@ async function withOnlyCopies({ workloads }: Approver, view: CommandView): Promi
     const copies = holdings.filter(mayBeOnlyCopy);
     return copies.length === 0 ? [] : [describeOnlyCopies(name, copies)];
   });
-  return { ...view, what: [view.what, ...(await Promise.all(warnings)).flat()].join('; ') };
+  const losses = (await Promise.all(warnings)).flat();
+  return { ...view, what: [view.what, ...losses].join('; '), grants: [...losses, ...(view.grants ?? [])] };
 }
 
 export async function effectsOfRequest({ node, features, members }: Approver, id: string): Promise<readonly Effect[]> {

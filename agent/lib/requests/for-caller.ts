@@ -15,7 +15,8 @@ export function requestFor({ role, deviceMethods = [] }: Principal, view: Comman
 function withoutArguments(view: CommandView): CommandView {
   const operation = operationOf(view.operation);
   if (operation === undefined || !hasPrivateArgs(view.operation as Parameters<typeof hasPrivateArgs>[0])) return view;
-  return { ...view, what: `${operation.what}: ${view.targets.map(({ name }) => name).join(', ')}` };
+  const what = `${operation.what}: ${view.targets.map(({ name }) => name).join(', ')}`;
+  return { ...view, what, summary: what, grants: [] };
 }
 
 /** Returns a request without the arguments that the summary of its effects has. */

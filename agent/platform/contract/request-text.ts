@@ -11,6 +11,11 @@ export interface Effect {
   readonly danger: (typeof DANGERS)[number];
   /** Describes the effect to an approver. It completes "NODE wants to …". */
   readonly text: string;
+  /**
+   * What the whole request is for, in a few plain words and without the arguments of a command. It completes the same
+   * sentence, and the effects are listed below it. A request with one short effect needs none.
+   */
+  readonly purpose?: string;
   /** Replaces `text` for viewers and users, if that has the arguments of a command. */
   readonly publicText?: string;
   /** True if this effect is only one setting of a change that another effect describes. */
@@ -56,6 +61,10 @@ export const access = (text: string): Effect => ({ danger: 'access', text });
 export const loss = (text: string): Effect => ({ danger: 'loss', text });
 export const change = (text: string): Effect => ({ danger: 'change', text });
 export const detail = (text: string): Effect => ({ ...change(text), isDetail: true });
+
+/** Gives the effects of one write a `purpose`. */
+export const inOrderTo = (purpose: string, effects: readonly Effect[]): readonly Effect[] =>
+  effects.map((effect) => ({ ...effect, purpose }));
 
 export function onPut<Value>(
   prefix: string,

@@ -34,6 +34,9 @@ export const command = z.strictObject({
   id: text.describe('32 hexadecimal digits; the first eight identify it'),
   operation: text.describe('`member-remove`, `reboot`, …: `robonet policy` lists them'),
   what: text.describe('a description of the command'),
+  summary: text.optional().describe('what it asks for, as one plain phrase'),
+  grants: z.array(text).optional().describe('what an approval covers besides `summary`, unless it has `effects`'),
+  denial: z.strictObject({ by: text, reason: text }).optional().describe('for a day after a person has denied it'),
   effects: z
     .array(
       z.strictObject({

@@ -32,6 +32,7 @@ export const api: Examples = {
   'approvals.entry': waitingRequest,
   'approvals.endorse': cancellation,
   'approvals.cancel': waitingRequest,
+  'approvals.denials': {},
   'approvals.operators': {},
   'approvals.add-operator': operator,
   'approvals.revoke-operator': async (scene) => {

@@ -104,8 +104,22 @@ export const contract = {
       touches: 'unprotected',
       safeguard: 'approval',
       timeline: 'confirm or cancel a request',
-      input: z.strictObject({ endorsement: z.string().max(400) }),
+      input: z.strictObject({
+        endorsement: z.string().max(400),
+        denial: z
+          .strictObject({ request: requestNumber, reason: approvalReason })
+          .optional()
+          .describe('makes a cancellation a denial, of which the requester is told'),
+      }),
       output: z.null(),
+    },
+    'approvals.denials': {
+      summary: 'Your requests that were denied within the last day, the latest first.',
+      role: 'viewer',
+      risk: 'read',
+      touches: 'unprotected',
+      input: nothing,
+      output: z.custom<readonly CommandView[]>(),
     },
     'approvals.cancel': {
       summary: 'Cancel a request that this node issued.',
@@ -214,7 +228,10 @@ export const contract = {
       output: z.array(text),
     },
   },
-  events: { COMMAND_PENDING: 'a high-risk command is running, or waits for approval, a node or another command' },
+  events: {
+    COMMAND_PENDING: 'a high-risk command is running, or waits for approval, a node or another command',
+    REQUEST_DENIED: 'a request of yours was denied within the last day',
+  },
 } as const satisfies Contract;
 
 declare module '#agent/platform/contract/contract.ts' {

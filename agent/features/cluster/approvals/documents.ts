@@ -72,6 +72,7 @@ export const outputs = defineOutputs({
   drill: requested(z.null()),
   'set-admission': requested(z.null()),
   'set-quorum': requested(z.null()),
+  'approvals.denials': z.array(command),
   answer: command,
   policy: fieldsOf(documents.policy),
   request: command,

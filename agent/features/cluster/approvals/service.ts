@@ -1,4 +1,5 @@
 /** The approvals feature inside the running agent. */
+import { denialsFor, withDenial } from '#agent/lib/requests/denials.ts';
 import { explainRequest, stagedFor } from '#agent/lib/requests/explain-request.ts';
 import { requestFor } from '#agent/lib/requests/for-caller.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
@@ -6,6 +7,7 @@ import { encodeOperator } from '#mesh/approvals/operators.ts';
 import { formatPublicKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
 import type { HighRiskCommand } from '#mesh/node/state/step.ts';
 import type { OperatorView } from './contract.ts';
+import { recordDenial, requireAdminsDenial } from './record-denial.ts';
 import { dependantsIn } from '#agent/platform/inventory/item.ts';
 
 export function start(platform: Platform): Service<'approvals'> {
@@ -29,8 +31,17 @@ export function start(platform: Platform): Service<'approvals'> {
           ...(bytes && { transaction: Buffer.from(bytes).toString('base64url') }),
         };
       },
-      'approvals.endorse': ({ endorsement }) =>
-        node.approvals.endorse(new Uint8Array(Buffer.from(endorsement, 'base64url'))).then(() => null),
+      'approvals.endorse': async ({ endorsement, denial }) => {
+        const bytes = new Uint8Array(Buffer.from(endorsement, 'base64url'));
+        if (denial !== undefined) {
+          await requireAdminsDenial(platform, denial.request, bytes);
+          await recordDenial(platform, denial.request, denial.reason);
+        }
+        await node.approvals.endorse(bytes);
+        return null;
+      },
+      'approvals.denials': (_, { principal }) =>
+        denialsFor(platform, principal).map((view) => requestFor(principal, view)),
       'approvals.cancel': ({ request }) => node.approvals.cancel(request).then(() => null),
       'approvals.operators': async () =>
         (await node.approvals.operators()).map(({ name, role, key }) => ({ name, role, key: formatPublicKey(key) })),
@@ -39,7 +50,10 @@ export function start(platform: Platform): Service<'approvals'> {
       drill: ({ nodes, reason }) => node.drill(nodes, reason),
       'set-admission': ({ admission }) => node.setAdmission(admission),
       'set-quorum': ({ command, quorum }) => node.setQuorum(command, quorum),
-      answer: ({ request, approves, reason }) => node.answerRequest(request, approves, reason),
+      answer: async ({ request, approves, reason }) => {
+        if (!approves && platform.members.self().voter) await recordDenial(platform, request);
+        return withDenial(platform, await node.answerRequest(request, approves, reason));
+      },
       request: async ({ request }, { principal }) =>
         requestFor(principal, await explainRequest(platform, node.highRiskRequest(request))),
       policy: () => node.policy(),

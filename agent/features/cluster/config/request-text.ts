@@ -4,6 +4,7 @@ import {
   access,
   change,
   type Effect,
+  inOrderTo,
   onDelete,
   onPut,
   type WriteContext,
@@ -37,11 +38,11 @@ const isCompacted = (slot: string, value: unknown, context: WriteContext): boole
 export const rules: readonly WriteRule[] = [
   onPut(CHANGES, changeSchema, (name, { edits, cancels, rollout }, context) => {
     if (context.current(CHANGES + name) !== undefined) return undefined;
-    return [
+    return inOrderTo('change the configuration', [
       ...edits.map((edit) => effectOf(edit, context)),
       ...(cancels === undefined ? [] : [change(`cancel the rollout of configuration version ${String(cancels)}`)]),
       ...(rollout?.check === undefined ? [] : [access(`run ${JSON.stringify(rollout.check)} on each node as a check`)]),
-    ];
+    ]);
   }),
   onDelete(CHANGES, (name, context) => {
     const { version, edits } = changeSchema.parse(context.current(CHANGES + name));

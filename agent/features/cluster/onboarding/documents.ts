@@ -10,6 +10,7 @@ export const documents = {
   requests: documentOf('requests', {
     requests: z.array(request).describe('machines'),
     approvals: z.array(command).describe('commands that are awaiting approval or running'),
+    denials: z.array(command).optional().describe('your commands that were denied within the last day'),
     pending: z.array(pending).describe('discovered boards that have not yet requested to join'),
     cards: z
       .array(

@@ -1,7 +1,10 @@
 /** `robonet requests`: the machines and commands that wait for approval. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { commandTable } from '#agent/features/cluster/approvals/public/approval.ts';
+import { requestLines, shortId } from '#agent/features/cluster/approvals/public/approval.ts';
 import type { PendingBoard } from '#agent/features/cluster/discovery/public/pending-board.ts';
+import { denialText } from '#agent/lib/requests/sentences.ts';
+import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
+import { sentenceOf } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -19,10 +22,13 @@ export async function listRequests(invocation: Invocation, { output, signal }: V
   const heard = namesHeard({ nodes, requests, pending });
   const cards = state === 'member' ? silentCards(await client.call('invitations', {}, { signal }), heard) : [];
   const pcs = state === 'member' ? ((await readRole(client, signal))?.pcs ?? []) : [];
-  output.document('requests', { requests, approvals, pending, cards, ...(pcs.length > 0 && { pcs }) });
+  const denials = await client.call('approvals.denials', {}, { signal }).catch(ifUnsupported([]));
+  const optional = { ...(pcs.length > 0 && { pcs }), ...(denials.length > 0 && { denials }) };
+  output.document('requests', { requests, approvals, pending, cards, ...optional });
+  for (const view of denials) output.line(printable(`${shortId(view)}  ${sentenceOf(denialText(view))}`));
   if (approvals.length > 0) {
-    output.line(...commandTable(approvals, output.palette.dim));
-    output.note('To respond, run `robonet approve REQUEST` or `robonet deny REQUEST` on a voter.');
+    output.line(...approvals.flatMap((view) => requestLines(view, output.palette.dim)));
+    output.note('To respond, run `robonet approve REQUEST` or `robonet deny REQUEST`, as an admin or on a voter.');
     if (requests.length + pending.length + cards.length + pcs.length === 0) return undefined;
     output.line('');
   }

@@ -1,4 +1,5 @@
 /** The operations feature inside the running agent. */
+import { withDenial } from '#agent/lib/requests/denials.ts';
 import { failureOf, progressWords } from '#agent/features/cluster/approvals/public/approval.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
@@ -37,7 +38,7 @@ export function start(platform: Platform): Service<'operations'> {
     platform,
     records,
     mandates,
-    failureOf,
+    failureOf: (view: CommandView): Fault => failureOf(withDenial(platform, view)),
     progressOf: (view: CommandView): string => progressWords(view, ''),
   };
   const runner = new Runner(shared);

@@ -24,6 +24,7 @@ import type { HealthInterface } from './contract.ts';
 import type { Verdict } from './public/verdict.ts';
 import { requestFor } from '#agent/lib/requests/for-caller.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
+import { denialNotices } from './denial-notices.ts';
 import { recordRun } from './run-record.ts';
 import { raftOf, sandboxOf } from './self-report.ts';
 import { type Findings, locateProblems, verdictOf } from './health/verdict.ts';
@@ -39,7 +40,8 @@ const FRESH_MS = SECOND;
 const VALID_MS = 10 * SECOND;
 const FIGURES_WAIT_MS = 500;
 
-function addressedTo({ authority }: Platform, principal: Principal, status: StatusAnswer): StatusAnswer {
+function addressedTo(platform: Platform, principal: Principal, status: StatusAnswer): StatusAnswer {
+  const { authority } = platform;
   const voters = status.nodes.filter(({ voter }) => voter);
   const onlyVoter = voters.length === 1 ? voters[0]?.name : undefined;
   const reader = { role: principal.role, actsAsAdmin: authority.actsAsAdmin(principal), onlyVoter };
@@ -49,7 +51,10 @@ function addressedTo({ authority }: Platform, principal: Principal, status: Stat
   return {
     ...status,
     approvals: status.approvals.map((view) => requestFor(principal, view)),
-    problems: status.problems.map((problem) => forReader({ ...problem, text: textFor(problem.text) }, reader)),
+    problems: [
+      ...status.problems.map((problem) => forReader({ ...problem, text: textFor(problem.text) }, reader)),
+      ...denialNotices(platform, principal),
+    ],
   };
 }
 

@@ -1,5 +1,13 @@
 import { X509Certificate } from 'node:crypto';
-import { access, type Effect, loss, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
+import {
+  access,
+  type Effect,
+  loss,
+  inOrderTo,
+  onDelete,
+  onPut,
+  type WriteRule,
+} from '#agent/platform/contract/request-text.ts';
 import { type DomainSettings, domainSettings, localSettings } from './https-records.ts';
 
 const LOCAL = 'approved/https/local';
@@ -19,12 +27,14 @@ export const rules: readonly WriteRule[] = [
   onPut(LOCAL, localSettings, (rest, { certificate }, { current }) => {
     if (rest !== '') return undefined;
     const { fingerprint256 } = new X509Certificate(certificate);
-    return [
+    return inOrderTo('turn on HTTPS for the local names', [
       access(`offer devices the certificate authority ${fingerprint256}, and give its key to all verified nodes`),
       ...(current(LOCAL) === undefined ? [] : [loss('stop using the certificate that devices have installed')]),
-    ];
+    ]);
   }),
-  onPut(DOMAIN, domainSettings, (rest, settings) => (rest === '' ? effectsOf(settings) : undefined)),
+  onPut(DOMAIN, domainSettings, (rest, settings) =>
+    rest === '' ? inOrderTo(`serve apps under ${settings.domain}`, effectsOf(settings)) : undefined,
+  ),
   onDelete(LOCAL, (rest) => (rest === '' ? [loss('turn off HTTPS for the local names and the web page')] : undefined)),
   onDelete(DOMAIN, (rest) => (rest === '' ? [loss("stop serving apps under the mesh's domain")] : undefined)),
 ];

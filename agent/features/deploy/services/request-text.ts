@@ -2,7 +2,8 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { doubtAbout } from '#agent/features/deploy/images/contract.ts';
 import { authorSchema } from '#agent/platform/authority/author.ts';
-import { describePrivileges, describeProgram, describeNodes, nameProgram } from './public/containers.ts';
+import { describeProgram, nameProgram } from './public/containers.ts';
+import { describeAccess, describeRun, onlyStopsOrScales, purposeOfChange, titleOf } from './deployment/change-text.ts';
 import { fieldDiffs, fieldStep } from './public/difference.ts';
 import { serviceName, type ServiceSpec } from './public/spec.ts';
 import { isPrivileged, reachesBeyondItself, versionOf } from './public/versions.ts';
@@ -13,6 +14,7 @@ import {
   type Effect,
   type Explanation,
   loss,
+  inOrderTo,
   onDelete,
   onPut,
   type WriteContext,
@@ -86,7 +88,7 @@ function explainFallback(name: string, { replicas, versions }: Placement, contex
   if (next === undefined || replicas.length > 0) return undefined;
   return Object.values(versions).flatMap((spec) =>
     ofDefinition(name, spec, [
-      withProgram(access(`if that fails, run ${name} with ${describePrivileges(spec, name)}`), spec),
+      withProgram(access(`if that fails, run the earlier version of ${name}${describeAccess(name, spec)}`), spec),
       ...fieldDiffs(next, spec).map((field) => detail(`if that fails, ${fieldStep(field)}`)),
     ]),
   );
@@ -103,7 +105,7 @@ function explainDelegation(key: string, value: Delegation, { current, nameOf }: 
     return onlyEnds ? [change(`stop letting ${nameOf(node)} choose new images for ${name}`)] : undefined;
   }
   const who = witnesses.length === 0 ? 'alone' : `with ${witnesses.map((each) => nameOf(each)).join(' or ')}`;
-  return [
+  return inOrderTo(`update ${name} unattended`, [
     access(
       `let ${nameOf(node)} ${who} choose new images for ${name} without further approval; they get its data, grants and secrets, and a voter may take over`,
     ),
@@ -111,19 +113,23 @@ function explainDelegation(key: string, value: Delegation, { current, nameOf }: 
       ? [access("accept other tags of the same images, as the app's catalogue names them")]
       : []),
     ...pushed.map((image) => access(`accept pushed images under the tag ${image}`)),
-  ];
+  ]);
 }
 
 function explainDefinition(
   name: string,
-  { spec, restore, movingIn }: Definition,
+  next: Definition,
   { current, ofAnyFeature, nameOf }: WriteContext,
 ): Explanation {
+  const { spec, restore, movingIn } = next;
   const stored = specIn(current(KEYS.definitions + name));
   // A member can store a definition without approval, so only an approved definition may shorten the text.
   const isApproved =
     stored !== undefined && current(`${APPROVAL_KEYS.approvals}${name}/${versionOf(stored)}`) !== undefined;
-  const where = describeNodes({ ...spec, on: spec.on.map((node) => nameOf(node)) });
+  const isStop = spec.replicas === 0 && movingIn === undefined;
+  // A stop grants nothing, unless its approval would be the first for these privileges.
+  const grantsNothing = isStop && onlyStopsOrScales(stored, spec) && (isApproved || !isPrivileged(spec));
+  const run = describeRun(name, { ...spec, on: spec.on.map((node) => nameOf(node)) });
   const fields = fieldDiffs(isApproved ? stored : undefined, spec).filter(
     ({ field }) => !FIELDS_IN_SUMMARY.includes(field),
   );
@@ -134,8 +140,8 @@ function explainDefinition(
     return doubt === undefined ? [] : access(`use as ${image} an image that ${doubt}`);
   });
   const danger = isPrivileged(spec) ? access : change;
-  return ofDefinition(name, spec, [
-    withProgram(danger(`run the service ${name} on ${where} with ${describePrivileges(spec, name)}`), spec),
+  const effects = [
+    ...(grantsNothing ? [] : [withProgram(danger(run), spec)]),
     ...doubts,
     ...(movingIn === undefined
       ? []
@@ -144,28 +150,33 @@ function explainDefinition(
             `let ${movingIn.by} on ${nameOf(movingIn.node)} fill its volumes from Docker, and then start ${String(movingIn.replicas)} of it`,
           ),
         ]),
-    ...(spec.replicas === 0 && movingIn === undefined
-      ? [loss(`stop the service ${name} and keep its definition`)]
-      : []),
+    ...(isStop && stored !== undefined ? [loss(`keep ${name} stopped until someone starts it; its data stays`)] : []),
     ...(restore === undefined ? [] : [loss(`return the volumes of ${name} to ${describeRestore(spec, restore)}`)]),
     ...fields.map((field) => detail(fieldStep(field))),
-  ]);
+  ];
+  return ofDefinition(name, spec, inOrderTo(purposeOfChange(name, stored, next), effects));
 }
 
 export const rules: readonly WriteRule[] = [
   onPut(CONFIRMATION_KEYS, confirmation, (key, { secrets }, { nameOf }) => {
     const who = parseAid(key) === undefined ? `each machine that joins with the invitation ${key}` : nameOf(key);
-    return [
-      access(
-        `verify ${who}, and give it the data, private values and certificates of all apps, and the backups' credentials`,
-      ),
-      access('let it keep the private values of apps that are pinned to other nodes'),
-      ...secretTitles(Object.keys(secrets)).map((title) => access(`let it read ${title}`)),
-      change('install Podman, btrfs-progs and restic on it'),
-    ];
+    return inOrderTo(
+      `trust ${parseAid(key) === undefined ? 'invited machines' : who} with the data and passwords of all apps`,
+      [
+        access(
+          `verify ${who}, and give it the data, private values and certificates of all apps, and the backups' credentials`,
+        ),
+        access('let it keep the private values of apps that are pinned to other nodes'),
+        ...secretTitles(Object.keys(secrets)).map((title) => access(`let it read ${title}`)),
+        change('install Podman, btrfs-progs and restic on it'),
+      ],
+    );
   }),
   onPut(KEYS.definitions, definition, explainDefinition),
-  onDelete(KEYS.definitions, (name) => [loss(`stop the service ${name} and remove its definition`)]),
+  onDelete(KEYS.definitions, (name, { current }) => {
+    const title = titleOf(name, specIn(current(KEYS.definitions + name)));
+    return inOrderTo(`remove ${title}`, [loss(`stop ${title} and remove its definition`)]);
+  }),
   onPut(KEYS.deployments, deployments, (name, { sources }, context) => {
     if (!isChanged(name, context)) return undefined;
     const known = deployments.safeParse(context.current(KEYS.deployments + name)).data?.sources ?? [];

@@ -123,7 +123,7 @@ test('a request is approved by keyboard alone, and focus is never lost', async (
   await shows('Signed in as');
   await tabTo(page, /^Approvals/);
   await page.keyboard.press('Enter');
-  await shows('Request from');
+  await shows('wants to change who may join');
   await tabTo(page, /^Approve the request from /);
   await page.keyboard.press('Enter');
   await page.getByRole('dialog').getByText('admission: token').waitFor();

@@ -58,8 +58,9 @@ export class DeviceSession implements Session {
     return Promise.resolve(isAdmin ? { publicKey: parsePublicKey(this.#key), sign: browser.sign } : undefined);
   }
 
-  answer({ request, approves }: Decision, browser: Browser): Promise<void> {
-    return this.#endorse(approves ? 'confirm' : 'cancel', request, browser, () => true);
+  answer({ request, approves, reason = '' }: Decision, browser: Browser): Promise<void> {
+    if (approves) return this.#endorse('confirm', request, browser, () => true);
+    return this.#endorse('cancel', request, browser, () => true, reason);
   }
 
   record(text: string): void {
@@ -83,10 +84,12 @@ export class DeviceSession implements Session {
     request: string,
     browser: Browser,
     isIntended: (order: Order) => boolean,
+    denialReason?: string,
   ): Promise<void> {
     const signer = { publicKey: parsePublicKey(this.#key), sign: browser.sign };
     const admin = { name: this.#device().name, unlock: () => Promise.resolve(signer) };
-    return sign({ ...this.client, remote: () => Promise.resolve(undefined) }, admin, action, request, isIntended);
+    const client = { ...this.client, remote: () => Promise.resolve(undefined) };
+    return sign(client, admin, action, request, isIntended, denialReason);
   }
 
   /**

@@ -292,12 +292,27 @@ test("a manager's grant waits even on the only voter, until an admin device sign
   await eventually(async () => expect((await attic.robonet(['events'])).out).toContain('manual approval is needed'));
   const [{ id: request }] = attic.node.status().approvals;
   expect((await manager.post('page', { panel: 'approvals' })).blocks[0].notices).toMatchObject([
-    { text: 'Request from phone (via attic)', effects: expect.any(Array), actions: [{ label: 'Withdraw' }] },
+    {
+      text: 'phone (via attic) wants to install the service reader.',
+      effects: [expect.stringContaining('/srv')],
+      actions: [{ label: 'Withdraw' }],
+    },
   ]);
   await admin.press({ panel: 'approvals' }, 'Approve');
   await eventually(async () =>
     expect(await attic.client.call('request', { request })).toMatchObject({ phase: 'done', operators: ['tablet'] }),
   );
+});
+
+test("a manager reads the reason of an admin device's denial", async () => {
+  const spec = { command: ['true'], replicas: 0, grant: { write: ['/etc'] } };
+  await manager.api.call('services.deploy', { name: 'writer', target: { kind: 'spec', spec } });
+  await eventually(() => admin.press({ panel: 'approvals' }, 'Deny', { reason: 'not /etc' }));
+  const textOn = async (device) => JSON.stringify((await device.post('page', { panel: 'approvals' })).blocks);
+  await eventually(async () =>
+    expect(await textOn(manager)).toMatch(/request to install the service writer was denied by tablet.*not \/etc/),
+  );
+  expect(await textOn(admin)).not.toContain('was denied');
 });
 
 test('an invalid app name is refused without advice for the terminal', async () => {

@@ -1,4 +1,4 @@
-import { access, change, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
+import { access, change, inOrderTo, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
 import { nodePolicy, type NodePolicy, NODES_KEY } from './records.ts';
 
 export function describePolicy(
@@ -10,6 +10,8 @@ export function describePolicy(
 }
 
 export const rules: readonly WriteRule[] = [
-  onPut(NODES_KEY, nodePolicy, (_name, policy, { nameOf }) => [access(describePolicy(policy, nameOf))]),
+  onPut(NODES_KEY, nodePolicy, (_name, policy, { nameOf }) =>
+    inOrderTo("update the nodes' packages on a schedule", [access(describePolicy(policy, nameOf))]),
+  ),
   onDelete(NODES_KEY, () => [change("stop updating the nodes' packages")]),
 ];

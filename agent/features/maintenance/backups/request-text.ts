@@ -1,6 +1,6 @@
 import { fromStored } from './public/migrations.ts';
 import * as z from 'zod';
-import { access, loss, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
+import { access, loss, inOrderTo, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { describePolicy } from './model/history.ts';
 import { inheritance } from './records/inheritance.ts';
@@ -14,12 +14,12 @@ export const rules: readonly WriteRule[] = [
     const { host, path, everyMs, parts = [] } = value;
     const what = parts.includes('host-paths') ? "the whole mesh and its apps' host paths" : 'the whole mesh';
     const node = host === ANY_NODE ? ANY_NODE : nameOf(host);
-    return [
+    return inOrderTo(`schedule a backup to ${path}`, [
       access(
         `copy ${what} to ${path} as root on ${node} every ${formatLimit(everyMs)}, keeping ${describePolicy(fromStored(value))}`,
       ),
       ...(value.excludes ?? []).map((excluded) => loss(`leave ${excluded} out of that backup`)),
-    ];
+    ]);
   }),
   onDelete(SCHEDULES, (key, { current }) => {
     const ended = schedule.safeParse(current(SCHEDULES + key)).data;
@@ -31,10 +31,18 @@ export const rules: readonly WriteRule[] = [
     if (rest !== '') return undefined;
     const before = inheritance.safeParse(current(INHERITANCE)).data?.formerMeshes ?? [];
     return rotation !== undefined && before.join() === formerMeshes.join()
-      ? [access('begin every backup anew under another key; the earlier generations need the old recovery key')]
-      : [access("encrypt all later backups with another mesh's key, and take its names over")];
+      ? inOrderTo('change the key of the backups', [
+          access('begin every backup anew under another key; the earlier generations need the old recovery key'),
+        ])
+      : inOrderTo("continue another mesh's backups", [
+          access("encrypt all later backups with another mesh's key, and take its names over"),
+        ]);
   }),
   onPut(RECOVERY_KEY, z.string(), (rest, key) =>
-    rest === '' ? [access(`set the recovery key ${key}, whose holder can read every secret of the mesh`)] : undefined,
+    rest === ''
+      ? inOrderTo('set the recovery key of the backups', [
+          access(`set the recovery key ${key}, whose holder can read every secret of the mesh`),
+        ])
+      : undefined,
   ),
 ];

@@ -3,6 +3,7 @@ import {
   access,
   change,
   type Effect,
+  inOrderTo,
   onPut,
   type WriteContext,
   type WriteRule,
@@ -27,12 +28,12 @@ function effectOf(receiver: Receiver, { nameOf }: WriteContext): Effect {
 export const rules: readonly WriteRule[] = [
   onPut(SETTINGS, storedSettings, (_rest, stored, context) => {
     const { receivers, rules: alertRules, disabled, heartbeat } = fromStored(stored);
-    return [
+    return inOrderTo('change the alert settings', [
       ...receivers.map((receiver) => effectOf(receiver, context)),
       change(`replace the alert rules with ${alertRules.map(({ name }) => name).join(', ') || 'the built-in ones'}`),
       ...disabled.map((name) => change(`turn off the alert ${name}`)),
       ...(heartbeat === undefined ? [] : [change(`send a heartbeat to ${hostOf(heartbeat)}`)]),
-    ];
+    ]);
   }),
   // The approval key needs no description, because it covers only the settings that the same transaction writes.
   onPut(APPROVAL, z.unknown(), () => []),

@@ -1,11 +1,21 @@
-import { access, change, loss, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
+import {
+  access,
+  change,
+  loss,
+  inOrderTo,
+  onDelete,
+  onPut,
+  type WriteRule,
+} from '#agent/platform/contract/request-text.ts';
 import { author, grant } from './model/schemas.ts';
 import { installation, KEYS } from './storage/records.ts';
 
 export const rules: readonly WriteRule[] = [
-  onPut(KEYS.installations, installation, (name, { releases: [{ manifest }], nodes }, { nameOf }) => [
-    change(`install the plugin ${name} ${manifest.version} on ${nodes.map(nameOf).join(', ')}`),
-  ]),
+  onPut(KEYS.installations, installation, (name, { releases: [{ manifest }], nodes }, { nameOf }) =>
+    inOrderTo(`install the plugin ${name}`, [
+      change(`install the plugin ${name} ${manifest.version} on ${nodes.map(nameOf).join(', ')}`),
+    ]),
+  ),
   onPut(KEYS.grants, grant, (id, { key, tier, permissions, nodes }, { names, after, nameOf }) => {
     const name = names(KEYS.installations).find((each) => {
       const installed = installation.parse(after(KEYS.installations + each));
@@ -13,7 +23,9 @@ export const rules: readonly WriteRule[] = [
     });
     if (name === undefined) return undefined;
     const plugin = `the plugin ${name} (tier ${String(tier)}, ${key === '' ? 'unsigned' : `signed by ${key}`})`;
-    return [access(`give ${plugin} on ${nodes.map(nameOf).join(', ')}: ${permissions.join(', ') || 'no permissions'}`)];
+    return inOrderTo(`install the plugin ${name}`, [
+      access(`give ${plugin} on ${nodes.map(nameOf).join(', ')}: ${permissions.join(', ') || 'no permissions'}`),
+    ]);
   }),
   onDelete(KEYS.grants, (id, { current }) => {
     const { version } = grant.parse(current(KEYS.grants + id));

@@ -126,7 +126,7 @@ export const scenarios: Record<string, Scenario> = {
 
     const dialogs = await readPages(a);
     checkNames(world, dialogs);
-    assert.match(textOf(dialogs, /^approvals: Approve/), /passwords of app1[^]*run the service vault/);
+    assert.match(textOf(dialogs, /^approvals: Approve/), /passwords of app1[^]*run the app vault/);
     assert.match(textOf(dialogs, /: Make it a remote device/), /the passwords of app1/);
     assert.match(textOf(dialogs, /^apps\/app1\/data: Restore/), /the snapshot of /);
     assert(dialogs.length > 50, `only ${dialogs.length} dialogs`);

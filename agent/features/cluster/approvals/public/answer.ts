@@ -46,13 +46,18 @@ export async function planAnswer(
   const admin = before.phase === 'open' ? await currentAdmin(client, context) : null;
   const isRemote = (await client.remote()) !== undefined;
   const isVoter = async (): Promise<boolean> => (await client.call('status', {}, { signal })).self.voter;
-  if (!approves) {
-    const deniesAsAdmin = admin !== null && (isRemote || !(await isVoter()));
-    const cancels = before.phase === 'certified' || deniesAsAdmin;
-    if (cancels && reason !== '')
-      output.note('The reason is not recorded: this cancels the request, and only a vote has a reason.');
-    if (cancels) return planCancellation(client, request, context);
+  if (!approves && before.phase === 'certified') {
+    if (reason !== '') output.note('The reason is not recorded: the request is approved already, so this cancels it.');
+    return planCancellation(client, request, context);
   }
+  if (!approves && admin !== null && (isRemote || !(await isVoter())))
+    return {
+      describe: () => Promise.resolve(`deny the request from ${requesterText(before)}: ${before.what}`),
+      async submit() {
+        const message = await cancel(client, before.id, admin, CANCEL_WAIT_MS, reason);
+        return { approves, command: await client.call('request', { request: before.id }), message };
+      },
+    };
   const signs = approves && admin !== null && !before.operators.includes(admin.name);
   const refusal = (why: string): Fault => new Fault(ERROR_CODE.nodeCannotApprove, `request ${shortId(before)} ${why}`);
   if (isRemote && !signs) {

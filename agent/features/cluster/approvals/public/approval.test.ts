@@ -110,7 +110,7 @@ describe('what takes approval', () => {
 describe('requests', () => {
   it('are shown with who asks for what, on how many nodes, and what is missing', async () => {
     const { out, err } = await agent.robonet(['requests']);
-    expect(out).toMatch(/3fa9c2d1 +run a drill, which changes nothing: attic, cellar +attic +2 of 2 +1 of 2/);
+    expect(out).toMatch(/3fa9c2d1 +attic wants to run a drill, which changes nothing: attic, cellar\.\n.*1 of 2/);
     expect(err).toContain('`robonet approve REQUEST`');
     expect(JSON.parse((await agent.robonet(['requests', '--json'])).out)).toMatchObject({
       requests: [],

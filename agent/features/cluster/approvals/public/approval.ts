@@ -7,17 +7,17 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { ClientContext } from '#agent/platform/contract/work-context.ts';
 import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 import { operationOf, takesPerson } from '#mesh/approvals/catalogue.ts';
 import { isPending } from '#mesh/approvals/state.ts';
-import { type CommandView, summaryOf } from '#mesh/ledger/command-view.ts';
+import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { Preview } from '#mesh/ledger/request-progress.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
-import { commandText, failureWords, nextOf } from './command-words.ts';
+import { failureWords, nextOf } from './command-words.ts';
 import { compareOrder } from './intent.ts';
 import { missingQuorum, quorumAdvice } from './quorum.ts';
 import { type Admin, currentAdmin, sign } from './signing.ts';
-import { requesterText } from '#mesh/approvals/requester.ts';
+import { detailsOf, grantsOf, requestSentence } from '#agent/lib/requests/sentences.ts';
 
 const POLL_MS = 100;
 /** The time before the first progress message. Most requests finish sooner and need none. */
@@ -193,18 +193,19 @@ async function withdraw(
 
 /**
  * Cancels a request as `admin`, or as the issuing node if `admin` is null. Waits up to `waitMs`, and returns a sentence
- * on the result.
+ * on the result. With `denialReason`, the admin denies the request.
  */
 export async function cancel(
   client: AgentClient,
   request: string,
   admin: Admin | null,
   waitMs: number,
+  denialReason?: string,
 ): Promise<string> {
   try {
     await (admin === null
       ? client.call('approvals.cancel', { request })
-      : sign(client, admin, 'cancel', request, () => true));
+      : sign(client, admin, 'cancel', request, () => true, denialReason));
   } catch (error) {
     if (!isFault(error, ERROR_CODE.meshVersionTooOld)) throw error;
     await client.call('answer', { request, approves: false, reason: 'cancelled' });
@@ -246,25 +247,18 @@ export function progressWords(view: CommandView, cancel = ' Ctrl-C cancels.'): s
   );
 }
 
-/** A table of pending and running commands. */
-export function commandTable(commands: readonly CommandView[], dim: (text: string) => string): readonly string[] {
-  const rows = commands.map((view) => [
-    shortId(view),
-    commandText({ ...view, what: summaryOf(view) }),
-    printable(requesterText(view)),
-    view.targets.length === 0 ? '-' : `${String(view.targets.length)} of ${String(view.members)}`,
-    `${String(view.given)} of ${String(view.needed)}`,
-    view.phase === 'open'
-      ? formatRelative(view.expiresAt, systemClock.wall())
-      : printable(view.waitingFor == null ? 'runs' : `waiting for ${view.waitingFor}`),
-  ]);
-  const details = commands.flatMap((view) =>
-    (view.effects ?? [])
-      .filter(({ isDetail }) => isDetail)
-      .map(({ text }) => dim(printable(`${shortId(view)}  ${text}`))),
-  );
+/** Returns the lines of a pending request: who wants what, what an approval covers, and what it waits for. */
+export function requestLines(view: CommandView, dim: (text: string) => string): readonly string[] {
+  const { phase, given, needed, expiresAt, waitingFor } = view;
+  const progress = waitingFor == null ? 'It is running.' : `It is waiting for ${waitingFor}.`;
+  const state =
+    phase === 'open'
+      ? `It has ${String(given)} of ${String(needed)} approvals, and expires ${formatRelative(expiresAt, systemClock.wall())}.`
+      : progress;
   return [
-    ...renderTable(['REQUEST', 'COMMAND', 'REQUESTED BY', 'NODES', 'APPROVALS', 'EXPIRES'], rows, dim),
-    ...details,
+    printable(`${shortId(view)}  ${requestSentence(view)}`),
+    ...grantsOf(view).map((text) => printable(`  - ${text}`)),
+    ...detailsOf(view).map((text) => dim(printable(`    ${text}`))),
+    printable(`  ${state}`),
   ];
 }

@@ -17,6 +17,10 @@ export function nextOf({ targets, outcomes }: CommandView): string | undefined {
 
 /** Returns a phrase that explains why the command failed or only partly succeeded. */
 export function failureWords(view: CommandView): string {
+  if (view.cancelledBy != null && view.denial !== undefined) {
+    const { by, reason } = view.denial;
+    return printable(`denied by ${by}${reason === '' ? '' : ` (${reason})`}: nothing ran`);
+  }
   if (view.cancelledBy != null) {
     const done = view.outcomes.length === 0 ? '' : `; done on ${view.outcomes.map(({ name }) => name).join(', ')}`;
     return printable(

@@ -1,5 +1,6 @@
 /** Signs requests with the invoking user's operator key. */
 import type { AgentClient } from '#agent/api/client.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import { hex } from '#core/bytes/bytes.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -45,7 +46,8 @@ export async function nameOfCaller(client: AgentClient, context: ClientContext):
 
 /**
  * Signs the confirmation or cancellation of a request as `admin`. Throws unless `isIntended` accepts the order that the
- * signature would cover; it also gets a summary that does not rely on the agent.
+ * signature would cover; it also gets a summary that does not rely on the agent. With `denialReason`, even an empty one,
+ * a cancellation is a denial, of which the requester is told.
  */
 export async function sign(
   client: Pick<AgentClient, 'call' | 'remote'>,
@@ -53,6 +55,7 @@ export async function sign(
   action: Endorsement['action'],
   request: string,
   isIntended: (order: Order, text: string) => boolean,
+  denialReason?: string,
 ): Promise<void> {
   const { entry, transaction } = await client.call('approvals.entry', { request });
   const decoded = decodeRequestEntry(createNodeCrypto(), new Uint8Array(Buffer.from(entry, 'base64url')));
@@ -83,5 +86,11 @@ export async function sign(
     key: signer.publicKey,
     signature: await signer.sign(endorsementMessage(action, digest)),
   });
-  await client.call('approvals.endorse', { endorsement: Buffer.from(endorsement).toString('base64url') });
+  const input = { endorsement: Buffer.from(endorsement).toString('base64url') };
+  const denial = denialReason === undefined ? {} : { denial: { request, reason: denialReason } };
+  await client.call('approvals.endorse', { ...input, ...denial }).catch((error: unknown) => {
+    // An older agent takes only the cancellation.
+    if (denialReason === undefined || !isUnsupportedByPeer(error)) throw error;
+    return client.call('approvals.endorse', input);
+  });
 }

@@ -617,6 +617,31 @@ describe('a deployment', () => {
     expect((await view()).error.code).toBe(conflict(name).code);
   });
 
+  test('withdraws an overtaken request of `services.apply` too', async () => {
+    const name = 'direct';
+    const spec = { command: ['true'], replicas: 0 };
+    const { request } = await b.client.call('services.apply', { name, spec: { ...spec, grant: { write: ['/srv'] } } });
+    await client.call('services.apply', { name, spec });
+    await eventually(async () => expect((await client.call('request', { request })).phase).toBe('vetoed'));
+  });
+
+  test('has the phase that the leader has recorded, on every node', async () => {
+    const name = 'recorded';
+    await deploy(name, compose());
+    const records = new Records(a.platform('services').store);
+    const record = records.deploymentsOf(name);
+    expect(record.last).toMatchObject({ status: { phase: 'done' }, isComplete: true });
+    const status = { phase: 'failed', reason: 'failing', node: 'a', detail: 'it exited' };
+    await records.deployments.put(name, { ...record, last: { ...record.last, status } });
+    await eventually(async () =>
+      expect(await b.client.call('services.deployment', { name })).toMatchObject({
+        phase: 'failed',
+        failedOn: 'a',
+        error: { message: 'recorded is failing on a: it exited' },
+      }),
+    );
+  });
+
   describe('for a node whose agent restarts', () => {
     const onB = { kind: 'spec', spec: { command: ['true'], on: ['b'] } };
     const plan = () => client.call('services.plan', { name: 'patient', target: onB }, { timeoutMs: 0 });

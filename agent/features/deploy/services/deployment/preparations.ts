@@ -150,7 +150,7 @@ export class Preparations {
         live.isUpToVoters = false;
         progress.emit('change');
       });
-      await approved(request, { method: 'services.deploy', input: { name } }).finally(() => askPerson.cancel());
+      await approved(request, { method: 'services.deploy', input: { name } }).finally(() => clearTimeout(askPerson));
       live.isCommitting = true;
     };
     const onPrepared = (): void => {

@@ -13,8 +13,9 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
 import type { Check, Entry, Transaction, Write } from '#mesh/store/types.ts';
+import { describeRun, onlyStopsOrScales, purposeOfChange } from './change-text.ts';
 import { checkPushers, completeContainers } from './container-definition.ts';
-import { describePrivileges, nameProgram, stopPeriodOf, describeNodes } from '../public/containers.ts';
+import { nameProgram, stopPeriodOf } from '../public/containers.ts';
 import type { Applied, ChangeAction } from '../public/schemas.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { errors, refused } from '../public/errors.ts';
@@ -141,8 +142,7 @@ export class Registry {
       if (!dryRun) await this.#noteUnchanged(request, spec, revision, by);
       return { applied: { change: 'unchanged', diff, version, needsApproval: false, request: null }, spec, effects };
     }
-    const onlyScales =
-      !isNewVersion && diffOf({ ...before, replicas: spec.replicas, stopped: spec.stopped }, spec).length === 0;
+    const onlyScales = !isNewVersion && onlyStopsOrScales(before, spec);
     const exceedsManager = by.isManager === true && !onlyScales && !permissions.isOpenToManagers(name);
     const exceedsCaller = isClosed || (isNewVersion && permissions.reachesClosedService(name, spec, by));
     const isMovingIn = request.moveIn !== undefined;
@@ -206,8 +206,11 @@ export class Registry {
     const change = before === undefined ? 'created' : 'updated';
     const applied: Applied = { change, diff, version, needsApproval, request: null };
     if (needsApproval && !dryRun) {
-      const where = describeNodes(nodes.withNames(spec));
-      const summary = `on ${where} with ${describePrivileges(spec, name)}: ${nameProgram(spec)}`;
+      // The audit keeps the reason, but not the transaction.
+      const summary =
+        onlyScales && spec.replicas === 0
+          ? purposeOfChange(name, before, definition)
+          : `${describeRun(name, nodes.withNames(spec))}; it runs ${nameProgram(spec)}`;
       const transaction = {
         checks,
         writes: [

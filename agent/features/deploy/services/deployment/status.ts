@@ -54,7 +54,7 @@ export async function deploymentOf(parts: Parts, { name, id }: Query): Promise<D
   return { id, name, version: '', startedAt: 0, request: null, ...failed(lost) };
 }
 
-/** Whether the leader runs another release, as it may during an upgrade. A leader of release 0.7 records no status. */
+/** Whether the leader runs another release, as it may during an upgrade. An older leader records no status. */
 function hasOtherLeader({ platform: { members } }: Parts): boolean {
   const release = members.online().find(({ leader }) => leader)?.capabilities?.agentVersion;
   return release !== undefined && release !== members.self().capabilities?.agentVersion;

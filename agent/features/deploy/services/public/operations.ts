@@ -109,7 +109,7 @@ export const isDeployment = ({ kind }: OperationView): boolean =>
   kind === unsignedDeployment.name || kind === signedDeployment.name;
 
 /**
- * Returns what an operation deploys, or undefined if it is no deployment. One that release 0.7 started has no labels,
+ * Returns what an operation deploys, or undefined if it is no deployment. One that an older agent started has no labels,
  * and no input after its end.
  */
 export const orderOf = (operation: OperationView): Labels | undefined =>

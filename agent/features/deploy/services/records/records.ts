@@ -163,7 +163,7 @@ const lastDeployment = z.object({
 });
 export type LastDeployment = z.infer<typeof lastDeployment>;
 
-/** Returns the recorded status. A deployment has none until its first phase ends, or if release 0.7 recorded it. */
+/** Returns the recorded status. A deployment has none until its first phase ends, or if an older agent recorded it. */
 export function statusOf({ status, undo, isComplete }: LastDeployment): RolloutStatus {
   if (status !== undefined) return status;
   if (undo === undefined) return { phase: isComplete ? 'done' : 'rolling-out' };

@@ -11,6 +11,9 @@ import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { confirmAction } from './add-node.ts';
 import { type CorePanel, type Snapshot, time } from './shared.ts';
 import { requesterText } from '#mesh/approvals/requester.ts';
+import { denialText, detailsOf, grantsOf, purposeOf, requestSentence } from '#agent/lib/requests/sentences.ts';
+import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
+import { sentenceOf } from '#agent/platform/contract/answers.ts';
 import { restoreAction } from './node-actions.ts';
 
 const REASON = [{ name: 'reason', label: 'Reason', optional: true }];
@@ -38,11 +41,17 @@ export const approvalsPanel: CorePanel = {
     const notices = approvals.map((view) =>
       requestNotice(view, view.requester === operator, formatDate(view.expiresAt)),
     );
+    const denials = (await api.call('approvals.denials', {}).catch(ifUnsupported([]))).map((view): Notice => ({
+      tone: 'warning',
+      text: sentenceOf(denialText(view)),
+      next: `Nothing was changed. You asked ${formatDate(view.since)}.`,
+    }));
     return [
       {
         kind: 'notices',
         notices: notices.length > 0 ? notices : [{ tone: 'good', text: 'No request is waiting.', next: '' }],
       },
+      ...(denials.length === 0 ? [] : [{ kind: 'notices', notices: denials } as const]),
       await waitingMachines(api, requests),
       ...(pcs.length === 0 ? [] : [pcTable(api, pcs)]),
       ...(others.length === 0 ? [] : [unjoined]),
@@ -90,29 +99,27 @@ function machineRow(
 }
 
 function requestNotice(view: CommandView, isOwn: boolean, expiry: string): Notice {
-  const { id: request, what, reason, phase, given, needed, waitingFor, effects = [{ danger: '', text: what }] } = view;
-  const main = effects.filter(({ isDetail }) => isDetail !== true).map(({ text }) => text);
+  const { id: request, phase, given, needed, waitingFor } = view;
+  const grants = grantsOf(view);
+  const steps = [purposeOf(view), ...grants];
   const answer = (label: string, approves: boolean): Action => ({
     label,
     method: 'answer',
     input: { request, approves },
     confirm: `${label} this request from ${requesterText(view)}?`,
-    ...(approves ? { preview: () => Promise.resolve({ steps: main }) } : { fields: REASON, danger: true }),
+    ...(approves ? { preview: () => Promise.resolve({ steps }) } : { fields: REASON, danger: true }),
   });
   const withdraw: Action = { label: 'Withdraw', method: 'ui.withdraw', input: { request }, done: 'It is withdrawn.' };
   const isOpen = phase === 'open';
   const progress = waitingFor == null ? 'It is running.' : `It waits for ${waitingFor}.`;
+  const state = isOpen ? `It needs an admin's approval by ${expiry}.` : progress;
   return {
     tone: isOpen ? 'warning' : 'active',
-    text: `Request from ${requesterText(view)}`,
-    subject: `the request from ${requesterText(view)}: ${main[0] ?? what}`,
-    next: isOpen ? `It needs an admin's approval by ${expiry}.` : progress,
-    effects: main,
-    details: [
-      ...effects.filter(({ isDetail }) => isDetail).map(({ text }) => text),
-      ...(what.includes(reason) ? [] : [`The requester's reason: ${reason}`]),
-      `Request ${shortId(view)} has ${given} of ${needed} voters.`,
-    ],
+    text: requestSentence(view),
+    subject: `the request from ${requesterText(view)}: ${purposeOf(view)}`,
+    next: grants.length === 0 ? state : `${state} The approval covers:`,
+    ...(grants.length > 0 && { effects: grants }),
+    details: [...detailsOf(view), `Request ${shortId(view)} has ${given} of ${needed} voters.`],
     actions: isOpen ? [answer('Approve', true), isOwn ? withdraw : answer('Deny', false)] : [answer('Stop', false)],
   };
 }
