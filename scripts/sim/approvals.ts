@@ -11,7 +11,7 @@ import { KeyRegistry } from '#test/sim/crypto/sim-crypto.ts';
 const HELP = `npm run sim -- --world approvals [options]
 
 Asks 2 to 7 voters for high-risk commands while they are parted, restarted, exchanged and lied to, and checks that nothing
-runs without a certificate, twice or out of turn. docs/internals/protocols/approvals.md says what is modelled.
+runs without a certificate, twice or out of turn. docs/internals/simulation.md says what is modelled.
 
   --seeds N         how many traces (default 200)
   --seed N          first seed (default 1); alone, it runs this one trace

@@ -6,7 +6,6 @@
 import { encodeMessage } from '#agent/platform/peers/messages.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -120,20 +119,13 @@ export class Drain {
    */
   async #tell({ nodes }: StatusView): Promise<void> {
     const text = JSON.stringify(this.#account);
-    const send = (aid: string, account: object): Promise<unknown> =>
-      this.#parts.node.request(aid, 'drain.account', encodeMessage(account), 2 * SECOND);
-    const { held, ...withoutHeld } = this.#account;
     const others = nodes.filter(
       ({ self, liveness, aid }) => !self && liveness === 'up' && this.#told.get(aid) !== text,
     );
     await Promise.all(
       others.map(async ({ aid }) => {
         try {
-          await send(aid, this.#account).catch((error: unknown) => {
-            // Earlier agents refuse a field that they do not know.
-            if (held === undefined || !isFault(error, ERROR_CODE.invalidTask)) throw error;
-            return send(aid, withoutHeld);
-          });
+          await this.#parts.node.request(aid, 'drain.account', encodeMessage(this.#account), 2 * SECOND);
           this.#told.set(aid, text);
         } catch (error) {
           if (!isFault(error)) throw error;
