@@ -10,6 +10,7 @@ import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { errors } from './errors.ts';
+import { originOfSource } from './naming.ts';
 import { isUrl, readLocal } from './sources.ts';
 
 type AddedCatalog = OutputOf<Api['catalog.add']>;
@@ -43,7 +44,7 @@ export async function listCatalogs(invocation: Invocation, context: VerbContext)
  * Runs `robonet app catalog add`. A folder or a ZIP file is uploaded from this computer; a URL is downloaded by the
  * agent.
  */
-export function addCatalog(invocation: Invocation, context: VerbContext): Promise<number> {
+export async function addCatalog(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const typed = invocation.argument(0) ?? '';
   const source = isUrl(typed) ? typed : resolve(typed);
@@ -57,9 +58,19 @@ export function addCatalog(invocation: Invocation, context: VerbContext): Promis
     for (const reason of added.skipped) output.note(printable(`Skipped ${reason}.`));
     return added;
   };
+  const known = await clientFor(invocation).call('catalog.list', {}, { signal });
+  const warnings = known
+    .filter((each) => each.name === input.name && each.source !== originOfSource(source).source)
+    .map((each) => `This replaces the catalogue ${each.name} from ${each.source}. Leave out --name to keep both.`);
+  const plan = async (): Promise<{ steps: string[]; warnings: string[] }> => ({
+    steps: [`add ${describe(await send({ ...input, dryRun: true }))}`],
+    warnings,
+  });
   return runLocalChange(
     {
-      plan: async () => ({ steps: [`add ${describe(await send({ ...input, dryRun: true }))}`] }),
+      // A plan reads the whole catalogue, so it is made beforehand only if there is something to confirm.
+      plan: warnings.length === 0 || invocation.flag('dryRun') ? plan : await plan(),
+      asks: 'always',
       async run() {
         const added = await send(input);
         output.document('app-catalog-added', added);

@@ -13,6 +13,7 @@ import { startAgents } from '#test/kit/agents.ts';
 import { readEntry } from './casaos.ts';
 import { iconAt } from './icons.ts';
 import { Library } from './library.ts';
+import { nameFor, originOfSource } from './naming.ts';
 import { Template } from './template.ts';
 
 const WIKI = `services:
@@ -200,4 +201,34 @@ test('an icon is downloaded once, and only a small image is passed on', async ()
   expect([await icon('a'), await icon('a')]).toEqual(Array(2).fill('data:image/png;base64,YWJj'));
   expect([await icon('page'), await icon('large')]).toEqual([null, null]);
   expect(serve).toHaveBeenCalledTimes(3);
+});
+
+test('a second catalogue with the same last name keeps the first, and replaces it only after a confirmation', async () => {
+  const [ours, theirs] = ['ours', 'theirs'].map((owner) => {
+    mkdirSync(join(mesh.folder, owner, 'fork/Apps', owner), { recursive: true });
+    writeFileSync(join(mesh.folder, owner, 'fork/Apps', owner, 'docker-compose.yml'), WIKI);
+    return join(mesh.folder, owner, 'fork');
+  });
+  const add = (...words) => attic.robonet(['app', 'catalog', 'add', ...words]);
+  const forks = async () =>
+    (await attic.client.call('catalog.list', {})).flatMap(({ name, source }) =>
+      name.startsWith('fork') ? [[name, source]] : [],
+    );
+  for (const source of [ours, theirs, theirs]) expect(await add(source)).toMatchObject({ code: 0 });
+  const both = [
+    ['fork', ours],
+    ['fork-2', theirs],
+  ];
+  expect(await forks()).toEqual(both);
+
+  expect((await add(theirs, '--name', 'fork')).err).toContain(`replaces the catalogue fork from ${ours}`);
+  expect(await forks()).toEqual(both);
+  expect(await add(theirs, '--name', 'fork', '--yes')).toMatchObject({ code: 0 });
+  expect((await forks())[0]).toEqual(['fork', theirs]);
+});
+
+test('URLs that differ only in their query are different catalogues, but another login is not', () => {
+  const known = [{ name: 'get', ...originOfSource('https://me:a@example.org/get?id=1') }];
+  expect(nameFor(originOfSource('https://example.org/get?id=2'), known)).toBe('get-2');
+  expect(nameFor(originOfSource('https://me:b@example.org/get?id=1'), known)).toBe('get');
 });

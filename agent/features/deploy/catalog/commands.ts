@@ -17,7 +17,11 @@ const catalog: VerbSpec = {
       description:
         'The mesh keeps a copy. A URL is downloaded by the node that answers, and again every week unless it has a login or a query.',
       arguments: [{ form: '<source>', text: 'a folder, a ZIP file or the URL of a ZIP file' }],
-      options: [{ flags: '--name <name>', text: 'default: taken from the source' }, dryRunOption],
+      options: [
+        { flags: '--name <name>', text: 'default: taken from the source, with a number if another catalogue has it' },
+        { flags: '-y, --yes', text: 'replace another catalogue of that --name without asking' },
+        dryRunOption,
+      ],
       examples: [
         ['robonet app catalog add ./CasaOS-AppStore', 'from a clone'],
         ['robonet app catalog add https://example.org/store.zip --name store', 'from an archive'],

@@ -86,7 +86,13 @@ export const contract = {
       safeguard: 'undo',
       timeline: 'add a catalogue',
       upload: true,
-      input: z.strictObject({ source: z.string().trim().min(1).max(1_000), name: name.optional(), dryRun }),
+      input: z.strictObject({
+        source: z.string().trim().min(1).max(1_000),
+        name: name
+          .optional()
+          .describe("replaces the catalogue of this name; default: the source's own, or a free name"),
+        dryRun,
+      }),
       output: addedCatalog,
     },
     'catalog.remove': {

@@ -17,7 +17,7 @@ import { errors } from './errors.ts';
 import { CATALOG_LIMITS as LIMITS } from './limits.ts';
 import type { AppFile } from './sources.ts';
 
-export const record = catalogView.extend({ digest: z.string() });
+export const record = catalogView.extend({ digest: z.string(), queryDigest: z.string().optional() });
 type Stored = z.infer<typeof record>;
 /** An app of a catalogue, with its `origin` in the form `CATALOGUE/APP`. */
 export type Offered = Entry & { readonly origin: string };
@@ -62,6 +62,10 @@ export class Library {
 
   list(): CatalogView[] {
     return this.#records.local.list('').entries.map(({ value }) => catalogView.parse(value));
+  }
+
+  origins(): readonly Pick<Stored, 'name' | 'queryDigest' | 'source'>[] {
+    return this.#records.local.list('').entries.map(({ value }) => value);
   }
 
   async entries(): Promise<readonly Offered[]> {

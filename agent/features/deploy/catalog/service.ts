@@ -8,15 +8,17 @@ import { SourceTree } from '#agent/features/deploy/services/public/compose/sourc
 import { portsOf } from '#agent/features/deploy/services/public/versions.ts';
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { type Entry, slugOf } from './casaos.ts';
+import type { Entry } from './casaos.ts';
 import { listing } from './contract.ts';
 import { errors } from './errors.ts';
 import { followCatalog, originOf, originSection } from './follow.ts';
 import { iconAt } from './icons.ts';
 import { Library, type Offered, readEntries } from './library.ts';
 import { CATALOG_LIMITS as LIMITS } from './limits.ts';
+import { nameFor, originOfSource } from './naming.ts';
 import { type AppFile, isUrl, readUrl } from './sources.ts';
 import { Template } from './template.ts';
 import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
@@ -54,6 +56,12 @@ export async function start(platform: Platform): Promise<Service<'catalog'>> {
     if (entry === undefined) throw new Fault(errors.catalogAppNotFound, `the catalogue ${catalog} has no app ${app}`);
     return entry;
   };
+  const requireRoomFor = (name: string): void => {
+    if (library.list().filter((each) => each.name !== name).length < LIMITS.catalogsMax) return;
+    throw new Fault(errors.catalogUnreadable, `a mesh has at most ${LIMITS.catalogsMax} catalogues`, {
+      next: 'Remove one with `robonet app catalog remove NAME`.',
+    });
+  };
   platform.loop(
     'renewing the catalogues of apps',
     { every: LIMITS.renewCheckMs, leaderOnly: true, ...LONG_ROUNDS },
@@ -68,22 +76,19 @@ export async function start(platform: Platform): Promise<Service<'catalog'>> {
     api: {
       'catalog.list': () => library.list(),
       'catalog.add': async ({ source: given, name: chosen, dryRun }, { principal, body, hasBody, signal }) => {
-        // Every node can read the source, and a URL may hold credentials.
-        const source = isUrl(given) ? given.replace(/(?<=\/\/)[^/]*@|[?#].*/g, '') : given;
-        const known = library.list();
-        const name = chosen ?? known.find((each) => each.source === source)?.name ?? nameOf(source);
-        if (known.filter((each) => each.name !== name).length >= LIMITS.catalogsMax)
-          throw new Fault(errors.catalogUnreadable, `a mesh has at most ${LIMITS.catalogsMax} catalogues`, {
-            next: 'Remove one with `robonet app catalog remove NAME`.',
-          });
+        const origin = originOfSource(given);
+        const { source } = origin;
+        requireRoomFor(chosen ?? nameFor(origin, library.origins()));
         const { entries, skipped } = await readEntries(
           hasBody ? readLines(body) : readUrl(given, scratch, signal),
         ).catch((error: unknown) => {
           throw new Fault(errors.catalogUnreadable, `cannot read ${source}: ${messageOf(error)}`, { cause: error });
         });
+        // Another catalogue may have been added during the download.
+        const name = chosen ?? nameFor(origin, library.origins());
         const view = { name, source, apps: entries.length, addedAt: clock.wall() };
         if (!dryRun) {
-          await library.put({ ...view, renews: isUrl(given) && source === given }, entries, principal);
+          await library.put({ ...view, ...origin, renews: isUrl(given) && source === given }, entries, principal);
           authority.record(principal, { code: 'CATALOG_CHANGED', text: `catalogue ${name} was read from ${source}` });
         }
         return { ...view, skipped };
@@ -170,28 +175,19 @@ async function hasLeftData({ api }: Platform, name: string): Promise<boolean> {
  * only an admin may read that file.
  */
 async function earlierEnv({ api }: Platform, name: string): Promise<string> {
-  const view = await api.call('services.source', { name, withPrivate: true });
+  const view = await api.call('services.source', { name, withPrivate: true }).catch((cause: unknown) => {
+    if (!isFault(cause, ERROR_CODE.operatorNotPermitted)) throw cause;
+    throw new Fault(cause, `the kept data of ${name} needs its old passwords, which only an admin may read`, {
+      next: `Choose Reinstall on the page of ${name}, or another name.`,
+      cause,
+    });
+  });
   const file = view && new SourceTree(view.source).read('.env');
   return file?.kind === 'text' ? `${file.text.trimEnd()}\n` : '';
 }
 
 async function* readLines(body: AsyncIterable<Uint8Array>): AsyncIterable<AppFile> {
   for await (const line of createInterface({ input: Readable.from(body) })) yield appFile.parse(JSON.parse(line));
-}
-
-/**
- * Derives a catalogue's name from its path or URL. A repository's archive is named after the repository, not after its
- * branch.
- */
-function nameOf(source: string): string {
-  return (
-    slugOf(
-      source
-        .replace(/\/archive\/.*\.zip$|\.zip$|[/\\]Apps$/i, '')
-        .split(/[/\\]/)
-        .at(-1) ?? '',
-    ) || 'apps'
-  );
 }
 
 /**

@@ -14,7 +14,7 @@ interface RemovedApp {
   readonly reinstall: Action;
 }
 
-async function removedApps(api: ApiCaller): Promise<readonly RemovedApp[]> {
+export async function removedApps(api: ApiCaller): Promise<readonly RemovedApp[]> {
   const histories = Map.groupBy(await api.call('services.history', {}), ({ name }) => name);
   return [...histories].flatMap(([name, changes]): RemovedApp[] => {
     const removal = changes.at(-1);
