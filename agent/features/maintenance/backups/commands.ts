@@ -15,8 +15,14 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
-import { parsed, problem } from '#core/terminal/parsed.ts';
+import { type Parsed, parsed, problem } from '#core/terminal/parsed.ts';
 import { parseBytes } from '#core/terminal/size.ts';
+
+function parseTimeOfDay(text: string): Parsed<string> {
+  if (text === 'any') return parsed(text);
+  const isTime = /^(?:[01]?\d|2[0-3]):[0-5]\d$/.test(text);
+  return isTime ? parsed(text.padStart(5, '0')) : problem('expected a time from 00:00 to 23:59, or any');
+}
 
 const keyFile: OptionSpec = {
   flags: '--key-file <file>',
@@ -83,6 +89,11 @@ const run: VerbSpec = {
       parse: parseDuration,
     },
     {
+      flags: '--at <time>',
+      text: "with --every in whole days: begin the later runs at this time of day, such as 03:00, in this computer's time zone; or any (default: as before)",
+      parse: parseTimeOfDay,
+    },
+    {
       flags: '--drill-every <duration>',
       text: 'with --every: also run `robonet backup drill` at this interval, or off',
       parse: (text) => (text === 'off' ? parsed(0) : parseDuration(text)),
@@ -97,7 +108,7 @@ const run: VerbSpec = {
   ],
   examples: [
     ['robonet backup run /mnt/usb/backup', 'create or update a backup'],
-    ['robonet backup run /mnt/usb/backup --on pi-attic --every 1d', 'back up daily to the disk of a node'],
+    ['robonet backup run /mnt/usb/backup --on pi-attic --every 1d --at 03:00', 'back up nightly to the disk of a node'],
     [
       'robonet backup run s3://bucket/home --credentials s3.env --every 1d --drill-every 30d',
       'back up daily from any node, and prove it monthly',

@@ -100,3 +100,26 @@ test('a new schedule keeps weeks and months, unless it has a count', async () =>
   expect(await attic.client.call('backups.set-up', input)).toMatchObject({ keep: 30, periods: DEFAULT_PERIODS });
   expect((await attic.client.call('backups.set-up', { ...input, keep: 7 })).periods).toBeUndefined();
 });
+
+test('a time of day is set by a button or by --at, and stays until the interval is no whole day', async () => {
+  const [, targets] = await panels[0].load({ api: attic.client, formatDate: String, timeZone: 'Europe/Oslo' });
+  const button = targets.rows[0].actions.find(({ label }) => label === 'Set the time');
+  expect((await button.preview({ time: '03:00' })).steps[0]).toContain('every 24h at 03:00 (Europe/Oslo), keeping');
+
+  const timeOfDay = { time: '03:00', timezone: 'Europe/Oslo' };
+  const settings = { node: 'attic', path, everyMs: DAY, keep: 3, systemDisk: true };
+  await attic.client.call('backups.schedule', { ...settings, timeOfDay });
+  await eventually(async () => expect((await attic.robonet(['backup', 'list'])).out).toContain('at 03:00'));
+  const plan = async (...words) => {
+    const { out, err } = await attic.robonet(['backup', 'run', path, '--on', 'attic', ...words, '--dry-run']);
+    return out + err;
+  };
+  expect(await plan('--every', '7d')).toContain(' at 03:00 (Europe/Oslo)');
+  expect(await plan('--every', '1d', '--at', '4:30')).toContain('every 24h at 04:30');
+  expect(await plan('--every', '1d', '--at', 'any')).toContain('every 24h, keeping');
+  expect(await plan('--every', '6h')).toContain('every 6h, keeping');
+  expect(await plan('--every', '6h', '--at', '03:00')).toContain('has no time of day');
+  expect(await plan('--every', '1d', '--at', '25:00')).toContain('00:00 to 23:59');
+  const onMars = { ...settings, timeOfDay: { ...timeOfDay, timezone: 'Mars/Olympus' } };
+  await expect(attic.client.call('backups.schedule', onMars)).rejects.toThrow('is unknown');
+});

@@ -14,6 +14,9 @@ import { backupDateCell, restoreAppAction } from './public/panel-parts.ts';
 import { restoreMeshAction, resumeAction } from './page/restore-actions.ts';
 import { keyAction, scheduleAction } from './page/set-up-actions.ts';
 import { contentsAction } from './page/contents-form.ts';
+import { timeAction } from './page/time-form.ts';
+import { NODE_GONE } from './model/keys.ts';
+import { DAY } from '#core/time/time.ts';
 import { gapProblems } from './reports/gaps.ts';
 
 const MISSING: Cell = { text: 'not yet', tone: 'warning' };
@@ -22,16 +25,17 @@ export const panels: readonly Panel[] = [
   {
     id: 'backups',
     title: 'Backups',
-    async checklist({ api }) {
+    async checklist(request) {
+      const { api } = request;
       const hasKey = (await api.call('backups.recovery-key', {})).key !== null;
-      const scheduled = (await api.call('backups.list', {})).filter(({ schedule }) => schedule !== null);
+      const scheduled = (await api.call('backups.list', {})).filter(({ schedule }) => schedule?.ended === null);
       const entries: Entries = [
         ['Recovery key', hasKey ? { text: 'made', tone: 'good' } : MISSING],
         ...(scheduled.length === 0 ? [['Daily backup', MISSING] as const] : []),
         ...scheduled.map((each) => [each.disk ?? each.path, outcomeOf(each)] as const),
       ];
       const actions = hasKey
-        ? [...(await backupDiskActions(api, false)), scheduleAction(api)]
+        ? [...(await backupDiskActions(api, false)), scheduleAction(request)]
         : [keyAction(api, 'first')];
       return [{ kind: 'details', title: 'Backup', entries, actions }];
     },
@@ -51,7 +55,7 @@ export const panels: readonly Panel[] = [
         {
           kind: 'table',
           title: 'Targets',
-          columns: ['Target', 'Last run', 'Last backup', 'Size', 'Every', 'Keeps', 'Made by', 'Note'],
+          columns: ['Target', 'Last run', 'Last backup', 'Size', 'Every', 'At', 'Keeps', 'Made by', 'Note'],
           rows: destinations.map((backup) => targetRow(request, backup)),
           empty: 'Nothing is backed up. Schedule a backup under Set-up.',
         },
@@ -96,6 +100,7 @@ async function restoreBlock(request: PanelRequest): Promise<Block> {
 
 function outcomeOf(backup: Destination): Cell {
   const link = { panel: 'backups' };
+  if (backup.schedule?.ended != null) return { text: 'no longer runs', tone: 'critical', link };
   if (backup.lastFailure !== null) return { text: 'failed', tone: 'critical', link };
   if (backup.lastGood === null) return { text: 'not finished', tone: 'warning' };
   if (backup.failedDrills !== undefined) return { text: 'failed a drill', tone: 'critical', link };
@@ -105,11 +110,8 @@ function outcomeOf(backup: Destination): Cell {
 }
 
 function targetRow(request: PanelRequest, backup: Destination): Row {
-  const { api } = request;
   const { host, path, schedule, lastGood, lastFailure } = backup;
   const name = backup.disk ?? path;
-  const start = (label: string, drill: boolean): Action =>
-    changeAction(api, backUpNow, { node: host, path, drill }, { label });
   const omitted = (lastGood?.omitted ?? []).join('; ');
   return {
     cells: [
@@ -118,21 +120,31 @@ function targetRow(request: PanelRequest, backup: Destination): Row {
       backupDateCell(request, lastGood && dateOfRun(lastGood)),
       { value: lastGood?.bytes ?? null, unit: 'bytes' },
       schedule === null ? 'not scheduled' : { value: schedule.everyMs, unit: 'ms' },
+      schedule?.timeOfDay ? `${schedule.timeOfDay.time} (${schedule.timeOfDay.timezone})` : null,
       schedule && describePolicy(schedule),
       host,
-      lastFailure?.cause ?? schedule?.ended ?? disproofOf(backup) ?? (omitted && `Not included: ${omitted}`),
+      schedule?.ended ?? lastFailure?.cause ?? disproofOf(backup) ?? (omitted && `Not included: ${omitted}`),
     ],
-    actions:
-      schedule === null
-        ? []
-        : [
-            start('Back up now', false),
-            start('Run a drill', true),
-            contentsAction(api, backup, schedule),
-            ...(schedule.periods === undefined ? [keepByTimeAction(scheduleByTime(backup, schedule))] : []),
-            changeAction(api, endBackups, { node: host, path }, { label: 'End', danger: true }),
-          ],
+    actions: targetActions(request, backup),
   };
+}
+
+function targetActions(request: PanelRequest, backup: Destination): readonly Action[] {
+  const { api } = request;
+  const { host, path, schedule } = backup;
+  if (schedule === null) return [];
+  const end = changeAction(api, endBackups, { node: host, path }, { label: 'End', danger: true });
+  if (schedule.ended === NODE_GONE) return [end];
+  const start = (label: string, drill: boolean): Action =>
+    changeAction(api, backUpNow, { node: host, path, drill }, { label });
+  return [
+    start('Back up now', false),
+    start('Run a drill', true),
+    contentsAction(api, backup, schedule),
+    ...(schedule.everyMs % DAY === 0 ? [timeAction(request, backup, schedule)] : []),
+    ...(schedule.periods === undefined ? [keepByTimeAction(scheduleByTime(backup, schedule))] : []),
+    end,
+  ];
 }
 
 function keepByTimeAction(input: ReturnType<typeof scheduleByTime>): Action {

@@ -21,6 +21,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { appsAnswer } from './reports/apps-answer.ts';
+import { describeTimeOfDay } from './model/timing.ts';
 import { dateOfRun } from './model/newest-copy.ts';
 import { safetyAnswer } from './reports/safety-answer.ts';
 import type { Destination } from './model/schemas.ts';
@@ -105,7 +106,7 @@ async function overview(backups: readonly Destination[], { api, now }: AnswerCon
       schedule === null
         ? 'It has no schedule'
         : schedule.ended === null
-          ? `It runs every ${formatDuration(schedule.everyMs)}`
+          ? `It runs every ${formatDuration(schedule.everyMs)}${describeTimeOfDay(schedule)}`
           : `Its schedule has ended: ${schedule.ended}`;
     return `The store's backup in ${path} on ${host} ${listOf([...faults, good])}. ${timing}.${problem?.code === 'BACKUP_DAMAGED' ? ` Warning: ${problem.text}.` : ''}`;
   });

@@ -5,12 +5,12 @@ import { rethrowLocal } from '#agent/features/storage/objects/public/transfer.ts
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from '../format/backup-folder.ts';
 import type { GenerationView } from '../model/schemas.ts';
 import { totalBytes } from '../model/generations.ts';
+import { describeTiming } from '../model/timing.ts';
 import { describePolicy } from '../model/history.ts';
 import { keepByTime } from '../reports/history-report.ts';
 import { Inventory } from '../format/inventory.ts';
@@ -82,7 +82,7 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
     backup.schedule === null
       ? 'by hand'
       : backup.schedule.ended === null
-        ? `every ${formatLimit(backup.schedule.everyMs)}, by ${backup.schedule.author}`
+        ? `${describeTiming(backup.schedule)}, by ${backup.schedule.author}`
         : 'suspended',
     lastGoodText(backup, now),
     backup.lastGood === null ? '-' : formatBytes(backup.lastGood.bytes),

@@ -6,6 +6,7 @@ import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { systemTimeZone } from '#core/node/time-zone.ts';
 import { Fault, ignoreFault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -79,6 +80,8 @@ async function backupOrSchedule(invocation: Invocation, context: VerbContext): P
   const hasInterval = invocation.number('every') !== undefined;
   if (invocation.number('drillEvery') !== undefined && !hasInterval)
     throw new Fault(ERROR_CODE.invalidCommandLine, '--drill-every needs --every');
+  if (invocation.text('at') !== undefined && !hasInterval)
+    throw new Fault(ERROR_CODE.invalidCommandLine, '--at needs --every', { next: 'Add --every 1d.' });
   if (invocation.flag('keepByTime') && !hasInterval)
     throw new Fault(ERROR_CODE.invalidCommandLine, '--keep-by-time needs --every');
   if (address === undefined && (invocation.text('credentials') ?? invocation.number('bandwidth')) !== undefined)
@@ -204,10 +207,12 @@ async function setSchedule(scheduled: Scheduled, everyMs: number, address: Addre
   const { output } = context;
   const client = clientFor(invocation);
   const before = await client.call('backups.list', {});
+  const time = invocation.text('at');
   const settings = {
     node,
     path,
     everyMs,
+    ...(time !== undefined && { timeOfDay: time === 'any' ? null : { time, timezone: systemTimeZone() } }),
     keep: invocation.number('keep'),
     periods: invocation.flag('keepByTime') ? DEFAULT_PERIODS : undefined,
     systemDisk: invocation.flag('systemDisk'),

@@ -112,7 +112,14 @@ export type Outcome = z.infer<typeof outcome>;
 
 export const damage = z.object({ at: time, text: z.string() });
 
+const timeOfDay = z.object({
+  time: z.string().regex(/^(?:[01]\d|2[0-3]):[0-5]\d$/, { error: 'expected a time such as 03:00' }),
+  timezone: z.string().max(64).describe('such as Europe/Oslo'),
+});
+export type TimeOfDay = z.infer<typeof timeOfDay>;
+
 export const scheduleOptions = z.object({
+  timeOfDay: timeOfDay.nullish().describe('when the runs begin, if the interval is whole days; null is any time'),
   periods: periods.optional(),
   parts: optionalParts.readonly().optional(),
   include: include.optional(),
@@ -149,6 +156,10 @@ export const appBackup = z.strictObject({
   target: z.string().nullable().describe('of that backup'),
   isPartial: z.boolean().describe('that backup leaves out a part of it, such as a host path'),
   drill: drill.nullable(),
+  departed: z
+    .object({ target: z.string(), backedUpAt: time })
+    .optional()
+    .describe('a newer backup whose disk has left the mesh with its node. Only a replacement of that node can use it'),
 });
 export type AppBackup = z.infer<typeof appBackup>;
 

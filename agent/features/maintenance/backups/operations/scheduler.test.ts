@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import { DAY, HOUR } from '#core/time/time.ts';
+import { intervalAfter } from '../model/timing.ts';
 import { Scheduler } from './scheduler.ts';
 
 /** A node whose last good run was an hour ago by its clock. Each run succeeds at once. */
-function nodeWithDailySchedule() {
+function nodeWithDailySchedule(timeOfDay) {
   const time = { mono: 0, wall: 100 * DAY };
-  const schedule = { host: 'a', path: '/b', everyMs: DAY, author: { signature: 's', at: 0 } };
+  const schedule = { host: 'a', path: '/b', everyMs: DAY, timeOfDay, author: { signature: 's', at: 0 } };
   const lastGood = { at: time.wall - HOUR };
   const runs = [];
   const platform = {
@@ -54,4 +55,25 @@ test('a run that a person starts does not move the scheduled one', async () => {
   await pass(20 * HOUR);
   await scheduler.runNow('/b', false, false);
   expect(await pass(3 * HOUR)).toEqual(['extra', 'due']);
+});
+
+test('a backup with a time of day runs at that time, and returns to it after a late run', async () => {
+  const { pass } = nodeWithDailySchedule({ time: '05:00', timezone: 'Etc/GMT-2' });
+  expect(await pass(0)).toHaveLength(0);
+  expect(await pass(3 * HOUR - 1)).toHaveLength(0);
+  expect(await pass(1)).toHaveLength(1);
+  expect(await pass(DAY - 1)).toHaveLength(1);
+  expect(await pass(9 * HOUR + 1)).toHaveLength(2);
+  expect(await pass(15 * HOUR - 1)).toHaveLength(2);
+  expect(await pass(1)).toEqual(['due', 'due', 'due']);
+});
+
+test.each([
+  [1, '2026-03-28T03:00:05Z', '2026-03-29T02:00:00Z'],
+  [1, '2026-10-24T02:00:05Z', '2026-10-25T03:00:00Z'],
+  [7, '2026-10-21T02:00:05Z', '2026-10-28T03:00:00Z'],
+  [1, '2026-01-10T02:59:59Z', '2026-01-11T03:00:00Z'],
+])('every %i days, a run at %s is followed by one at 04:00 in Oslo', (days, from, next) => {
+  const timing = { everyMs: days * DAY, timeOfDay: { time: '04:00', timezone: 'Europe/Oslo' } };
+  expect(Date.parse(from) + intervalAfter(timing, Date.parse(from))).toBe(Date.parse(next));
 });

@@ -12,6 +12,7 @@ import { backoffMs } from '#core/time/backoff.ts';
 import { MINUTE, type Millis } from '#core/time/time.ts';
 import { ANY_NODE, secretOf } from '../model/keys.ts';
 import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
+import { intervalAfter } from '../model/timing.ts';
 import { scheduledRun, type ScheduledRunInput, scheduledRunInput } from '../public/backup-kinds.ts';
 import { keyOf, type Registry, type Schedule } from '../records/registry.ts';
 import type { Location } from '../records/results.ts';
@@ -51,6 +52,10 @@ function msUntilDue(intervalMs: Millis, doneAt: Millis | undefined, now: Millis)
   const due = dueOf({ afterMs: intervalMs }, doneAt, now, 'UTC', { clockSetBackMsMax: CLOCK_TOLERANCE_MS });
   return due.kind === 'wait' ? Math.min(Math.max(0, intervalMs), due.until - now) : 0;
 }
+
+/** How long until the schedule is due, if its last good run was at `doneAt`. */
+const msUntilRun = (schedule: Schedule, doneAt: Millis | undefined, now: Millis): Millis =>
+  doneAt === undefined ? 0 : msUntilDue(intervalAfter(schedule, doneAt), doneAt, now);
 
 interface Dependencies {
   readonly registry: Registry;
@@ -175,7 +180,7 @@ export class Scheduler {
     const { mono, wall } = this.#platform.clock.now();
     const { lastGood, lastFailure } = this.#registry.find(schedule) ?? {};
     const isProven = lastFailure === null && (lastGood?.at ?? 0) >= schedule.author.at;
-    const nextAt = isProven ? mono + msUntilDue(schedule.everyMs, lastGood?.at, wall) : 0;
+    const nextAt = isProven ? mono + msUntilRun(schedule, lastGood?.at, wall) : 0;
     const attempts = {
       signature: schedule.author.signature,
       failures: 0,
@@ -199,7 +204,7 @@ export class Scheduler {
     const { mono, wall } = this.#platform.clock.now();
     if (attempts.run !== undefined || Math.abs(wall - mono - attempts.clockOffset) < CLOCK_STEP_MS_MIN) return;
     attempts.clockOffset = wall - mono;
-    const dueByDate = mono + msUntilDue(schedule.everyMs, this.#registry.find(schedule)?.lastGood?.at, wall);
+    const dueByDate = mono + msUntilRun(schedule, this.#registry.find(schedule)?.lastGood?.at, wall);
     attempts.nextAt = Math.min(attempts.nextAt, dueByDate);
     if (attempts.isDueByDate) attempts.dueAt = Math.min(attempts.dueAt, dueByDate);
   }
@@ -219,8 +224,9 @@ export class Scheduler {
    * Adopts a run that was resumed after a restart, and schedules the next run once the current run has ended. A
    * cancelled run is not repeated before its interval.
    */
-  #noteEnd({ path, everyMs }: Schedule, attempts: Attempts): void {
-    const now = this.#platform.clock.mono();
+  #noteEnd(schedule: Schedule, attempts: Attempts): void {
+    const { path, everyMs } = schedule;
+    const { mono: now, wall } = this.#platform.clock.now();
     const resumed = attempts.run === undefined ? this.#running().find((each) => each.path === path) : undefined;
     if (resumed !== undefined) {
       attempts.run = { id: resumed.id, isDue: resumed.isDue, startedAt: now };
@@ -234,7 +240,8 @@ export class Scheduler {
     const wasCheap = (operation?.endedAt ?? 0) - (operation?.startedAt ?? 0) < LIMITS.cheapRunMs;
     const retryMsMax = wasCheap ? LIMITS.cheapRetryMsMax : LIMITS.retryMsMax;
     const retryMs = backoffMs(attempts.failures - 1, { firstMs: MINUTE, maxMs: Math.min(retryMsMax, everyMs) });
-    if (run.isDue && !hasFailed) attempts.dueAt = run.startedAt + everyMs;
+    const startedAtWall = wall - (now - run.startedAt);
+    if (run.isDue && !hasFailed) attempts.dueAt = run.startedAt + intervalAfter(schedule, startedAtWall);
     attempts.nextAt = Math.min(attempts.nextAt, hasFailed ? now + retryMs : attempts.dueAt);
     attempts.run = undefined;
   }

@@ -4,13 +4,14 @@ import type * as z from 'zod';
 import { publicKeyOf } from '#agent/lib/secrets/envelope.ts';
 import { parseRecoveryFile, recoveryText } from '#agent/features/storage/objects/public/recovery-file.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { Action, Values } from '#agent/platform/contract/panel.ts';
+import type { Action, PanelRequest, Values } from '#agent/platform/contract/panel.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
 import { privateKeyOf, ROTATION_EFFECT } from '../format/recovery-key.ts';
 import { PLAIN_RESTIC } from '../restic/instructions.ts';
 import { targetFields, targetOf } from './target-form.ts';
+import { timeField, timeIn } from './time-form.ts';
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { scheduleBackup } from '../public/changes.ts';
 import { choiceOf, undecidedFields } from './contents-form.ts';
@@ -56,12 +57,14 @@ export function keyAction(api: ApiCaller, change: keyof typeof KEY_CHANGES): Act
   };
 }
 
-export function scheduleAction(api: ApiCaller): Action {
+export function scheduleAction({ api, timeZone }: PanelRequest): Action {
   const inputOf = (values: Values): z.input<typeof setUpRequest> => {
     const { include, excludes } = choiceOf(values);
+    const timeOfDay = timeIn(values, timeZone);
     return {
       ...targetOf(values),
       everyMs: DAY,
+      ...(timeOfDay && { timeOfDay }),
       ...(include.length > 0 && { include }),
       ...(excludes.length > 0 && { excludes }),
     };
@@ -69,7 +72,7 @@ export function scheduleAction(api: ApiCaller): Action {
   return changeAction(api, scheduleBackup, inputOf, {
     label: 'Set up a backup',
     submit: 'Start',
-    form: async () => [...(await targetFields(api, false)), ...(await undecidedFields(api))],
+    form: async () => [...(await targetFields(api, false)), timeField(timeZone), ...(await undecidedFields(api))],
     warnings: (values) =>
       Promise.resolve(
         targetOf(values).credentials

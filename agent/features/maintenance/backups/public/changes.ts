@@ -4,10 +4,11 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
-import { formatDuration, formatLimit } from '#core/terminal/duration.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { describePolicy, isShorter } from '../model/history.ts';
 import { ANY_NODE } from '../model/keys.ts';
+import { describeTiming } from '../model/timing.ts';
 import { isRemoteAddress } from '../storage/address.ts';
 import { runNow } from './run-now.ts';
 import { backupSetUp, setUpRequest } from './set-up-kind.ts';
@@ -54,7 +55,7 @@ export const scheduleBackup = defineChange({
     });
     const inclusions = inclusionSteps(contents);
     const keepsLess = former != null && isShorter(policy, former);
-    const what = `to ${path} on ${node} every ${formatLimit(everyMs)}, keeping ${describePolicy(policy)}`;
+    const what = `to ${path} on ${node} ${describeTiming(order?.settings ?? settings)}, keeping ${describePolicy(policy)}`;
     const warnings = (await offlineWarnings(api)).concat(
       keepsLess ? [`It keeps ${describePolicy(former)} now; the next run deletes those beyond the new limit.`] : [],
     );

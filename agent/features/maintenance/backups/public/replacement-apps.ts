@@ -1,4 +1,5 @@
 /** Finds and describes the apps and volumes of a replaced node, and the copies of their data. */
+import type { AppBackup } from '../model/schemas.ts';
 import { describePrivileges } from '#agent/features/deploy/services/public/containers.ts';
 import { dataPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
 import type { ServiceSpec } from '#agent/features/deploy/services/public/spec.ts';
@@ -27,12 +28,18 @@ export interface App {
   readonly backup: Copy;
 }
 
+/** A backup on the disk of the dead node counts too, because its replacement gets that disk. */
+function newestBackupOf(app: string, backups: readonly AppBackup[]): Partial<Pick<AppBackup, 'backedUpAt' | 'target'>> {
+  const backup = backups.find(({ name }) => name === app);
+  return backup?.departed ?? backup ?? {};
+}
+
 export async function appsOf(api: ApiCaller, board: Board): Promise<readonly App[]> {
   const views = await api.call('volumes.list', {});
   const { volumes: inventory } = await api.call('volumes.inventory', {});
   const backups = await api.call('backups.apps', {});
   const apps = (await api.call('services.definitions', {})).map(({ name, spec }): App => {
-    const { target, backedUpAt } = backups.find((each) => each.name === name) ?? {};
+    const { target, backedUpAt } = newestBackupOf(name, backups);
     const backup = target == null ? undefined : { from: target, at: backedUpAt ?? 0 };
     const own = views.filter(({ service }) => service === name);
     const [view] = own;
@@ -92,7 +99,7 @@ export async function nodeSetsOf(api: ApiCaller, { aid, formerAid }: Board): Pro
     ...new Set(volumes.flatMap(({ service, holder }) => (holder === node && isNodeSet(service) ? service : []))),
   ];
   return heldBy(formerAid).map((name) => {
-    const { target, backedUpAt } = backups.find((each) => each.name === serviceOfSet(name)) ?? {};
+    const { target, backedUpAt } = newestBackupOf(serviceOfSet(name), backups);
     return {
       name,
       backup: target == null ? undefined : { from: target, at: backedUpAt ?? 0 },

@@ -7,7 +7,9 @@ import { describePrincipal, type Principal } from '#agent/platform/contract/prin
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { isTimeZone } from '#core/node/time-zone.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
+import { DAY } from '#core/time/time.ts';
 import type { Write } from '#mesh/store/types.ts';
 import {
   type Destination,
@@ -25,6 +27,7 @@ import { ANY_NODE, NODE_GONE, RECOVERY_KEY, SCHEDULES, SERVICE_DEFINITIONS } fro
 import { errors } from '../storage/errors.ts';
 import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
 import { withSample } from '../model/space.ts';
+import { describeTiming } from '../model/timing.ts';
 import { isRemoteAddress } from '../storage/address.ts';
 import { rotatedKeyIdOf } from './inheritance.ts';
 import { type Location, location, type Result, RESULTS, Results } from './results.ts';
@@ -262,6 +265,15 @@ export class Registry {
     principal: Principal,
     isDryRun: boolean,
   ): Promise<string | null> {
+    const { everyMs, timeOfDay } = settings;
+    if (timeOfDay != null && everyMs % DAY !== 0)
+      throw new Fault(ERROR_CODE.invalidCommandLine, `a backup every ${formatLimit(everyMs)} has no time of day`, {
+        next: 'Choose an interval of whole days, such as 1d.',
+      });
+    if (timeOfDay != null && !isTimeZone(timeOfDay.timezone))
+      throw new Fault(ERROR_CODE.invalidCommandLine, `the time zone ${timeOfDay.timezone} is unknown`, {
+        next: 'Name one such as Europe/Oslo.',
+      });
     const value = { ...settings, author: this.#platform.authority.sign(principal, subjectOf(settings)) };
     const ended = this.whyEnded(value);
     if (ended !== null)
@@ -273,7 +285,7 @@ export class Registry {
         next: 'End one with `robonet backup run FOLDER --on NODE --off`.',
       });
     if (isDryRun) return null;
-    const reason = `back up the mesh to ${value.path} on ${value.hostName} every ${formatLimit(value.everyMs)}, keeping ${describePolicy(value)}`;
+    const reason = `back up the mesh to ${value.path} on ${value.hostName} ${describeTiming(value)}, keeping ${describePolicy(value)}`;
     const put = { kind: 'put', key: SCHEDULES + keyOf(value), value: toStored(value) } as const;
     return (await this.#platform.store.requestApproval({ writes: [put, ...this.#succession(value)] }, reason)).request;
   }

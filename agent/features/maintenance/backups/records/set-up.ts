@@ -5,6 +5,7 @@ import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/cont
 import type { Platform } from '#agent/platform/feature.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { DAY } from '#core/time/time.ts';
 import { scheduleOptions, scheduleSettings } from '../model/schemas.ts';
 import { keepOfSchedule } from '../model/generations.ts';
 import { DEFAULT_PERIODS } from '../model/history.ts';
@@ -38,11 +39,21 @@ export async function setUp(
     (each) => each.path === path && (isRemoteAddress(path, true) || each.host === node),
   );
   const keep = given.keep ?? keepOfSchedule(everyMs, known?.schedule ?? undefined, known?.lastGood?.keep);
-  const { periods: earlierPeriods, include: _include, ...options } = scheduleOptions.parse(known?.schedule ?? {});
+  const earlier = scheduleOptions.parse(known?.schedule ?? {});
+  const { periods: earlierPeriods, timeOfDay: earlierTime, include: _include, ...options } = earlier;
+  const keptTime = earlierTime != null && everyMs % DAY === 0 ? { timeOfDay: earlierTime } : {};
   const defaultPeriods =
     known?.schedule == null || known.schedule.hasFormerDefault === true ? DEFAULT_PERIODS : earlierPeriods;
   const periods = given.periods ?? (given.keep === undefined ? defaultPeriods : undefined);
-  const settings = { ...options, ...given, ...choiceOf(given, known?.schedule), keep, periods, systemDisk };
+  const settings = {
+    ...options,
+    ...keptTime,
+    ...given,
+    ...choiceOf(given, known?.schedule),
+    keep,
+    periods,
+    systemDisk,
+  };
   await api.call('backups.schedule', { ...settings, dryRun: true });
   if (recoveryKey !== undefined && ![null, recoveryKey].includes((await api.call('backups.recovery-key', {})).key))
     throw new Fault(ERROR_CODE.invalidCommandLine, 'the mesh has a recovery key already', {

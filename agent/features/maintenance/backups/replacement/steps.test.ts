@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest';
+import { appsOf } from '../public/replacement-apps.ts';
 import { digestOf } from '../public/replacement.ts';
 import { endRecovery, returnApp, returnNodeSet } from './apps.ts';
 import { replacementSteps } from './steps.ts';
@@ -90,4 +91,10 @@ test.each([
   await endRecovery(context);
   const { calls } = context.platform.api.call.mock;
   expect(calls.some(([name, { dryRun }]) => name === 'volumes.recover' && !dryRun)).toBe(isEnded);
+});
+
+test('a replacement finds the backup on the disk of the node that it replaces', async () => {
+  const backups = [{ name: 'photos', target: null, backedUpAt: null, departed: { target: '/mnt/usb', backedUpAt: 5 } }];
+  const { platform } = contextWith({ 'backups.apps': backups });
+  expect(await appsOf(platform.api, BOARD)).toMatchObject([{ backup: { from: '/mnt/usb', at: 5 } }]);
 });

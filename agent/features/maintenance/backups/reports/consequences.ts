@@ -4,6 +4,7 @@ import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Destination } from '../model/schemas.ts';
+import { hasLeftMesh } from './coverage.ts';
 import { isRemoteAddress } from '../storage/address.ts';
 import { labelOf, titleOf } from './report.ts';
 
@@ -19,7 +20,7 @@ export function backupConsequences(backups: Backups, node: NodeView, change: Nod
     const runners = backups.runnersOf(path);
     return host === node.name || (runners.length === 1 && runners[0] === node.aid);
   };
-  const usable = backups.all.filter(({ schedule, lastGood }) => schedule !== null || lastGood !== null);
+  const usable = backups.all.filter((each) => (each.schedule ?? each.lastGood) !== null && !hasLeftMesh(each));
   const affected = usable.filter(needsNode);
   return affected.map((backup) => {
     const common = { kind: 'backup', name: backup.path, facts: [fact('on-schedule', titleOf(backup))] };

@@ -7,6 +7,8 @@ import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
 import { DAY, type Millis } from '#core/time/time.ts';
 import type { AppBackup, Destination, Drill, LastRestore } from '../model/schemas.ts';
+import { NODE_GONE } from '../model/keys.ts';
+import { isRemoteAddress } from '../storage/address.ts';
 import { dateOfRun } from '../model/newest-copy.ts';
 import { ageOf, labelOf, lastGoodText } from './report.ts';
 import { SERVICE } from '../state/manifest.ts';
@@ -19,8 +21,15 @@ const MANUAL_BACKUP_MS = 35 * DAY;
 /** The data that no backup contains, whatever features are in use. */
 export const ALWAYS_OMITTED = 'logs, metrics, histories, node identities, approval policies and links to other meshes';
 
-export function isCurrent({ schedule, lastGood }: Destination, now: Millis): boolean {
-  return lastGood !== null && (schedule !== null || now - lastGood.at <= MANUAL_BACKUP_MS);
+/** Whether the backup's disk has left the mesh with its node, so that no node can restore from it. */
+export const hasLeftMesh = ({ schedule, path }: Destination): boolean =>
+  schedule?.ended === NODE_GONE && !isRemoteAddress(path, true);
+
+export function isCurrent(backup: Destination, now: Millis): boolean {
+  const { schedule, lastGood } = backup;
+  if (lastGood === null || hasLeftMesh(backup)) return false;
+  const isScheduled = schedule !== null && schedule.ended == null;
+  return isScheduled || now - lastGood.at <= MANUAL_BACKUP_MS;
 }
 
 /** Returns the backups whose last good run contains the app, newest first. */
@@ -59,7 +68,9 @@ export function appBackupOf(
   backups: readonly Destination[],
   drill: Drill | undefined,
 ): AppBackup {
-  const holding = backupsOf(name, backups);
+  const all = backupsOf(name, backups);
+  const holding = all.filter((backup) => !hasLeftMesh(backup));
+  const [departed] = all.slice(0, 1).filter(hasLeftMesh);
   const latestAt = holding[0]?.lastGood?.at ?? 0;
   const newest =
     holding.find((each) => isCurrent(each, latestAt) && each.lastGood?.partialApps?.includes(name) !== true) ??
@@ -75,6 +86,9 @@ export function appBackupOf(
     target: newest?.path ?? null,
     isPartial: newest?.lastGood?.partialApps?.includes(name) === true,
     drill: drill ?? null,
+    ...(departed?.lastGood != null && {
+      departed: { target: departed.path, backedUpAt: dateOfRun(departed.lastGood) },
+    }),
   };
 }
 

@@ -8,7 +8,7 @@ import { type Advice, advise, pageRemedy } from '#agent/platform/health/remedy.t
 import type { Millis } from '#core/time/time.ts';
 import { FILES } from '../model/holds.ts';
 import type { Destination } from '../model/schemas.ts';
-import { appBackupOf, isCurrent } from './coverage.ts';
+import { appBackupOf, hasLeftMesh, isCurrent } from './coverage.ts';
 import { isOverdue, runOf, titleOf } from './report.ts';
 
 export const BACKUP_MISSING = 'BACKUP_MISSING';
@@ -63,7 +63,8 @@ export function missingProblem(holdings: Holdings, now: Millis): readonly Proble
   const uncovered = coverage(holdings, now).filter(({ gap }) => gap !== undefined);
   const risks = uncovered.flatMap(({ gap }) => gap ?? []);
   if (risks.length === 0) return [];
-  const hasOldBackup = holdings.backups.some((backup) => backup.lastGood !== null && !isCurrent(backup, now));
+  const backups = holdings.backups.filter((backup) => !hasLeftMesh(backup));
+  const hasOldBackup = backups.some((backup) => backup.lastGood !== null && !isCurrent(backup, now));
   return [
     {
       code: BACKUP_MISSING,
@@ -73,7 +74,7 @@ export function missingProblem(holdings: Holdings, now: Millis): readonly Proble
       text: `${namesOf(risks)} ${risks.length === 1 ? 'has' : 'have'} data and no ${hasOldBackup ? 'recent ' : ''}backup`,
       explains: uncovered.map(({ subject }) => fact('backed-up', subject)),
       risks,
-      ...advise`${firstStep(holdings, uncovered)}. Or accept that with ${acceptance(BACKUP_MISSING)}.`,
+      ...advise`${firstStep({ ...holdings, backups }, uncovered)}. Or accept that with ${acceptance(BACKUP_MISSING)}.`,
     },
   ];
 }

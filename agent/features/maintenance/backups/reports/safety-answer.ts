@@ -1,6 +1,7 @@
 /** Answers "is my data safe?" by naming the data that has no second copy, or no backup. */
 import { writtenPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
 import { volumeTitle } from '#agent/features/deploy/services/public/volume-names.ts';
+import { hasCopy } from '#agent/features/deploy/volumes/public/has-copy.ts';
 import type { VolumeView } from '#agent/features/deploy/volumes/public/schemas.ts';
 import { statusAnswer } from '#agent/features/storage/objects/public/status-answer.ts';
 import { listOf, momentWords } from '#agent/platform/contract/answers.ts';
@@ -9,7 +10,7 @@ import type { Answer, AnswerContext } from '#agent/platform/contract/vocabulary.
 import { isFault } from '#core/errors/fault.ts';
 import { dateOfRun } from '../model/newest-copy.ts';
 import type { AppBackup, Destination } from '../model/schemas.ts';
-import { appBackupOf, isCurrent } from './coverage.ts';
+import { appBackupOf, hasLeftMesh, isCurrent } from './coverage.ts';
 import { BACKUP_MISSING } from './obligations.ts';
 import { isDisproven, isOverdue } from './report.ts';
 
@@ -43,9 +44,6 @@ const unknown =
 const finding = (lead: string, names: readonly string[]): readonly string[] =>
   names.length === 0 ? [] : [`${lead}: ${listOf(names)}.`];
 
-const hasCopy = ({ copies }: VolumeView): boolean =>
-  copies.some(({ isOnline, snapshotAt, isDamaged }) => isOnline && snapshotAt !== null && isDamaged !== true);
-
 async function copyFindings(api: ApiCaller, store: Store): Promise<readonly string[]> {
   const [volumes, apps] = await Promise.all([api.call('volumes.list', {}), api.call('services.definitions', {})]);
   const isUnusable = ({ state }: VolumeView): boolean => state === 'damaged' || state === 'waiting';
@@ -71,7 +69,8 @@ async function copyFindings(api: ApiCaller, store: Store): Promise<readonly stri
 }
 
 async function backupFindings(api: ApiCaller, store: Store, now: number): Promise<readonly string[]> {
-  const [all, known] = await Promise.all([api.call('backups.list', {}), api.call('backups.apps', {})]);
+  const [listed, known] = await Promise.all([api.call('backups.list', {}), api.call('backups.apps', {})]);
+  const all = listed.filter((backup) => !hasLeftMesh(backup));
   const isRecent = (backup: Destination): boolean => isCurrent(backup, now) && !isOverdue(backup, now);
   const recent = all.filter(isRecent);
   const apps = known.filter(({ hasData }) => hasData);
