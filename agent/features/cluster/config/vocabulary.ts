@@ -80,6 +80,7 @@ const LEVELS = {
   warning: 'warning, warn',
   error: 'error',
 };
+const CLASSES = { edge: 'edge', server: 'server', laptop: 'laptop', auto: 'auto' };
 const key = { type: SETTING, isRequired: true } as const;
 const node = { type: 'node' } as const;
 const CONFIG = 'config, configuration, setting, configured';
@@ -328,6 +329,19 @@ export const vocabulary: Vocabulary = {
       also: 'store, in store',
       slots: { copies: { type: 'number', isRequired: true } },
       input: ({ copies }) => ({ edits: [{ key: 'objects.copies', text: String(copies) }], by }),
+      answer: changed,
+    }),
+    changeFrame({
+      method: 'config.change',
+      commands: ['config set'],
+      examples: ['set the class of {node} to {kind}'],
+      verbs: 'set, change, make, mark, treat, declare, classify',
+      also: 'class, node, device, as, into, back',
+      slots: {
+        node: { type: 'node', isRequired: true },
+        kind: { type: { choices: CLASSES }, isRequired: true, isSingle: true },
+      },
+      input: ({ node, kind: [text] }) => ({ edits: [{ key: 'class', node, text }], by }),
       answer: changed,
     }),
     toggle('turn on, switch on, enable, activate', true),

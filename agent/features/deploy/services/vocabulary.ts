@@ -15,7 +15,6 @@ import {
   troubleIn,
   unknownFor,
   withLead,
-  mentions,
 } from '#agent/platform/contract/answers.ts';
 import type { Api, InputOf, OutputOf } from '#agent/platform/contract/contract.ts';
 import {
@@ -50,8 +49,8 @@ import { pastAnswer } from './answers/past-answer.ts';
 import { portsOf, portWords } from './answers/port-answer.ts';
 import { byState, stateWord, stoppedServices, replicasWanted } from './public/state-words.ts';
 import { usageAnswer } from './answers/usage-answer.ts';
-import { consequencesOf, findMember } from '#agent/features/cluster/changes/public/node-plan.ts';
-import { warningsOf } from '#agent/features/cluster/changes/public/wording.ts';
+import { copyAnswer } from './answers/copy-answer.ts';
+import { failureAnswer, restartAnswer } from './answers/outage-answer.ts';
 import { deployment } from './public/asked-change.ts';
 import { followDeployment } from './public/follow-deployment.ts';
 
@@ -533,7 +532,7 @@ export const vocabulary: Vocabulary = {
         'how many (replicas|copies) of {name} are running',
       ],
       nouns: [
-        `${STATE_WORDS}, ${REPLICAS}, where, how, which node, which machine, which pi, which box, which host, what node, what machine, what pi, what box, host, restarted, stopped,
+        `${STATE_WORDS}, replica, =copies, instance, where, how, which node, which machine, which pi, which box, which host, what node, what machine, what pi, what box, host, restarted, stopped,
           started, live, about, show, there, placed, deployed, serving, answering, look, behaving, update on, update go through, update work, update succeed, update finish, finished, done, came back, come back, not load,
         not loading, not open, not opening, not start, not come up, not connect, not reach, run, healthcheck, on which, lives, accepting connections, taking requests, serving requests, slow, sluggish, flaky, flapping, off, turned off, switched off, paused, turned on, switched on`,
       ],
@@ -1094,14 +1093,29 @@ export const vocabulary: Vocabulary = {
       coversPast: true,
       slots: { node: { type: 'node', isRequired: true }, name: { type: SERVICE } },
       input: ({ name }) => ({ name }),
-      answer: async (all, { node }, { api }) => {
-        const consequences = await consequencesOf(api, await findMember(api, node), 'stop');
-        const unaffected = all.filter(({ name }) => !consequences.some((each) => mentions(each.text, name)));
-        const lead =
-          unaffected.length === 0 ? [] : [`${node} does not run ${listOf(unaffected.map(({ name }) => name))}.`];
-        const sentences = [...warningsOf({ steps: [], consequences }), ...lead];
-        return { text: sentences.join(' ') || `Nothing depends on ${node}.` };
-      },
+      answer: (all, { node }, { api }) => failureAnswer(all, node, api),
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['service list'],
+      examples: ['what happens if {node} has a planned outage'],
+      nouns: ['planned outage', '=if'],
+      also: 'happen, will, lose, data, app, service',
+      isUnspoken: true,
+      coversPast: true,
+      slots: { node: { type: 'node', isRequired: true } },
+      answer: (all, { node }, { api }) => restartAnswer(all, node, api),
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['volume list'],
+      examples: ['does {name} have a copy'],
+      nouns: ['=copy, =copied'],
+      also: 'have, has, got, anywhere, elsewhere, somewhere, else, another, other, another node, up to date, current, online',
+      slots: { name: { type: SERVICE, isRequired: true } },
+      input: ({ name }) => ({ name }),
+      answer: ([app], { name }, { api }) =>
+        app === undefined ? { text: `${name} is not installed.` } : copyAnswer(app, api),
     }),
   ],
   progress: { 'services.restart': rollout, 'services.scale': rollout, 'services.rollback': rollout },

@@ -28,7 +28,7 @@ const EXEMPT = {
   'it changes who may decide':
     'policy quorum, policy admission, policy rights, node verify, node prepare, node allow, node remote, alerts adopt, workflow adopt',
   'it is a repair or a drill, with checks of its own': `voters repair, voters follow, sentinel undo, state dismiss, service dismiss, volume dismiss, workflow restore, alerts restore,
-    node restore, node take-over, volume recover, store rebuild, drill *`,
+    node restore, volume recover, store rebuild, drill *`,
   'it sets up the machine that it runs on': 'init, join, agent *, colonize *, store disk',
 };
 

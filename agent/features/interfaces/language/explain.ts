@@ -37,7 +37,7 @@ const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
       /^(?!wh|how|is |are |do(es)? (i|we|the)|did )/,
       PERIODIC,
     ],
-    'a backup of the store has its own schedule: `robonet backup run DIR --on NODE --every 1d`',
+    'a backup of the store has its own schedule: `robonet backup run DIR --on NODE --every 1d --at 03:00`',
   ],
   [
     [

@@ -41,7 +41,7 @@ const MISSING: Readonly<Record<string, string>> = {
   moment: 'to which time?',
 };
 const PROHIBITION =
-  /^(do not|never|no need|not |no more|(i|we) (do|did) not (?!know|see|understand)|what (if|would|happens if|will happen if) (?!.* (dies|died|fails|failed|breaks|broke|crashes|(goes|went) (down|offline))$))/;
+  /^(do not|never|no need|not |no more|(i|we) (do|did) not (?!know|see|understand)|what (if|would|happens if|will happen if) (?!.* (planned outage|dies|died|fails|failed|breaks|broke|crashes|(goes|went) (down|offline))$))/;
 /** Matches verbs of orders that can also begin a request for information. */
 const ALSO_ASKS = /^(print|open|search|scan|inspect|verify|confirm|validate|go|use|hold)$/;
 /**

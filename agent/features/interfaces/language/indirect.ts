@@ -27,6 +27,7 @@ const PASSIVES = [
   /^(?<object>(?:the |my )?(?!(?:any|every|some|no)(?:thing|body|one))[\w-]+(?: pi)?) needs (?:to be )?(?<verb>\w+(?:ed|ing))(?<rest> .+)?$/,
 ];
 const TAKING_DOWN = '(?:reboot|restart|unplug|pull the plug on|(?:turn|switch|power|shut) (?:off|down))';
+const ORDERLY_STOP = '(?:reboot|restart|shut down)';
 const CHANGING_NODES =
   '(?:reboot|restart|update|upgrade|patch|(?:shut|power|turn|switch)(?: down| off)?|\\w+ .*(?:updates|upgrades?|packages|os) on)';
 const TROUBLE = new RegExp(
@@ -193,6 +194,10 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
     'turn on automatic updates for $1$2',
   ],
   // What a change would affect.
+  [
+    `(?:what (?:happens|would happen|will happen|breaks)|(?:will|would|does) anything (?:break|stop|go down)|(?:will|would|do) i lose (?:anything|data)) (?:if|when) (?:i|we) ${ORDERLY_STOP} (.+)|(?:is it|would it be) (?:safe|ok|okay|fine|alright) (?:to|if i) (?:reboot|restart) (.+?)(?: for .+)?`,
+    'what happens if $1$2 has a planned outage',
+  ],
   [
     `(?:what (?:happens|would happen|will happen|breaks)|(?:will|would|does) anything (?:break|stop|go down)|(?:will|would|do) i lose (?:anything|data)) (?:if|when) (?:i|we) ${TAKING_DOWN} (.+)`,
     'what happens if $1 fails',

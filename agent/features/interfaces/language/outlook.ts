@@ -1,5 +1,6 @@
 /** Which nodes a plan selects now, and its cost and risk. No node is asked, and none of this is part of the plan's id. Pure. */
 import { riskOf } from '#agent/features/work/actions/public/orderable.ts';
+import { powerRefusal } from '#agent/features/work/actions/public/power-refusal.ts';
 import { type Graph, stagesOf, stepOf, stepsOf } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { selectNodes } from '#agent/features/work/workflows/public/plans/select.ts';
 import { select } from '#agent/platform/peers/selection.ts';
@@ -45,6 +46,18 @@ export function selectedBy(stage: Graph, status: StatusAnswer): readonly NodeVie
     if (isFault(error, ERROR_CODE.noNodeMeetsRequirements)) return [];
     throw error;
   }
+}
+
+/**
+ * Returns why the plan's first step would be refused now, if that step reboots or shuts down known nodes. A later or
+ * conditional step is checked when its turn comes.
+ */
+export function powerRefusalOf(graph: Graph, status: StatusAnswer): string | undefined {
+  const [query, act] = graph;
+  if (query?.kind !== 'query' || act?.kind !== 'act') return undefined;
+  if (act.action !== 'reboot' && act.action !== 'shutdown') return undefined;
+  const refusal = powerRefusal(act.action, status, selectedBy([query, act], status));
+  return refusal && `${refusal.cause}. ${refusal.next}`;
 }
 
 /** Returns a plan's targets, cost and risk. `targets` holds the node names that each stage selects. */

@@ -21,6 +21,7 @@ import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { loadNames, type Unavailable } from './live-names.ts';
 import { commandsOf, nearestCommand } from './nearest.ts';
 import { withNodeNames } from './node-set.ts';
+import { powerRefusalOf } from './outlook.ts';
 import { paraphrase, withoutIdiom } from './paraphrase.ts';
 import { PIS, withNodesForPis } from './pis.ts';
 import { questionsIn } from './question-clause.ts';
@@ -34,7 +35,7 @@ import {
   type Reading,
   type Rejection,
 } from './reading.ts';
-import { type Known, mayHaveReason, withoutReason } from './reason.ts';
+import { type Known, mayHaveReason, outerClauses, withoutReason } from './reason.ts';
 import { mayHaveRemark, requestsIn } from './remark.ts';
 import { rewordedQuestion } from './rewording.ts';
 import { coversPast, IMPLIED_PERIOD, isAboutPast } from './tense.ts';
@@ -74,6 +75,44 @@ export async function interpret(
   features: readonly Feature[],
   api: ApiCaller,
   previous?: string,
+): Promise<Reading> {
+  let reading = await readWhole(sentence, mesh, features, api, previous);
+  if (reading.kind === 'graph' && !changesSomething(reading))
+    reading = (await readOrderIn(sentence, mesh, features, api)) ?? reading;
+  const refusal = reading.kind === 'graph' && mesh.status ? powerRefusalOf(reading.graph, mesh.status) : undefined;
+  return refusal === undefined ? reading : { kind: 'refused', message: refusal, choices: [] };
+}
+
+/**
+ * Handles a sentence that reads as a question as a whole, although its first or last clause is an order. An answer would
+ * let the user believe that the order was carried out. Returns the order if the rest is only a reason, and otherwise
+ * offers it as a choice. Returns undefined if no such clause is an order.
+ */
+async function readOrderIn(
+  sentence: string,
+  mesh: KnownMesh,
+  features: readonly Feature[],
+  api: ApiCaller,
+): Promise<Reading | undefined> {
+  for (const clause of outerClauses(sentence)) {
+    const order = await readWhole(clause, mesh, features, api, undefined);
+    if (order.kind !== 'graph' || !changesSomething(order)) continue;
+    const { frames } = await loadVocabularies(features);
+    const names = await loadNames(nameTypesOf(frames), api, { skills: mesh.lexicon.skills, status: mesh.status });
+    if (withoutReason(sentence, knownWords(mesh.lexicon, frames, names)).includes(clause))
+      return { ...order, sentence: order.sentence ?? clause };
+    const message = `"${clause}" is an order, and the rest of the sentence may limit it, so nothing was done.`;
+    return { kind: 'unclear', message, choices: [clause] };
+  }
+  return undefined;
+}
+
+async function readWhole(
+  sentence: string,
+  mesh: KnownMesh,
+  features: readonly Feature[],
+  api: ApiCaller,
+  previous: string | undefined,
 ): Promise<Reading> {
   const read = async (text: string): Promise<Reading> =>
     inItsTense(await readInAnyWording(text, mesh, features, api, previous), text, mesh, features, api);

@@ -14,6 +14,11 @@ const BOUNDARY = new RegExp(
   `(?:[,;:.!?]+| [-–—]+) +(?:(${CONJUNCTION}) )?|—| \\(| (${CONJUNCTION}) | (?=${RUN_ON} )`,
   'gi',
 );
+/** The boundaries that surely end a clause. "To", "for" and "as" may also stand within one. */
+const CLAUSE_END = new RegExp(
+  `(?:[,;:.!]+|(?<=\\?)| [-–—]+) +(?:so )?|—| \\(| (?:because|since|so(?! (?:far|much|many))) | (?=${RUN_ON} )`,
+  'i',
+);
 const PRONOUN =
   anyOf(`i, im, ive, we, it, its, they, he, she, there, theres, that, thats, this, nobody, no one, nothing,
   someone, somebody, something, everyone, everybody, everything, people, things`);
@@ -86,6 +91,8 @@ const DOUBT = /^(?:is (?:it|that (?:true|right|so))|(?:can|could) you (?:check|l
  */
 const CIRCUMSTANCE =
   /(?<=^(?:is|are|how is|how are) .*) (?:(?:after|despite|following) (?:the|that|this|all|my) [a-z ]+|(?:in|with) this [a-z]+|for (?:my|the) (?:wife|husband|partner|kids|family|son|daughter|parents|guests))(?=\??$)/i;
+/** Matches a clause whose "to" continues it, and so begins no purpose: "I need to swap its power supply". */
+const NEEDS_INFINITIVE = /\b(?:needs?|wants?|have|has|had|got|going|about|like|trying|plan|time)$/i;
 const OPENER_WORDS_MAX = 3;
 const BOUNDARIES_MAX = 6;
 
@@ -100,6 +107,21 @@ export interface Known {
 
 export function mayHaveReason(sentence: string): boolean {
   return sentence.search(BOUNDARY) >= 0;
+}
+
+/**
+ * Returns the sentence's first and last clause, unless it has only one. A clause that is a question or a single word is
+ * left out.
+ */
+export function outerClauses(sentence: string): readonly string[] {
+  const clauses = sentence
+    .replaceAll('’', "'")
+    .replace(/[\s.!)]+$/, '')
+    .split(CLAUSE_END);
+  const outer = clauses.length < 2 ? [] : [clauses[0] ?? '', clauses.at(-1) ?? ''];
+  return outer.filter(
+    (clause) => clause.includes(' ') && !clause.endsWith('?') && !/^(?:wh\w+|how|is|are) /i.test(clause),
+  );
 }
 
 /**
@@ -118,7 +140,10 @@ export function withoutReason(sentence: string, known: Known): readonly string[]
     ({ start, conjunction = 'so' }) =>
       conjunction === 'so' && (isReason(text.slice(0, start), undefined, known) || isOpener(text, start, known)),
   );
-  const endings = boundaries.filter(({ end, conjunction }) => isReason(text.slice(end), conjunction, known));
+  const endings = boundaries.filter(
+    ({ start, end, conjunction }) =>
+      !NEEDS_INFINITIVE.test(text.slice(0, start)) && isReason(text.slice(end), conjunction, known),
+  );
   if (CIRCUMSTANCE.test(text)) return [text.replace(CIRCUMSTANCE, '')];
   return [undefined, ...openings]
     .flatMap((opening) =>

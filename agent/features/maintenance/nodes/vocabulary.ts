@@ -39,6 +39,17 @@ const drain = (
     }),
   });
 
+const takeOver = (words: Pick<AnyFrame, 'examples'> & { readonly verbs: string }): AnyFrame =>
+  commandFrame({
+    method: 'volumes.take-over-from',
+    commands: ['node take-over'],
+    ...words,
+    also: 'node, from, its, apps, services, volumes, data, work, everything, all, dead, broken',
+    slots: { node: { ...node, isSingle: true } },
+    change: ({ node }) => ({ name: 'volumes.take-over', input: { node } }),
+    command: ({ node }) => ['node', 'take-over', node],
+  });
+
 export const vocabulary: Vocabulary = {
   topic: 'nodes',
   frames: [
@@ -98,6 +109,8 @@ export const vocabulary: Vocabulary = {
       change: ({ node }) => ({ name: 'tasks.retire', input: { node } }),
       command: ({ node }) => ['node', 'retire', node],
     }),
+    takeOver({ examples: ['take over from {node}'], verbs: 'take over, takeover, take-over' }),
+    takeOver({ examples: ['go on without {node}'], verbs: 'go on without, carry on without, continue without' }),
     restatedFrame({
       method: 'forget',
       commands: ['node forget'],

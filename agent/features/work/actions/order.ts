@@ -14,6 +14,7 @@ import type { ActRequest, ActAnswer, ActTarget } from './public/request.ts';
 import { type Actions, LOOK_VERB, lookMessage } from './actions.ts';
 import { ACTION_LIMITS as LIMITS } from './public/limits.ts';
 import { wordsFault } from './public/orderable.ts';
+import { powerRefusal } from './public/power-refusal.ts';
 import { type Action, type ActionName, actionOf, ACTIONS } from './public/registry.ts';
 import { compareTargets } from './public/rollouts.ts';
 
@@ -49,6 +50,16 @@ export async function order(
         next: 'Select fewer nodes at a time, for example by label: --needs room=attic.',
       },
     );
+  // The command `reboot` may wait for a voter to return, because its node comes back by itself.
+  const isAttendedShutdown = action.name === 'shutdown' && unattended !== true;
+  const refusal = isAttendedShutdown
+    ? powerRefusal(
+        'shutdown',
+        status,
+        able.map(({ node }) => node),
+      )
+    : undefined;
+  if (refusal !== undefined) throw new Fault(ERROR_CODE.quorumWouldBeLost, refusal.cause, { next: refusal.next });
   const targets = able.toSorted((a, b) => compareTargets(action.name, a.node, b.node));
   const { needed = null, person = false } = policy.commands.find(({ name }) => name === action.operation) ?? {};
   const { what = action.summary, risk = 'none' } = operationOf(action.operation) ?? {};

@@ -1,6 +1,8 @@
 /** The buttons that restart nodes and shut them down. The mesh stores their request or rollout, so it needs no open page. */
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { actOnNodes } from '#agent/features/work/actions/public/changes.ts';
+import { keepsQuorum, type Power, powerRefusal } from '#agent/features/work/actions/public/power-refusal.ts';
+import { sentenceOf } from '#agent/platform/contract/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Preview, Values } from '#agent/platform/contract/panel.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -12,8 +14,6 @@ export const POWER_WORDS = {
   reboot: { order: 'Restart', doing: 'Restarting', done: 'restarted' },
   shutdown: { order: 'Shut down', doing: 'Shutting down', done: 'shut down' },
 } as const;
-
-type Power = keyof typeof POWER_WORDS;
 
 export function powerAction(api: ApiCaller, action: Power, chosen: Chosen, label?: string): Action {
   const { order, done } = POWER_WORDS[action];
@@ -44,26 +44,12 @@ export function powerAction(api: ApiCaller, action: Power, chosen: Chosen, label
   });
 }
 
-/** Whether enough voters stay online to change anything. */
-function keepsQuorum(action: Power, { mesh, nodes: all }: StatusView, nodes: readonly NodeView[]): boolean {
-  const leaving = nodes.filter(({ voter }) => voter).length;
-  const online = all.filter((node) => node.voter && isOnline(node)).length;
-  return online - (action === 'reboot' ? Math.min(1, leaving) : leaving) >= (mesh?.quorum ?? 1);
-}
-
-/**
- * Returns why the nodes cannot be restarted or shut down now, or undefined if they can. With three or more voters, a
- * request that would end the quorum would wait, and take its node down unexpectedly later.
- */
+/** Returns why the nodes cannot be restarted or shut down now, or undefined if they can. */
 function refusalOf(action: Power, status: StatusView, nodes: readonly NodeView[]): string | undefined {
   if (nodes.length > APPROVAL_LIMITS.targetsMax)
     return `Select at most ${APPROVAL_LIMITS.targetsMax} nodes at a time, for example by label.`;
-  const voters = status.nodes.filter(({ voter }) => voter);
-  const stopsAll = action === 'shutdown' && voters.filter(isOnline).every((node) => nodes.includes(node));
-  if (voters.length <= 2 || stopsAll || keepsQuorum(action, status, nodes)) return undefined;
-  const offline = voters.filter((node) => !isOnline(node));
-  const next = offline.length > 0 ? `Bring ${namesOf(offline)} back first.` : 'Select fewer nodes, or all of them.';
-  return `Too few nodes would stay on to keep the mesh working. ${next}`;
+  const refusal = powerRefusal(action, status, nodes);
+  return refusal && `${sentenceOf(refusal.cause)} ${refusal.next}`;
 }
 
 function* warningsOf(action: Power, status: StatusView, nodes: readonly NodeView[]): Generator<string> {

@@ -1,0 +1,90 @@
+import { expect, test } from 'vitest';
+import { features } from '#agent/features.ts';
+import { namedLexicon, namesApi, NOW, readOnNamedMesh } from '#test/kit/sentence-mesh.ts';
+import { interpret } from './planner.ts';
+
+test.each([
+  ['get the apps off nas, I want to check its memory', 'drain nas'],
+  ['get all work off nas, we have to replace its fan', 'drain nas'],
+  ['get immich running, it is down', 'start immich'],
+])('an order whose words could be a question stays an order beside its reason: %s', async (sentence, plain) => {
+  expect(await readOnNamedMesh(sentence)).toMatchObject({ kind: 'graph', graph: (await readOnNamedMesh(plain)).graph });
+});
+
+test('an order beside a clause that is no reason is offered as a choice, and not answered', async () => {
+  expect(await readOnNamedMesh('get everything off nas, is it ok?')).toMatchObject({
+    kind: 'unclear',
+    choices: ['get everything off nas'],
+  });
+});
+
+test.each([
+  ['take over from pi-attic', { name: 'volumes.take-over', input: { node: 'pi-attic' } }],
+  ['pi-attic is dead, take over its apps', { name: 'volumes.take-over', input: { node: 'pi-attic' } }],
+  ['go on without pi-attic', { name: 'volumes.take-over', input: { node: 'pi-attic' } }],
+  ['make nas an edge node', { name: 'config.change', input: { edits: [{ key: 'class', node: 'nas', text: 'edge' }] } }],
+  ['set the class of nas to laptop', { input: { edits: [{ key: 'class', node: 'nas', text: 'laptop' }] } }],
+])('"%s" asks for the change of its button', async (sentence, change) => {
+  expect((await readOnNamedMesh(sentence)).intent.change).toMatchObject(change);
+});
+
+test.each([
+  ['shut down nas', 'down', 'refused'],
+  ['reboot nas', 'down', 'refused'],
+  ['shut down nas', 'up', 'graph'],
+  ['shut down nas and pi-kitchen', 'up', 'refused'],
+  ['shut down all nodes', 'down', 'graph'],
+  ['shut down laptop', 'down', 'graph'],
+  ['at 3 am reboot nas', 'down', 'graph'],
+])('"%s", while one of three voters is %s, is %s as by its button', async (sentence, liveness, kind) => {
+  const nodes = namedLexicon.names.map((name) => ({
+    name,
+    aid: name,
+    fingerprint: name,
+    self: name === 'laptop',
+    voter: name !== 'laptop',
+    liveness: name === 'pi-attic' ? liveness : 'up',
+    capabilities: null,
+    conditions: [],
+  }));
+  const status = { nodes, self: nodes[0], mesh: { quorum: 2 } };
+  expect((await interpret(sentence, { lexicon: namedLexicon, now: NOW, status }, features, namesApi)).kind).toBe(kind);
+});
+
+async function answerTo(sentence, output, results) {
+  const { intent } = await readOnNamedMesh(sentence);
+  const call = async (method) => ({ 'status.checked': { problems: [] }, ...results })[method];
+  return (await intent.answer(output, { api: { call }, now: NOW, members: [], self: 'laptop' })).text;
+}
+
+const COPY = { node: 'pi-attic', isOnline: true, snapshotAt: NOW, ageMs: 0 };
+
+test.each([
+  [[COPY], [], /^Yes\. .* on nas; copies: pi-attic/],
+  [[COPY], ['/srv/films'], /^Only in part\. .*\/srv\/films/],
+  [[{ ...COPY, isOnline: false }], [], /^No\. /],
+  [[{ ...COPY, isDamaged: true }], [], /^No\. /],
+  [[], [], /^No\. .*no other node has a copy/],
+])('an app has a copy only if an online node has all of its data (%#)', async (copies, write, expected) => {
+  const app = { name: 'wiki', spec: { volumes: { pages: {} }, grant: { write } } };
+  const volumes = [{ service: 'wiki', name: 'pages', holder: 'nas', copies }];
+  expect(await answerTo('is there a copy of the wiki?', [app], { 'volumes.list': volumes })).toMatch(expected);
+});
+
+test('an app that moves in a restart is said to stop in a failure, if status says so', async () => {
+  const apps = [{ name: 'wiki', replicas: [{ node: 'nas' }] }];
+  const results = {
+    status: { nodes: [{ name: 'nas', aid: 'nas', fingerprint: 'nas', liveness: 'up' }] },
+    'status.difference': {
+      consequences: [{ kind: 'app', name: 'wiki', impact: 'moves', text: 'wiki moves from nas to pi-attic' }],
+      dependants: [],
+    },
+    'status.availability': [{ service: 'wiki', survives: ['pi-attic'], text: 'stops if nas fails: it is busy' }],
+  };
+  expect(await answerTo('what happens if nas fails?', apps, results)).toBe(
+    'Stops: wiki stops if nas fails: it is busy.',
+  );
+  expect(await answerTo('what happens if I reboot nas?', apps, results)).toBe(
+    'Moves: wiki moves from nas to pi-attic.',
+  );
+});
