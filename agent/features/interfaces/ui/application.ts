@@ -24,7 +24,8 @@ import { Pages } from './pages.ts';
 import { type Challenge, type Hello, VERBATIM_PANELS } from './panels/protocol.ts';
 import { planSentence, runSentence } from './sentences.ts';
 import type { Session } from './session.ts';
-import { destinationOf, Downloads, upload, uploadEnd, uploadStep } from './transfers.ts';
+import { Downloads } from './downloads.ts';
+import { destinationOf, upload, uploadEnd, uploadStep } from './transfers.ts';
 import { formatDate, knownTimeZone } from './panels/dates.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { withReadableValues } from './panels/readable-values.ts';
@@ -196,6 +197,9 @@ function addSessionRoutes(app: Hono<HttpEnv>, features: readonly Feature[], logi
   );
   post('job', z.object({ job: text, signature: text.optional() }), ({ job, signature }, { jobs }) =>
     jobs.resume(job, signature),
+  );
+  post('downloaded', z.object({ ticket: text }), ({ ticket }, { jobs }) =>
+    jobs.start(() => downloads.awaitEnd(ticket).then(() => ({ message: '' }))),
   );
   post('plan', z.object({ sentence: text }), ({ sentence }, { session }) =>
     session.protect(planSentence(session, sentence, features)),

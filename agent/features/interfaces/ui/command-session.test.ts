@@ -30,3 +30,12 @@ test('a refresh that fails does not cut off a click that is under way', async ()
   await setImmediate();
   expect(destroy).toHaveBeenCalledOnce();
 });
+
+test('a session leaves a node that is no longer a member', async () => {
+  const session = await CommandSession.open({}, { env: {} });
+  const removed = session.client;
+  removed.remote.mockResolvedValue({ member: 'attic', meshId: 'home', agent: { destroy: vi.fn() } });
+  removed.call.mockResolvedValue({ state: 'refused', mesh: { id: 'home' }, nodes: [] });
+  await expect(session.status()).rejects.toThrow('attic is no longer a member');
+  expect(session.client).not.toBe(removed);
+});

@@ -68,8 +68,8 @@ export class CommandSession implements Session {
   }
 
   /**
-   * Reads the mesh's status. Concurrent callers share one call. After a failure, the next call reconnects to any node
-   * that responds.
+   * Reads the mesh's status. Concurrent callers share one call. After a failure, or once the node is no longer a member,
+   * the next call reconnects to any member that responds.
    */
   status(): Promise<StatusAnswer> {
     this.#status ??= readStatus(this.#client)
@@ -156,13 +156,19 @@ export class CommandSession implements Session {
  * connection.
  */
 async function readStatus(client: AgentClient): Promise<StatusAnswer> {
-  const member = (await client.remote())?.member ?? 'the agent';
+  const remote = await client.remote();
+  const member = remote?.member ?? 'the agent';
   const status = await Promise.race([
     client.call('status', {}),
     systemClock.sleep(UI_LIMITS.statusMsMax, { ref: false }),
   ]);
   if (status === undefined)
     throw new Fault(ERROR_CODE.agentTimeout, `${member} does not answer`, { next: 'The page reconnects by itself.' });
+  // A removed node keeps its open connections, and answers with what it knew last.
+  if (remote !== undefined && (status.state !== 'member' || status.mesh?.id !== remote.meshId))
+    throw new Fault(ERROR_CODE.agentNotRunning, `${member} is no longer a member of the mesh`, {
+      next: 'The page reconnects by itself.',
+    });
   return status;
 }
 

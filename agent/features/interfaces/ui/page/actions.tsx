@@ -3,7 +3,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Preview, Values } from '#agent/platform/contract/panel.ts';
 import type { Button, Message, Route } from '../panels/protocol.ts';
-import { noticeOf, runJob } from './api.ts';
+import { noticeOf, RequestError, runJob } from './api.ts';
 import { Controls, Remedies, type Track } from './buttons.tsx';
 import { ActionDialog } from './dialog.tsx';
 import { NoticeView } from './notice.tsx';
@@ -49,7 +49,7 @@ export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.El
     try {
       const { message: text, tone = 'good', code, link, url } = await work(progress);
       setMessage({ tone, text, next: '', code });
-      if (url !== undefined) Object.assign(document.createElement('a'), { href: url, download: '' }).click();
+      if (url !== undefined) download(url).catch((error: unknown) => setMessage(noticeOf(error)));
       if (link !== undefined && location.hash === startedOn) location.hash = hrefOf(link);
       return tone !== 'critical';
     } catch (error) {
@@ -102,4 +102,12 @@ export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.El
       </div>
     </Controls.Provider>
   );
+}
+
+/** Starts a download, and rejects with its cause if it fails. A lost connection says nothing about the download. */
+async function download(url: string): Promise<void> {
+  Object.assign(document.createElement('a'), { href: url, download: '' }).click();
+  await runJob('downloaded', { ticket: url.split('/').at(-1) }).catch((error: unknown) => {
+    if (!(error instanceof RequestError) || error.status !== 0) throw error;
+  });
 }
