@@ -9,6 +9,7 @@ const holder = (scene, app) => scene.holder(app);
 const newVersion = (scene, name) => ({ name, target: composeTarget(name, scene.fresh('release')) });
 const restart = { after: (scene, app) => deploy(scene, app) };
 const inContainer = (_scene, name) => ({ name, command: ['true'] });
+const ofSchedule = (_scene, name) => ({ name, schedule: 'dump' });
 const REACHES_DATA = { reveals: (_scene, app) => `the data of ${app}` };
 const archive = async () => [await archiveOf(new Map([['file', 'text']]))];
 
@@ -58,6 +59,7 @@ export const api: Examples = {
   'services.dismiss': onApps((_scene, name) => ({ name, node: 'a' }), { fails: /left no data/ }),
   'services.set-on-node': onApps((_scene, name) => ({ name, node: 'a', isStopped: true }), { fails: /is not global/ }),
   'services.exec': onApps(inContainer, REACHES_DATA),
+  'services.run-schedule': onApps(ofSchedule, { fails: /has no scheduled command/ }),
   'services.restart-container': onApps(named),
   'services.missing-paths': { node: 'a', paths: ['/srv/vault'] },
   'services.definitions': {},
@@ -84,6 +86,7 @@ export const peer: Examples = {
   'services.app-keys': { revision: 0, held: [], wasMember: false },
   'services.folders': {},
   'services.missing-here': { paths: ['/srv/vault'] },
+  'services.run-schedule-here': onApps(ofSchedule, { to: holder, fails: /has no scheduled command/ }),
   'services.restart-here': onApps(named, { to: holder }),
   'services.private-source': example(async (scene) => ({ name: 'vault', digest: await sourceDigest(scene, 'vault') })),
   'services.compare-files': onApps((_scene, name) => ({ name, volume: 'data', adopt: true }), {

@@ -2,6 +2,7 @@ import { dismissData, moveApp, removeService, spreadApps } from './public/change
 import { restartContainers, setOnNode } from './public/replica-changes.ts';
 import { deployService } from './public/deploy-change.ts';
 import { confirmNode, prepareNode } from './public/node-changes.ts';
+import { runSchedule } from './public/schedule-change.ts';
 
 export const changes = [
   deployService,
@@ -11,6 +12,7 @@ export const changes = [
   spreadApps,
   moveApp,
   restartContainers,
+  runSchedule,
   confirmNode,
   prepareNode,
 ];

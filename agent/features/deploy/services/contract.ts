@@ -350,6 +350,21 @@ export const contract = {
       output: execOutput,
       streams: 'items',
     },
+    'services.run-schedule': {
+      summary: "Start an app's scheduled command now. `services.list` shows its result under `schedules`.",
+      role: 'admin',
+      risk: 'write',
+      touches: 'computed',
+      safeguard: 'undo',
+      timeline: 'run the scheduled command {schedule} of {name}',
+      input: z.strictObject({
+        name: serviceName,
+        schedule: scheduleName,
+        node: replicaNode,
+        dryRun: z.boolean().default(false),
+      }),
+      output: z.object({ node: z.string(), at: z.number().nullable().describe('when it began; null in a dry run') }),
+    },
     'services.restart-container': {
       summary: 'Restart one container of each replica.',
       role: 'admin',
@@ -514,6 +529,15 @@ export const contract = {
       risk: 'read',
       input: z.object({ paths: hostPaths }),
       output: hostPaths,
+    },
+    'services.run-schedule-here': {
+      summary: 'Start a scheduled command on this node. Returns when it began, or null in a dry run.',
+      timeline: 'run the scheduled command {schedule} of {name}',
+      access: 'work',
+      touches: 'computed',
+      forManagers: true,
+      input: z.object({ name: serviceName, schedule: scheduleName, dryRun: z.boolean().default(false) }),
+      output: z.number().nullable(),
     },
     'services.restart-here': {
       summary: 'Restart a container on this node.',

@@ -28,6 +28,8 @@ export function touchesOf({ platform, permissions, records }: Parts): Touches<'s
   return {
     'services.exec': exec,
     'services.exec-here': exec,
+    'services.run-schedule': app('run its scheduled commands'),
+    'services.run-schedule-here': app('run its scheduled commands'),
     'services.restart-container': restart,
     'services.restart-here': restart,
     'services.set-on-node': app('pin or stop it on a node'),

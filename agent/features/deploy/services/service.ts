@@ -242,6 +242,13 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         if (spec !== undefined) await volumes.keepUndoPoint(command.name, spec, principal, members.find(host).aid);
         yield* platform.as(principal).streams.open(host, 'services.exec-here', command, { signal, upload });
       },
+      'services.run-schedule': async ({ node, ...input }, { principal, signal }) => {
+        const [host] = hostsOf(input.name, node);
+        if (!input.dryRun)
+          await volumes.keepUndoPoint(input.name, records.find(input.name).value.spec, principal, host);
+        const at = await platform.as(principal).rpc.call(host, 'services.run-schedule-here', input, { signal });
+        return { node: nodes.nameOf(host), at };
+      },
       'services.restart-container': async ({ dryRun, node: only, more = [], ...target }, { principal, signal }) => {
         const hosts = hostsOf(target.name, only);
         if (dryRun) return null;
@@ -310,6 +317,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     rpc: {
       'services.job': (query) => recordedHere(parts, preparations, query),
       'services.missing-here': ({ paths }) => missingPaths(platform, paths),
+      'services.run-schedule-here': async ({ name, schedule, dryRun }) =>
+        (await loadSchedules()).startNow(name, schedule, dryRun),
       'services.restart-here': (target) => restartContainer(local, target),
       'services.witness-update': ({ name, pins, withCatalog }, { from }) =>
         witnessUpdate(parts, from, name, pins, withCatalog),

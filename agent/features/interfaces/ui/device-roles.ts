@@ -25,6 +25,7 @@ const MANAGER_METHODS: readonly (keyof Api)[] = [
   'services.restart',
   'services.restart-container',
   'services.rollback',
+  'services.run-schedule',
   'services.scale',
   'services.set-on-node',
   'volumes.restore',

@@ -78,25 +78,36 @@ export class ScheduleRunner {
     });
   }
 
-  /** Runs a command ahead of its time, and yields its end. The run goes on if the signal is aborted. */
-  async *runNow(app: string, name: string, signal: AbortSignal): AsyncGenerator<ExecOutput> {
-    const own = this.#scheduled().filter(({ assignment }) => assignment.name === app);
-    const scheduled = own.find((each) => each.name === name);
-    if (scheduled === undefined)
-      throw refused(`${app} has no scheduled command ${name} on this node`, `See \`robonet app ps ${app}\`.`);
-    const observe = (): Promise<RunRecord> => this.#lock.run(keyOf(scheduled), () => this.#observe(scheduled));
-    await this.#lock.run(keyOf(scheduled), async () => {
+  /** Starts a command ahead of its time, and returns the time of that run, or null in a dry run. */
+  startNow(app: string, name: string, isDryRun: boolean): Promise<number | null> {
+    const scheduled = this.#find(app, name);
+    return this.#lock.run(keyOf(scheduled), async () => {
       const record = await this.#observe(scheduled);
       const obstacle = obstacleOf(scheduled, record);
       if (obstacle !== undefined) throw refused(`${name} cannot start, because ${obstacle}`, 'Try again later.');
+      if (isDryRun) return null;
       await this.#start(scheduled, record);
+      return this.#records.get(app, name)?.served ?? null;
     });
+  }
+
+  /** Runs a command ahead of its time, and yields its end. The run goes on if the signal is aborted. */
+  async *runNow(app: string, name: string, signal: AbortSignal): AsyncGenerator<ExecOutput> {
+    const scheduled = this.#find(app, name);
+    const observe = (): Promise<RunRecord> => this.#lock.run(keyOf(scheduled), () => this.#observe(scheduled));
+    await this.startNow(app, name, false);
     let record = await observe();
     for (; record.isRunning; record = await observe()) await this.#parts.platform.clock.sleep(SECOND, { signal });
     const { failure, exitCode = 1 } = record.last ?? {};
     const text = failure === undefined ? `${name} has succeeded.\n` : `${name} has failed: ${failure}\n`;
     yield { stream: 'stderr', data: Buffer.from(text).toString('base64') };
     yield { code: failure === undefined ? 0 : exitCode };
+  }
+
+  #find(app: string, name: string): Scheduled {
+    const scheduled = this.#scheduled().find((each) => each.assignment.name === app && each.name === name);
+    if (scheduled !== undefined) return scheduled;
+    throw refused(`${app} has no scheduled command ${name} on this node`, `See \`robonet app ps ${app}\`.`);
   }
 
   /** Of several replicas, only the first that is online runs the commands. Each node of a global app does. */

@@ -22,6 +22,7 @@ import { linkOf, readFacts, subjectOf, troubleOf } from './facts.ts';
 import { snapshotsTable, volumesTable } from './history.ts';
 import { versionsTable } from './versions.ts';
 import { absentAppPage } from './removed.ts';
+import { schedulesTable } from './schedules-table.ts';
 import { nodesTable } from './nodes-table.ts';
 
 type Request = PanelRequest & Snapshot;
@@ -74,6 +75,7 @@ async function overview(request: Request, app: ServiceView): Promise<Blocks> {
       ],
     },
     ...(containers === undefined ? [] : [containersTable(api, app)]),
+    ...(app.spec.schedules === undefined ? [] : [schedulesTable(request, app)]),
     ...(mode === 'global' ? [nodesTable(api, app)] : []),
   ];
 }

@@ -9,7 +9,7 @@ import type { Action, Chart, Details, PanelRequest, Row, Table, Unit } from '#ag
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { remoteActions, removeAction } from '../panels/node-actions.ts';
 import { verifyActions } from '../panels/add-node.ts';
-import { type Blocks, failureBlock, SEVERITY_TONES, type Snapshot } from '../panels/shared.ts';
+import { type Blocks, failureBlock, type Snapshot } from '../panels/shared.ts';
 import { absenceAction } from './absence-action.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { isSystemSkill } from '#agent/features/maintenance/autoupdate/public/system-state.ts';
@@ -32,6 +32,8 @@ import {
 } from './fleet.ts';
 import { type HoldParts, holdParts, mayHaveWaitingChange, NO_HOLDS } from './holds.ts';
 import { classAction, labelAction, renameAction } from './naming-actions.ts';
+import { appsWaitingFor, nodeNotices } from './node-problems.ts';
+import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { classOf } from '#agent/platform/peers/node-class.ts';
 
 const POINTS = 240;
@@ -54,7 +56,6 @@ const CHARTS: readonly ChartSpec[] = [
 export async function nodePage(request: PanelRequest & Snapshot, name: string): Promise<Blocks> {
   const { api, status, sinceMs, query } = request;
   const node = findNode(status, name);
-  const open = node.conditions.filter(({ until }) => until === null);
   // A remote device shows holds and charts only on request, because each refresh fetches them from that node.
   const showsCharts = !isRemote(node) || query === 'charts';
   const [fleet, charts] = await Promise.all([
@@ -74,11 +75,8 @@ export async function nodePage(request: PanelRequest & Snapshot, name: string): 
   ];
   return [
     summary(fleet, node, holds),
-    {
-      kind: 'notices',
-      notices: open.map(({ severity, text }) => ({ tone: SEVERITY_TONES[severity], text, next: '' })),
-    },
-    appsTable(api, fleet, node),
+    { kind: 'notices', notices: nodeNotices(api, fleet, node) },
+    appsTable(api, fleet, node, await appsWaitingFor(api, fleet, node)),
     { kind: 'details', title: 'Upkeep', entries: [], actions: upkeepActions(api, node) },
     { kind: 'toolbar', links },
     details(api, node, [
@@ -91,6 +89,7 @@ export async function nodePage(request: PanelRequest & Snapshot, name: string): 
 }
 
 function summary(fleet: Fleet, node: NodeView, holds: HoldParts): Details {
+  const headlines = new Set<string | undefined>(fleet.status.problems.flatMap(({ plain }) => plain?.headline ?? []));
   return {
     kind: 'details',
     title: 'State',
@@ -100,6 +99,8 @@ function summary(fleet: Fleet, node: NodeView, holds: HoldParts): Details {
       ...holds.entries,
       ...(fleet.alerts ?? [])
         .filter(({ nodes }) => nodes.includes(node.name))
+        // An alert about a problem would repeat the notice below.
+        .filter(({ plain }) => !headlines.has(plain?.headline))
         .map(
           ({ plain, summary: text }) =>
             ['Alert', { text: plain?.headline ?? text, link: { panel: 'alerts' } }] as const,
@@ -126,11 +127,12 @@ function upkeepActions(api: ApiCaller, node: NodeView): readonly Action[] {
   ];
 }
 
-function appsTable(api: ApiCaller, { apps }: Fleet, node: NodeView): Table {
+function appsTable(api: ApiCaller, { apps }: Fleet, node: NodeView, waiting: readonly ServiceView[]): Table {
   const rows = (apps ?? []).flatMap((app): Row[] => {
     const replica = app.replicas.find(({ aid }) => aid === node.aid);
-    if (replica === undefined && app.stoppedOn?.includes(node.name) !== true) return [];
     const title = { text: app.name, link: { panel: 'apps', item: app.name } };
+    if (waiting.includes(app)) return [{ cells: [title, { text: `waits for ${node.name}`, tone: 'critical' }, null] }];
+    if (replica === undefined && app.stoppedOn?.includes(node.name) !== true) return [];
     const cells =
       replica === undefined ? [title, 'stopped', null] : [title, toneCell(replica.state), versionOf(app, replica)];
     return [{ cells, actions: app.spec.mode === 'global' ? actionsOnNode(api, app, node.name) : [] }];
