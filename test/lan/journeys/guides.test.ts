@@ -1,4 +1,5 @@
 /** The guides that a new user follows first. */
 import { followGuides } from '../guides/follow.ts';
 
+followGuides(['getting-started'], ['laptop']);
 followGuides(['pools']);

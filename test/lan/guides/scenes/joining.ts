@@ -26,10 +26,10 @@ const SCAN: readonly Answer[] = [
 ];
 const addressOf = (name: string) => (reader: Reader) => reader.host(name).address;
 
-async function insertCard(reader: Reader): Promise<void> {
-  await reader.computer.check(['rm', '-rf', CARD]);
-  writeBootFolder(reader.computer.path(CARD), IMAGER_CARD);
-  await reader.computer.check(['chown', '-R', USER, CARD]);
+async function insertCard(reader: Reader, computer = reader.computer): Promise<void> {
+  await computer.check(['rm', '-rf', CARD]);
+  writeBootFolder(computer.path(CARD), IMAGER_CARD);
+  await computer.check(['chown', '-R', USER, CARD]);
 }
 
 async function downloadRelease(reader: Reader): Promise<void> {
@@ -62,7 +62,7 @@ export const joining: Scenes = {
         },
         prints: /feeds: 1 of 1 replicas healthy on \S+\n +http:\/\/feeds\.local/,
       },
-      'backup drill': { prints: /feeds: ok/ },
+      'backup drill': { needsKey: 'it starts a protected app from its backup', prints: /feeds: ok/ },
       'ui pair': { until: /Scan the QR code/ },
     },
   },
@@ -186,7 +186,9 @@ export const joining: Scenes = {
 
   'remote-devices': {
     placeholders: { 'home.example.org': addressOf('attic'), cabin: 'shed' },
-    prepare: insertCard,
-    examples: { remote: { needsKey: "it decides which nodes get the mesh's keys" } },
+    examples: {
+      remote: { needsKey: "it decides which nodes get the mesh's keys" },
+      '--personalise': { on: 'laptop', before: (reader) => insertCard(reader, reader.host('laptop')) },
+    },
   },
 };
