@@ -16,3 +16,13 @@ export const doctorOn = (node: string): Remedy => remedy('reads', 'doctor', ['su
 
 export const rebootOf = (node: string): Remedy =>
   remedy('repairs', `reboot --on ${node}`, ['act', { action: 'reboot', on: [node] }], { role: 'admin-key' });
+
+/** Removes a node from the mesh. `assumesOff` names the nodes that must be switched off or lost. */
+export const forgetRemedy = (node: string, assumesOff: readonly string[] = [node]): Remedy =>
+  remedy('discards', `node forget ${node}`, ['forget', { node }], { role: 'admin-key', assumesOff });
+
+export const verifyRemedy = (node: string): Remedy =>
+  remedy('repairs', `node verify ${node}`, ['access.verify', { node }], { role: 'admin-key' });
+
+export const serviceDetails = (name: string): Remedy =>
+  remedy('reads', `service list ${name}`, ['services.list', { name }]);

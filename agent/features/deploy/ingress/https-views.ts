@@ -1,4 +1,5 @@
 /** The state of mesh-wide HTTPS, and its problems. */
+import { verifyRemedy } from '#agent/platform/health/common-remedies.ts';
 import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { TRUST_PATH } from './public/https.ts';
 import { HTTPS_PORT } from './public/publication.ts';
@@ -80,7 +81,7 @@ export function httpsProblems({ clock, members }: Platform, directory: Directory
   const missing = [...keys.failures].find(([kind]) => keys.get(kind) === undefined)?.[1];
   const obstacle = gateway.portObstacle({ port: HTTPS_PORT, protocol: 'tcp' }) ?? missing;
   const node = members.self().name;
-  const verify = remedy('repairs', `node verify ${node}`, ['access.verify', { node }], { role: 'admin-key' });
+  const verify = verifyRemedy(node);
   if (obstacle !== undefined && directory.own !== undefined)
     problems.push({
       code: 'PROXY_LIMITED',

@@ -1,4 +1,5 @@
 /** The buttons that give and end access. */
+import { textOf } from '#agent/features/monitoring/logs/public/outages.ts';
 import { encode } from 'uqr';
 import type { OperatorView } from '#agent/features/cluster/approvals/contract.ts';
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
@@ -100,7 +101,7 @@ export function revokeAction({ api, formatDate }: PanelRequest, operator: Operat
           ...changes.map(({ at, action, name: app }) => `${formatDate(at ?? 0)}: ${name} ${action} ${app}`),
           ...unreachable.map((node) => `${node} did not answer, so requests through it may be missing.`),
           'Its latest requests, also those that were refused:',
-          ...lines.toReversed().map((line) => withNodeNames(line.text).replace('METHOD_CALLED', formatDate(line.at))),
+          ...lines.toReversed().map((line) => `${formatDate(line.at)}: ${withNodeNames(textOf(line))}`),
         ],
       };
     },

@@ -1,3 +1,5 @@
+import { verifyRemedy } from '#agent/platform/health/common-remedies.ts';
+import { advise } from '#agent/platform/health/remedy.ts';
 import { hash } from 'node:crypto';
 import { json } from 'node:stream/consumers';
 import { isReservedFile } from '#agent/features/storage/objects/public/reserved-files.ts';
@@ -314,9 +316,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
           throw new Fault(
             ERROR_CODE.operatorNotPermitted,
             `${hostName} does not get the store's key, so it cannot make a backup`,
-            {
-              next: `Run \`robonet node verify ${hostName}\`.`,
-            },
+            advise`Run ${verifyRemedy(hostName)}.`,
           );
         return { request: await registry.requestSchedule({ host, hostName, ...settings }, principal, dryRun) };
       },

@@ -1,4 +1,6 @@
 /** The steps of `leave`: the volumes move, then the vote, and then the node leaves. */
+import { volumeDetails } from '#agent/features/deploy/volumes/public/remedies.ts';
+import { advise } from '#agent/platform/health/remedy.ts';
 import * as z from 'zod';
 import { planHandOver } from '#agent/features/cluster/voters/public/hand-over.ts';
 import { addVoteStep, isLed, removeVoteStep, settles } from '#agent/features/cluster/voters/public/vote-steps.ts';
@@ -97,7 +99,7 @@ async function move(holding: Holding, context: Context): Promise<void> {
   const loss = lossOf(holding, input.node);
   if (!acceptLosses.includes(loss.id))
     throw new Fault(errors.nodeHasOnlyCopies, `${name} did not move: ${reason}`, {
-      next: `See \`robonet volume show ${name}\`. To leave without its latest data, add --accept-loss.`,
+      ...advise`See ${volumeDetails(name)}. To leave without its latest data, add --accept-loss.`,
       losses: [loss],
     });
   emit({ kind: 'note', text: `${name} did not move: ${reason}.` });

@@ -1,5 +1,7 @@
 /** An owner takes the first remedy of each problem, by its button. The problem ends, and nothing unannounced is lost. */
 import assert from 'node:assert/strict';
+import { features } from '#agent/features.ts';
+import { controlsFor } from '#agent/features/interfaces/ui/panels/advice.ts';
 import { actionsFor } from '#agent/features/interfaces/ui/panels/problem-actions.ts';
 import { newestCopyOf } from '../advice.ts';
 import { writesMissingFrom } from '../app.ts';
@@ -28,6 +30,11 @@ const EXPECTED = {
   'a clock is wrong': ['CLOCK_WRONG'],
   'all nodes have lost power': ['MESH_BLACKOUT'],
   'a node is drained': ['DRAINED'],
+  'a drain cannot finish': ['DRAIN_STUCK'],
+  'new nodes have no apps': ['SERVICES_UNEVEN'],
+  'a hold postpones an update': ['CHANGE_POSTPONED'],
+  'a scheduled command fails': ['SCHEDULED_COMMAND_FAILED'],
+  'power cuts stop a network change': ['OPERATION_STOPPED'],
 };
 
 const keyOf = ({ code, service, node }) => `${code} ${service} ${node}`;
@@ -39,7 +46,11 @@ async function take(world: World, remedy): Promise<string> {
   const [button] = actionsFor({}, remedy);
   assert(button !== undefined, `${remedy.command} has no button`);
   if (button.run === undefined) {
-    await world.terminal().api(button.method, button.input);
+    const { method, input, isStream } = button;
+    await world.terminal().inAgent(({ host }) => {
+      const { api } = host.platformFor(features[0]);
+      return isStream ? Array.fromAsync(api.stream(method, input)) : api.call(method, input);
+    });
     return button.confirm ?? '';
   }
   const { steps, warnings } = await press(world, (api) => actionsFor(api, remedy)[0], {}, world.terminal());
@@ -87,6 +98,22 @@ function following(trouble: string): Scenario {
 
 export const scenarios: Record<string, Scenario> = {
   ...Object.fromEntries(Object.keys(EXPECTED).map((name) => [`the first remedies work when ${name}`, following(name)])),
+
+  async 'a refusal carries the button or the link of its advice'(world) {
+    await Owner.setUp(world, 3, 1);
+    const [a, , c] = world.machines;
+    const remediesOf = async (line: string) =>
+      JSON.parse((await world.robonet(`${line} --json`, a)).out).error.remedies;
+    const { link } = controlsFor({}, await remediesOf('volume restore app1 --snapshot 9-9-1700000000000 --dry-run'));
+    assert.deepEqual([link.item, link.section], ['app1', 'data']);
+
+    void inject(world, 'power-cut', c, 3_600_000);
+    await sleep(60_000);
+    const [removal] = await remediesOf('node drain c --yes');
+    assert.equal(removal.command, 'robonet node forget c');
+    await take(world, removal);
+    assert(await world.until(async () => (await a.api('status')).nodes.length === 2));
+  },
 
   async 'status fits a screen while one of three nodes is dead under five apps'(world) {
     await TROUBLES['one of three nodes is dead under five apps'](world);

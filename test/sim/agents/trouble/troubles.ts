@@ -6,6 +6,7 @@ import { panels as diskPanels } from '#agent/features/maintenance/disks/panels.t
 import { plugStick, stickPath } from '#test/kit/usb-stick.ts';
 import { deployApp } from '../dependent-mesh.ts';
 import { inject } from '../faults.ts';
+import { GlobalApp } from '../global-app.ts';
 import { Inbox } from '../inbox.ts';
 import { FACTS_FOLDER } from '../os/facts.ts';
 import { sleep } from '../os/time.ts';
@@ -118,6 +119,61 @@ export const TROUBLES: Record<string, Trouble> = {
     await world.must('node drain c --yes');
   },
 
+  async 'a drain cannot finish'(world) {
+    await Owner.setUp(world, 2, 0);
+    world.faults.begin(world.machines);
+    await world.must('service run web --replicas 2 --yes -- sleep 1000');
+    await world.machines[0].api('drain', { node: 'b', isOver: false });
+    await sleep(60_000);
+  },
+
+  async 'new nodes have no apps'(world) {
+    const owner = await Owner.setUp(world, 1, 0);
+    for (const name of ['one', 'two']) await world.must(`service run ${name} -- serve`);
+    assert((await owner.addNode()) && (await owner.addNode()));
+    await sleep(20_000);
+  },
+
+  async 'a hold postpones an update'(world) {
+    const owner = await Owner.setUp(world, 1, 0);
+    const app = new GlobalApp(world);
+    await app.deploy();
+    const [machine] = world.machines;
+    const [program] = machine.programs('sensor');
+    machine.locks.take('sensor', 'container main', () => machine.programs('sensor').includes(program));
+    app.image = 'localhost/tiny:2';
+    await owner.pushImage(app.image, 'second');
+    void app.deploy();
+    await sleep(30_000);
+  },
+
+  async 'a scheduled command fails'(world) {
+    await Owner.setUp(world, 1, 0);
+    const { manager } = world.machines[0].workloads;
+    manager.jobOutcome = { code: 1, output: 'refused', durationMs: 1_000 };
+    const at = new Date(Date.now() + 120_000);
+    const cron = `${at.getUTCMinutes()} ${at.getUTCHours()} * * *`;
+    await deployApp(world, 'shop', `schedules: {dump: {cron: '${cron}', timezone: UTC, service: web, command: dump}}`);
+    await sleep(150_000);
+    return () => {
+      manager.jobOutcome = { code: 0, output: '', durationMs: 1_000 };
+    };
+  },
+
+  async 'power cuts stop a network change'(world) {
+    await Owner.setUp(world, 2, 0);
+    const [a, b] = world.machines;
+    world.faults.begin(world.machines);
+    await a.api('network.change', { nodes: ['b'], change: { kind: 'address', address: 'current' } });
+    for (let cuts = 0; cuts < 2; cuts++) {
+      assert(await world.until(() => b.network.trial?.state === 'open', 60_000, 100));
+      b.powerCut();
+      b.powerOn();
+      await world.until(() => b.agent !== undefined);
+    }
+    await sleep(60_000);
+  },
+
   async 'an app keeps crashing'(world) {
     await Owner.setUp(world, 1, 1);
     const [machine] = world.machines;
@@ -151,6 +207,8 @@ export const TROUBLES: Record<string, Trouble> = {
     await Owner.setUp(world, 3, 0);
     world.machines[2].wallOffsetMs += 40 * 86_400_000;
     await sleep(350_000);
-    return () => (world.machines[2].wallOffsetMs -= 40 * 86_400_000);
+    return () => {
+      world.machines[2].wallOffsetMs -= 40 * 86_400_000;
+    };
   },
 };

@@ -1,5 +1,5 @@
 /** The problems that follow from a node's view of itself, of the mesh and of each member. Pure. */
-import { doctorOn, pageOfNode, rebootOf } from '#agent/platform/health/common-remedies.ts';
+import { doctorOn, pageOfNode, rebootOf, forgetRemedy } from '#agent/platform/health/common-remedies.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { withPublicEffects } from '#agent/lib/requests/for-caller.ts';
 import type { OnlyCopies } from '../plain/data-safety.ts';
@@ -436,17 +436,13 @@ function removalAdvice(status: StatusView, { name }: NodeView, onlyCopies: reado
     const preview = remedy('reads', `node forget ${name} --dry-run`, null, { role: 'admin' });
     return advise` Keep its disk: it may have the only or the newest copy of ${namesOf(onlyCopies)}. If it is permanently gone, see ${preview}.`;
   }
-  return advise` If it is permanently gone, run ${forget(name, [name])}.`;
+  return advise` If it is permanently gone, run ${forgetRemedy(name, [name])}.`;
 }
 
 /**
  * Returns the remedy that forgets a node. It also works for a voter, because the command and the button remove the vote
  * first.
  */
-function forget(node: string, assumesOff: readonly string[]): Remedy {
-  return remedy('discards', `node forget ${node}`, ['forget', { node }], { role: 'admin-key', assumesOff });
-}
-
 /** Whether the node has stopped in order during its turn in an approved reboot. */
 function isAwaitedFromReboot({ approvals }: StatusView, { aid, liveness }: NodeView): boolean {
   const hasTurn = approvals.some(
@@ -521,7 +517,7 @@ function cutOffProblem({ name }: NodeView, relay: LostRelay): Problem {
 function drainProblem(node: NodeView, stage: DrainStage): Problem {
   const { name } = node;
   const undo = remedy('repairs', `node drain ${name} --undo`, ['drain', { node: name, isOver: true }]);
-  const next = advise`To return it to service: ${undo}. To replace it: \`robonet approve FINGERPRINT --replaces ${name}\`. To remove it: ${forget(name, [])}.`;
+  const next = advise`To return it to service: ${undo}. To replace it: \`robonet approve FINGERPRINT --replaces ${name}\`. To remove it: ${forgetRemedy(name, [])}.`;
   const look = pageRemedy(`node drain ${name}`, pageOfNode(name));
   if (stage === 'done')
     return problem(

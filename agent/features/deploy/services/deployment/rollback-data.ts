@@ -1,5 +1,5 @@
 /** Plans what a rollback does with the volumes. */
-import { startApp } from '../public/remedies.ts';
+import { startApp, appHistory } from '../public/remedies.ts';
 import { advise } from '#agent/platform/health/remedy.ts';
 import { refused } from '../public/errors.ts';
 import type { ServiceSpec } from '../public/spec.ts';
@@ -64,7 +64,7 @@ export async function planRestoredData(draft: Draft, earlier: string, wanted: Se
   if (snapshot === undefined)
     throw refused(
       `no reachable node has a snapshot of the data of that version (${earlier.slice(0, 7)})`,
-      `Choose a version from \`robonet app history ${name}\`, or leave out --with-data.`,
+      advise`Choose a version from ${appHistory(name)}. Or leave out --with-data.`,
     );
   if (wanted.replicas === 0)
     throw refused(

@@ -7,7 +7,7 @@ import type { DeploymentView } from '../public/deployment.ts';
 import { errors } from '../public/errors.ts';
 import { appLog, choiceOfData, goBack, keepVersion } from '../public/remedies.ts';
 import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
-import { STATUS } from '#agent/platform/health/common-remedies.ts';
+import { STATUS, serviceDetails } from '#agent/platform/health/common-remedies.ts';
 import type { ServiceView } from '../public/schemas.ts';
 import type { RolloutStatus } from '../records/rollout-status.ts';
 import { type Deployment, updatedReplicas } from './judge-rollout.ts';
@@ -20,7 +20,7 @@ export const superseded = (name: string): Rollout =>
   failed(
     new Fault(errors.serviceDefinitionRefused, `another command changed ${name}`, {
       effect: 'Its definition applies.',
-      next: `Run \`robonet service list ${name}\`.`,
+      ...advise`Run ${serviceDetails(name)}.`,
     }),
   );
 

@@ -2,7 +2,7 @@
  * Computes the service definition for each kind of deployment target. The Compose parser is loaded only for a target
  * with a source.
  */
-import { appLog, startApp } from '../public/remedies.ts';
+import { appLog, startApp, appHistory } from '../public/remedies.ts';
 import { advise } from '#agent/platform/health/remedy.ts';
 import { editSource } from '../public/compose/edit-source.ts';
 import { bundlesOf, imagesOf } from '../public/containers.ts';
@@ -223,13 +223,13 @@ async function rollback(
   const wanted = { ...rolledBack(present, converted), ...(namesFormerNode && { on: present.on }) };
   const isUndoneAlready = version === undefined && versionOf(earlier) === versionOf(present);
   if (isUndoneAlready) {
-    const next = `To go further back, name a version from \`robonet app history ${name}\`.`;
-    if (withData) throw refused(`the last update of ${name} has been undone already`, next);
+    const advice = advise`To go further back, name a version from ${appHistory(name)}.`;
+    if (withData) throw refused(`the last update of ${name} has been undone already`, advice);
     const isStopped = draft.parts.volumes.keptUpdateOf(name) !== undefined;
     const statement = isStopped
       ? 'The earlier version starts on the data that the failed version left.'
       : 'The last update has been undone already, and the data stays as it is.';
-    const text = isStopped ? statement : `${statement} ${next}`;
+    const text = isStopped ? statement : `${statement} ${advice.next}`;
     draft.effects.push({ kind: 'data-stays', level: 'notice', subject: name, text, statement });
     return wanted;
   }

@@ -28,3 +28,8 @@ export function goBack(name: string, withData: boolean, role: Remedy['role'] = '
 export function choiceOfData(withPresentData: Remedy, withEarlierData: Remedy): Advice {
   return advise`To run the earlier version on the present data, run ${withPresentData}. To return to the data from before the update, and set the newer data aside, run ${withEarlierData}. Or deploy a corrected version.`;
 }
+
+export const appHistory = (name: string): Remedy =>
+  remedy('reads', `app history ${name}`, ['services.history', { name }]);
+
+export const SPREAD_APPS = remedy('repairs', 'app spread', ['services.spread', {}], { role: 'admin-key' });

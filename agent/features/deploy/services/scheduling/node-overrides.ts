@@ -2,6 +2,8 @@
  * Pins or stops a global service on one node. The placement stores that setting, so it survives updates and ends with
  * the service.
  */
+import { serviceDetails } from '#agent/platform/health/common-remedies.ts';
+import { advise } from '#agent/platform/health/remedy.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -45,7 +47,7 @@ function withOverride(before: Placement, node: NodeView, { name, isPinned, isSto
   const stoppedOn = new Set(before.stoppedOn);
   const version = before.replicas.find((replica) => replica.node === aid)?.version ?? pinned.get(aid);
   if (version === undefined && (isPinned === true || !stoppedOn.has(aid)))
-    throw refused(`${name} does not run on ${node.name}`, `See \`robonet service list ${name}\`.`);
+    throw refused(`${name} does not run on ${node.name}`, advise`See ${serviceDetails(name)}.`);
   if (isPinned === true && version !== undefined) pinned.set(aid, version);
   if (isPinned === false) pinned.delete(aid);
   if (isStopped === true) stoppedOn.add(aid);

@@ -1,6 +1,6 @@
 /** Makes the moves that even out the nodes' memory, one app at a time. */
-import { startApp } from '../public/remedies.ts';
-import { advise } from '#agent/platform/health/remedy.ts';
+import { startApp, SPREAD_APPS } from '../public/remedies.ts';
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { interruptionByMove } from '#agent/features/cluster/holds/public/interruptions.ts';
 import { resultOf } from '#agent/features/cluster/operations/public/client.ts';
 import type { Api, ApiContext, ParsedInputOf } from '#agent/platform/contract/contract.ts';
@@ -116,7 +116,7 @@ export async function moveApp(parts: Parts, move: PlannedMove, { principal, sign
   if (cause !== null)
     throw new Fault(errors.serviceUnhealthy, `${name} does not run after its move to ${to}: ${cause}`, {
       effect: 'No further app was moved.',
-      next: `Read \`robonet service logs ${name}\`.`,
+      ...advise`Read ${remedy('reads', `service logs ${name}`, ['services.logs', { name }], { role: 'user' })}.`,
     });
 }
 
@@ -134,7 +134,7 @@ async function reassign({ platform, records }: Parts, { name, from, fromId, toId
   if (folders.some((folder) => folder.name === name))
     throw new Fault(errors.serviceDefinitionRefused, `${name} has begun to keep data outside a volume on ${from}`, {
       effect: 'It stays there, and no further app was moved.',
-      next: 'Run `robonet app spread` again.',
+      ...advise`Run ${SPREAD_APPS} again.`,
     });
   const replicas = stored.value.replicas.map((each) => (each.node === fromId ? { ...each, node: toId } : each));
   const { succeeded } = await platform.store.transact({

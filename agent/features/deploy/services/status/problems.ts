@@ -1,4 +1,6 @@
 /** What services add to the mesh-wide list of problems. */
+import { SPREAD_APPS, appHistory } from '../public/remedies.ts';
+import { serviceDetails } from '#agent/platform/health/common-remedies.ts';
 import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isUneven } from '../placement/capacity.ts';
@@ -29,7 +31,6 @@ import { isUnencrypted } from '../cluster/app-keys.ts';
 
 const logsOf = (name: string): Remedy =>
   remedy('reads', `service logs ${name}`, ['services.logs', { name }], { role: 'user' });
-const detailsOf = (name: string): Remedy => remedy('reads', `service list ${name}`, ['services.list', { name }]);
 const adoption = (name: string): Remedy =>
   remedy(
     'repairs',
@@ -163,7 +164,7 @@ export class Problems {
     const why = obstacles.length > 0 ? `its present version cannot start here: ${obstacles.join(', ')}` : wait;
     if (why === null) return [];
     const text = `service ${name} is incomplete: ${why}`;
-    const advice = advise`Remove that cause, or choose other nodes. See ${detailsOf(name)}.`;
+    const advice = advise`Remove that cause, or choose other nodes. See ${serviceDetails(name)}.`;
     const plain = { headline: `${name} is incomplete: ${why}` };
     const words = { text, ...(why === wait && { plain }), ...advice };
     return [{ code: 'SERVICE_DEGRADED', severity: 'warning', subject: `${name} here`, service: name, ...words }];
@@ -180,8 +181,7 @@ export class Problems {
       return [];
     // After the missing node's return, the apps would have to move again.
     if (platform.members.list().some(isMissing)) return [];
-    const spread = remedy('repairs', 'app spread', ['services.spread', {}], { role: 'admin-key' });
-    const advice = advise`Run ${spread}, which restarts those that move, or accept it with ${acceptance(code)}.`;
+    const advice = advise`Run ${SPREAD_APPS}, which restarts those that move, or accept it with ${acceptance(code)}.`;
     const text = 'the apps are spread unevenly over the nodes';
     return [{ code, severity: 'notice', text, risks: ['mesh'], ...advice }];
   }
@@ -225,7 +225,7 @@ export class Problems {
       const placed = replicas.filter(({ node }) => nodes.isOnline(node));
       const isSettled = placed.length >= spec.replicas && placed.every(({ version }) => version === versionOf(spec));
       if (isSettled || isExpectedlyAbsent(this.#parts, name, spec)) return [];
-      const common = { service: name, ...advise`See ${detailsOf(name)}.` };
+      const common = { service: name, ...advise`See ${serviceDetails(name)}.` };
       if (placed.length >= spec.replicas) {
         const fitting = platform.members.online().filter((node) => nodes.obstacles(node, name, spec).length === 0);
         const updated = placed.filter(
@@ -326,7 +326,7 @@ export class Problems {
     const device = permissions.revokedAuthor(name, value);
     if (device === undefined || permissions.revocation(name, value.spec, value.author) !== null) return [];
     const text = `${name} was last changed from the paired browser ${device.name}, which is revoked`;
-    const history = remedy('reads', `app history ${name}`, ['services.history', { name }]);
+    const history = appHistory(name);
     const advice = advise`Check ${history}. If that change was yours, run ${adoption(name)}.`;
     return [{ code: 'SERVICE_UNADOPTED', severity: 'warning', subject: name, text, ...advice }];
   }
@@ -417,7 +417,7 @@ function failing(
       summary: isBlocked ? 'cannot start without the volumes' : undefined,
       // A replica that has not started has written no log.
       ...(isBlocked || failedToStart
-        ? advise`Remove that cause; ${detailsOf(name)} shows the next attempt.${restore}`
+        ? advise`Remove that cause; ${serviceDetails(name)} shows the next attempt.${restore}`
         : advise`Read ${logsOf(name)}.`),
     },
   ];

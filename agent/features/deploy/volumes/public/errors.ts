@@ -1,3 +1,4 @@
+import { type Advice } from '#agent/platform/health/remedy.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors, Fault } from '#core/errors/fault.ts';
@@ -45,10 +46,10 @@ export const errors = defineErrors({
 
 export const unavailable = (text: string, next: string): Fault =>
   new Fault(errors.volumeDataUnavailable, text, { next });
-export const refused = (text: string, next?: string): Fault =>
-  new Fault(errors.volumeChangeRefused, text, next === undefined ? {} : { next });
-export const notFound = (text: string, next?: string): Fault =>
-  new Fault(errors.volumeNotFound, text, next === undefined ? {} : { next });
+export const refused = (text: string, next?: Advice | string): Fault =>
+  new Fault(errors.volumeChangeRefused, text, typeof next === 'string' ? { next } : next);
+export const notFound = (text: string, next?: Advice | string): Fault =>
+  new Fault(errors.volumeNotFound, text, typeof next === 'string' ? { next } : next);
 
 /** The next step for volumes whose holder has left the mesh. */
 export function nextForOrphaned(service: string): string {

@@ -1,4 +1,7 @@
 /** Everything that deletes data or shortens its history. Each request needs approval; the nodes then carry it out. */
+import { snapshotsOf } from '../public/remedies.ts';
+import { STATUS } from '#agent/platform/health/common-remedies.ts';
+import { advise } from '#agent/platform/health/remedy.ts';
 import * as z from 'zod';
 import { notFound, refused } from '../public/errors.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
@@ -50,10 +53,7 @@ export class Removals {
     const all = await listSnapshots(this.#parts, found);
     const snapshot = all.find(({ id }) => id === input.snapshot);
     if (snapshot === undefined)
-      throw notFound(
-        `no reachable node has the snapshot ${input.snapshot}`,
-        `Run \`robonet volume snapshots ${service}\`.`,
-      );
+      throw notFound(`no reachable node has the snapshot ${input.snapshot}`, advise`Run ${snapshotsOf(service)}.`);
     if (snapshot.id === newestOf(all.map(({ id }) => id))?.id)
       throw refused(
         `${snapshot.id} is the newest snapshot of ${service}, from which it would recover`,
@@ -138,7 +138,7 @@ export class Removals {
     if (plan === undefined)
       throw refused(
         `this node does not know yet whether ${service} uses its volumes`,
-        'Try again, or see `robonet status`.',
+        advise`Try again, or see ${STATUS}.`,
       );
     return plan.use === 'removed' ? [] : Object.keys(plan.volumes);
   }

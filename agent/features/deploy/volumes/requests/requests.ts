@@ -1,4 +1,7 @@
 /** The commands that change or export volumes. Each checks the request, and passes it to the node that has the data. */
+import { snapshotsOf, useCopyOn } from '../public/remedies.ts';
+import { serviceDetails } from '#agent/platform/health/common-remedies.ts';
+import { advise } from '#agent/platform/health/remedy.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { FileEntry } from '../public/schemas.ts';
@@ -57,7 +60,7 @@ export class Requests {
     if (!canReplicate(parts, to))
       throw refused(`${name} lacks btrfs-progs or systemd`, `Install btrfs-progs on ${name}.`);
     if (servicePlanOf(parts, service)?.candidates.includes(to) === false)
-      throw refused(`${name} cannot run ${service}`, `See \`robonet service list ${service}\`.`);
+      throw refused(`${name} cannot run ${service}`, advise`See ${serviceDetails(service)}.`);
     if ((await reportOf(parts, record.holder, service))?.failure === null) {
       if (!canMove(record))
         throw refused(
@@ -258,10 +261,7 @@ export class Requests {
     const own = report.snapshots.filter((id) => all.includes(id));
     const snapshot = snapshotToRestore(own, all, at);
     if (snapshot === undefined)
-      throw notFound(
-        `no reachable node has a snapshot of ${service} that old`,
-        `Run \`robonet volume snapshots ${service}\`.`,
-      );
+      throw notFound(`no reachable node has a snapshot of ${service} that old`, advise`Run ${snapshotsOf(service)}.`);
     const { wall } = this.#parts.platform.clock.now();
     if (Math.abs((report.wall ?? wall) - wall) > MINUTE)
       throw refused(
@@ -289,7 +289,7 @@ export class Requests {
       if (other !== undefined && compareSnapshots(other, chosen) > 0 && damage === undefined && isDiskFull !== true)
         throw refused(
           `${nameOf(parts, node)} has a newer copy, from ${formatTimestamp(other.at)}`,
-          `Run \`robonet volume move ${service} --to ${nameOf(parts, node)} --accept-loss\`. From there the service can move without a further loss.`,
+          advise`Run ${useCopyOn(service, nameOf(parts, node))}. From there the service can move without a further loss.`,
         );
     }
   }
@@ -320,10 +320,7 @@ export class Requests {
   async #nodeWith(found: Found, snapshot: string): Promise<string> {
     const node = (await listSnapshots(this.#parts, found)).find(({ id }) => id === snapshot)?.nodes[0];
     if (node === undefined)
-      throw notFound(
-        `no reachable node has the snapshot ${snapshot}`,
-        `Run \`robonet volume snapshots ${found.service}\`.`,
-      );
+      throw notFound(`no reachable node has the snapshot ${snapshot}`, advise`Run ${snapshotsOf(found.service)}.`);
     return node;
   }
 

@@ -1,4 +1,7 @@
 /** Gives a service's volumes to a new name. Only their records change, so every copy and snapshot follows. */
+import { removalOf } from '../public/remedies.ts';
+import { STATUS } from '#agent/platform/health/common-remedies.ts';
+import { advise } from '#agent/platform/health/remedy.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { Transaction } from '#mesh/store/types.ts';
 import { refused } from '../public/errors.ts';
@@ -19,13 +22,16 @@ async function setsOf({ sets }: Parts, service: string): Promise<Entries> {
 /** Throws unless the volumes of `from` can get the name `to` now. */
 export async function checkRenaming(parts: Parts, from: string, to: string): Promise<void> {
   if ((await setsOf(parts, to)).some(({ value }) => !isEmpty(value)))
-    throw refused(`the mesh has volumes of ${to}`, `Choose another name, or run \`robonet volume remove ${to}\`.`);
+    throw refused(
+      `the mesh has volumes of ${to}`,
+      advise`Choose another name. To delete those volumes instead, run ${removalOf(to)}.`,
+    );
   for (const { value: record } of await setsOf(parts, from)) {
     const offline = [record.holder, ...record.standbys].find((node) => !isOnline(parts, node));
     if (offline !== undefined)
       throw refused(`${nameOf(parts, offline)} keeps volumes of ${from}, and is offline`, 'Try again when it is back.');
     if ((record.trial ?? record.keptUpdate ?? record.pendingImport) !== undefined || record.waitMs > 0)
-      throw refused(`an update, import or failover of ${from} has not ended`, 'See `robonet status`, and try again.');
+      throw refused(`an update, import or failover of ${from} has not ended`, advise`See ${STATUS}, and try again.`);
   }
 }
 

@@ -2,6 +2,7 @@
  * Advice for volumes that their holder cannot serve. It prefers the holder's own data, then the newest copy, then a
  * backup.
  */
+import { removalOf, useCopyOn } from '../public/remedies.ts';
 import { DATA_DISK_SKILL } from '#agent/platform/state/data-disk.ts';
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import { isProtected } from '#agent/platform/definitions/protected-services.ts';
@@ -11,9 +12,6 @@ import { canFollowDevices, hasVotersForFailover } from '../sets/placement.ts';
 import type { VolumeSet } from '../public/records.ts';
 import { namesakeOf, substituteOf } from '../sets/node-set-holders.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
-
-export const show = (service: string): Remedy =>
-  remedy('reads', `volume show ${service}`, ['volumes.list', { volume: service }]);
 
 export const roleFor = ({ platform }: Parts, services: readonly string[]): Remedy['role'] =>
   services.some((service) => isProtected(platform, service)) ? 'admin-key' : 'admin';
@@ -96,12 +94,10 @@ export function rescue(
     return { ...restore, remedies: restore.remedies?.map((each) => ({ ...each, assumesOff })) };
   }
   if (!hasQuorum(parts)) return { next: `repair the quorum, after which the copy on ${newest} can be used` };
-  const useCopy = remedy(
-    'discards',
-    `volume move ${service} --to ${newest} --accept-loss`,
-    ['volumes.move', { volume: service, to: newest, acceptLoss: true }],
-    { role: roleFor(parts, [service]), assumesOff: followsDevices ? [] : assumesOff },
-  );
+  const useCopy = useCopyOn(service, newest, {
+    role: roleFor(parts, [service]),
+    assumesOff: followsDevices ? [] : assumesOff,
+  });
   return advise`use the newest copy with ${useCopy}`;
 }
 
@@ -110,9 +106,7 @@ export function rescue(
  * them.
  */
 export function adviceForLostNodeSet(parts: Parts, set: string): Advice {
-  const removal = remedy('discards', `volume remove ${set}`, ['volumes.remove', { volume: set }], {
-    role: 'admin-key',
-  });
+  const removal = removalOf(set);
   if (namesakeOf(parts, set) === undefined)
     return advise`A new node of that name can continue from a backup. To do without that data, run ${removal}.`;
   const restore = parts.platform.restoreAdvice(set, 'lost');

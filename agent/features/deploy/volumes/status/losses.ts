@@ -1,9 +1,10 @@
 /** The problems of changes that a failover has lost: one for each loss, with its date and its snapshot. */
+import { snapshotsOf } from '../public/remedies.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
-import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
+import { type Advice, advise } from '#agent/platform/health/remedy.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { describeLoss, lossesOf } from '../model/describe.ts';
@@ -98,7 +99,7 @@ function adviceFor(
     return advise`Check the latest data, then run ${dismissAll}.${oldCopy(parts, service, node)}`;
   if (!isOnline(parts, loss.node))
     return advise`If ${node} returns with the same system, it tells what was lost. To do without that, run ${dismissAll}.`;
-  const snapshots = remedy('reads', `volume snapshots ${service}`, ['volumes.snapshots', { volume: service }]);
+  const snapshots = snapshotsOf(service);
   const get = `robonet volume get ${service}/VOLUME PATH --snapshot ID`;
   const forAll = alike.length > 1 ? advise` To do without those of every app, run ${dismissAll}.` : '';
   return advise`${snapshots} lists them as unreplicated, unless they were lost with a disk. Copy the files that you miss from each such snapshot with \`${get}\`, then run ${dismissOwn}.${forAll}`;

@@ -1,9 +1,10 @@
 /** What volumes add to the mesh-wide list of problems, and to a drain. */
+import { volumeDetails } from '../public/remedies.ts';
 import { followRemedy } from '#agent/features/cluster/status/public/follow-remedy.ts';
 import { worstFirst } from '#agent/features/cluster/status/public/report.ts';
 import { fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
 import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
-import { beforeRepair, move, preparation, rescue, show, takeOver, adviceForLostNodeSet } from './advice.ts';
+import { beforeRepair, move, preparation, rescue, takeOver, adviceForLostNodeSet } from './advice.ts';
 import type { Problem, Spare } from '#agent/platform/health/health.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
@@ -227,7 +228,7 @@ export class Problems {
     const first =
       standby === undefined
         ? `${lead} the old data disk on a node, whose volumes are then offered here`
-        : advise`${nameOf(parts, standby)} cannot use its copy now. See ${show(service)}`;
+        : advise`${nameOf(parts, standby)} cannot use its copy now. See ${volumeDetails(service)}`;
     return this.#withRescue(first, service, record);
   }
 
@@ -312,7 +313,7 @@ export class Problems {
     if (hosts.length < 2 || plan.use !== 'running') return [];
     const unprepared = hosts.find(({ aid }) => isOnline(this.#parts, aid) && !canReplicate(this.#parts, aid))?.name;
     const options = { role: 'admin-key' } as const;
-    let advice = advise`See ${show(service)}.`;
+    let advice = advise`See ${volumeDetails(service)}.`;
     if (unprepared !== undefined) advice = advise`Install btrfs-progs with ${preparation(this.#parts, unprepared)}.`;
     else if (!canMove(record))
       advice = advise`Run ${remedy('repairs', `service update ${service} --restart`, ['services.restart', { name: service }], options)}.`;
@@ -375,7 +376,7 @@ export class Problems {
       if (holder === undefined) return [{ ...base, severity: 'warning', next: `The holder sends a new copy. ${disk}` }];
       // Until the comparison, it is unknown whether a standby has the files intact.
       if (!this.#newest.has(service))
-        return [{ ...base, severity: 'critical', ...advise`See its copies with ${show(service)}.` }];
+        return [{ ...base, severity: 'critical', ...advise`See its copies with ${volumeDetails(service)}.` }];
       const standby = canMove(record) ? this.#newest.get(service) : undefined;
       if (standby !== undefined) {
         const advice = advise`Use another copy with ${move(this.#parts, service, standby)}; this one is then replaced. ${disk}`;
@@ -424,7 +425,7 @@ export class Problems {
         const cause = isUp ? (holder?.failure?.text ?? failure ?? this.#whyNoCopy(name)) : `${name} is offline`;
         const text = `the copy of ${service}'s volumes on ${name} is ${ageMs === null ? 'not up to date after ' : 'behind by '}${formatDuration(lagMs)}: ${cause}`;
         const severity = lagMs < LIMITS.lagAlertMs ? 'warning' : 'critical';
-        const advice = advise`See ${show(service)}. If the copy makes no progress, check the network and the disk of ${name}.`;
+        const advice = advise`See ${volumeDetails(service)}. If the copy makes no progress, check the network and the disk of ${name}.`;
         return [{ ...common, severity, text, summary: `the copy on ${name} is behind`, ...advice }];
       }),
     );

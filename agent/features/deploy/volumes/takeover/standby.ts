@@ -2,6 +2,8 @@
  * The standby's side of a service's volumes: it promises the holder not to take over, and takes over when the holder is
  * lost.
  */
+import { forgetRemedy } from '#agent/platform/health/common-remedies.ts';
+import { advise } from '#agent/platform/health/remedy.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
@@ -242,7 +244,7 @@ export class Standby {
     const holder = nameOf(parts, record.holder);
     const text = `${service} is pinned to ${holder}, and may still be running there`;
     if (volumesOfKind(record, 'local').length > 0)
-      throw refused(text, `If that node is gone for good, run \`robonet node forget ${holder}\` first.`);
+      throw refused(text, advise`If that node is gone for good, run ${forgetRemedy(holder)} first.`);
     if (!isHolderOff || !isAbsent(parts, record.holder))
       throw refused(text, `Switch ${holder} off, and run ${takeOverCommand(parts, record.holder)}.`);
   }

@@ -1,4 +1,6 @@
 /** Continues the services of a node that its owner has declared switched off. */
+import { forgetRemedy, pageOfNode } from '#agent/platform/health/common-remedies.ts';
+import { advise, pageRemedy } from '#agent/platform/health/remedy.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { refused } from '../public/errors.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -58,11 +60,11 @@ export async function requireOff(parts: Parts, { aid, name, address }: NodeView)
   if (!isAbsent(parts, aid))
     throw refused(
       `${name} is not known to be offline`,
-      `To move its services, run \`robonet node drain ${name}\`. If it has just failed, try again in a few seconds.`,
+      advise`To move its services, run ${pageRemedy(`node drain ${name}`, pageOfNode(name))}. If it has just failed, try again in a few seconds.`,
     );
   if (address !== null && (await parts.platform.node.probePort(address)) !== 'unreachable')
     throw refused(
       `a machine still answers at ${address}, so the services of ${name} may be running`,
-      `Switch it off, or start its agent. If it was reinstalled, run \`robonet node forget ${name}\`, after \`robonet voters repair\` if the mesh is read-only.`,
+      advise`Switch it off, or start its agent. If it was reinstalled, run ${forgetRemedy(name)}. If the mesh is read-only, that needs \`robonet voters repair\` first.`,
     );
 }

@@ -1,4 +1,5 @@
 /** The events and log lines of all nodes. */
+import { textOf } from '#agent/features/monitoring/logs/public/outages.ts';
 import type { Line } from '#agent/features/monitoring/logs/public/line.ts';
 import type { Tone } from '#agent/platform/contract/panel.ts';
 import { type Blocks, type CorePanel, nodeLink, time } from './shared.ts';
@@ -11,7 +12,7 @@ export const timelinePanel: CorePanel = {
   title: 'Timeline',
   async load({ api }) {
     const { lines, unreachable } = await api.call('logs.timeline', { limit: LINES });
-    const withoutCodes = lines.map((line) => ({ ...line, text: line.text.replace(/^[A-Z_]+: /, '') }));
+    const withoutCodes = lines.map((line) => ({ ...line, text: textOf(line) }));
     return blocksOf('Latest events', { lines: withoutCodes, unreachable });
   },
 };

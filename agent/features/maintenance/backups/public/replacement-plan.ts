@@ -1,4 +1,6 @@
 /** Plans a replacement. */
+import { forgetRemedy } from '#agent/platform/health/common-remedies.ts';
+import { advise } from '#agent/platform/health/remedy.ts';
 import type { ClientOptions } from '#agent/api/client.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { editStep } from '#agent/features/cluster/config/public/diff-lines.ts';
@@ -105,9 +107,7 @@ export async function findBoard(
     throw new Fault(
       ERROR_CODE.membershipChangeImpossible,
       `${former.name} may still be running, so it is not replaced`,
-      {
-        next: `Switch it off, and try again in a minute. If another machine has its address now, first run \`robonet node forget ${former.name}\`.`,
-      },
+      advise`Switch it off, and try again in a minute. If another machine has its address now, first run ${forgetRemedy(former.name)}.`,
     );
   return { ...known, settings, aid, fingerprint, formerAid };
 }

@@ -1,6 +1,10 @@
+import { STATUS } from '#agent/platform/health/common-remedies.ts';
+import { advise, pageRemedy } from '#agent/platform/health/remedy.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors, Fault, isFaultAmong } from '#core/errors/fault.ts';
+
+const BACKUP_LIST = pageRemedy('backup list', { panel: 'backups', title: 'Backups' });
 
 export const errors = defineErrors({
   backupDiskNotMounted: {
@@ -28,7 +32,7 @@ export const errors = defineErrors({
     why: 'One run could delete a file that the other needs.',
     effect: 'Nothing was written.',
     changedNothing: true,
-    next: 'Wait until it has finished. `robonet backup list` lists the schedules.',
+    ...advise`Wait until it has finished. ${BACKUP_LIST} lists the schedules.`,
     retry: 'later',
     exit: EXIT.tryAgain,
   },
@@ -38,7 +42,7 @@ export const errors = defineErrors({
     why: 'A backup is named by its folder and, unless it is on this computer, by --on NODE.',
     effect: 'Nothing was changed.',
     changedNothing: true,
-    next: 'Run `robonet backup list` to list them.',
+    ...advise`Run ${BACKUP_LIST} to list them.`,
     retry: 'never',
     exit: EXIT.failed,
   },
@@ -102,7 +106,7 @@ export const errors = defineErrors({
     title: 'the restore has not finished',
     why: 'It was cancelled or interrupted, or the node that runs it cannot be reached.',
     effect: "What it has restored stays. Each app has all of its old volumes, or all of the backup's.",
-    next: 'See `robonet status`, and restore again.',
+    ...advise`See ${STATUS}, and restore again.`,
     retry: 'never',
     exit: EXIT.failed,
   },

@@ -1,4 +1,6 @@
 /** The changes that take a node out of service. */
+import { forgetRemedy } from '#agent/platform/health/common-remedies.ts';
+import { advise } from '#agent/platform/health/remedy.ts';
 import * as z from 'zod';
 import {
   consequencesOf,
@@ -203,6 +205,6 @@ function stepsForHoldings(holdings: readonly Holding[], node: string): readonly 
 function requireOnline(node: NodeView): void {
   if (!node.self && node.liveness !== 'up')
     throw new Fault(ERROR_CODE.noLinkToPeer, `${node.name} cannot be reached: only an online node can be drained`, {
-      next: `If it is permanently gone, run \`robonet node forget ${node.name}\`.`,
+      ...advise`If it is permanently gone, run ${forgetRemedy(node.name)}.`,
     });
 }

@@ -15,7 +15,8 @@ export interface Outage {
   readonly observers: Set<string>;
 }
 
-export const textOf = ({ text }: Line): string => text.replace(/^[A-Z_]+: /, '');
+export const textOf = ({ code, text }: Line): string =>
+  code !== null && text.startsWith(`${code}: `) ? text.slice(`${code}: `.length) : text;
 
 /**
  * Derives the nodes' outages from their membership events. A node that was cut off reports all other nodes as down, so
