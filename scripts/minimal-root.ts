@@ -1,6 +1,6 @@
 /**
  * `node scripts/bootstrap.mjs minimal-root FOLDER` makes a minimal Debian system that has only Node, npm and git, and a
- * fresh clone of this checkout's last commit in `/home/tester/robonet`. CI runs the project's commands in it, so that a
+ * fresh clone of this checkout's last commit in `/srv/robonet`. CI runs the project's commands in it, so that a
  * package which they forget to install cannot be found by chance.
  */
 import { cp, realpath, symlink } from 'node:fs/promises';
@@ -12,7 +12,7 @@ const EXIT_USAGE = 64;
 /** What Node needs to start, and git, with which a user has made the clone. */
 const PACKAGES = ['libatomic1', 'libstdc++6', 'ca-certificates', 'git'];
 const USER = 'tester';
-const CLONE = `home/${USER}/robonet`;
+const CLONE = 'srv/robonet';
 const project = resolve(import.meta.dirname, '..');
 
 async function installNode(root: string): Promise<void> {
