@@ -12,7 +12,7 @@ import { SEVERITY_TONES } from './shared.ts';
 import { controlsFor } from './advice.ts';
 
 /** The codes of the notices about a request or a machine that waits for the owner's answer. */
-const AWAITS_ANSWER = /^(?:APPROVAL_WANTED|REQUESTS_WAITING|NEWCOMER_UNCONFIRMED)$/;
+const AWAITS_ANSWER = /^(?:APPROVAL_WANTED|REQUESTS_WAITING|REQUEST_DENIED|NEWCOMER_UNCONFIRMED)$/;
 
 /** The panel to link to, for each pattern of problem codes. */
 const PAGES: readonly (readonly [RegExp, panel: string, title: string])[] = [
