@@ -381,6 +381,7 @@ export const vocabulary: Vocabulary = {
       also: 'that, whether, if, can, be, really, actually, work, last, latest, from, last night, newest, most recent, usb, is, are, ok, good, intact, restorable, i can, still',
       slots: { app: { type: APP, isSingle: true } },
       command: () => ['backup', 'drill'],
+      page: () => ({ panel: 'backups' }),
     }),
     commandFrame({
       method: 'backups.run',
@@ -391,6 +392,7 @@ export const vocabulary: Vocabulary = {
       also: 'backup, from, last, latest',
       slots: { app: { type: APP, isSingle: true } },
       command: () => ['backup', 'drill'],
+      page: () => ({ panel: 'backups' }),
     }),
     restatedFrame({
       method: 'backups.run',

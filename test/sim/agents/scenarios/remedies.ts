@@ -6,6 +6,7 @@ import { actionsFor } from '#agent/features/interfaces/ui/panels/problem-actions
 import { newestCopyOf } from '../advice.ts';
 import { writesMissingFrom } from '../app.ts';
 import { inject } from '../faults.ts';
+import { Inbox } from '../inbox.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
 import { press } from '../page.ts';
@@ -113,6 +114,19 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(removal.command, 'robonet node forget c');
     await take(world, removal);
     assert(await world.until(async () => (await a.api('status')).nodes.length === 2));
+  },
+
+  async 'the record of a failed deployment has the buttons of its choices'(world) {
+    await Owner.setUp(world, 1, 0);
+    const inbox = new Inbox(world);
+    await inbox.deploy('good');
+    await sleep(5_000);
+    await inbox.deploy('hangs');
+    const { error } = await world.terminal().api('services.deployment', { name: 'inbox' });
+    assert.deepEqual(
+      controlsFor({}, error.remedies).actions.map(({ label }) => label),
+      ['Go back with the present data', 'Go back with the earlier data'],
+    );
   },
 
   async 'status fits a screen while one of three nodes is dead under five apps'(world) {
