@@ -2,7 +2,9 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { DAY } from '#core/time/time.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { DEFAULT_PERIODS } from './model/history.ts';
+import { SCHEDULES } from './model/keys.ts';
 import { panels } from './panels.ts';
+import { rules } from './request-text.ts';
 import { runWorker } from './worker/start-worker.ts';
 
 // A real run needs root. test/lan/phone.test.ts has one.
@@ -110,6 +112,9 @@ test('a time of day is set by a button or by --at, and stays until the interval 
   const settings = { node: 'attic', path, everyMs: DAY, keep: 3, systemDisk: true };
   await attic.client.call('backups.schedule', { ...settings, timeOfDay });
   await eventually(async () => expect((await attic.robonet(['backup', 'list'])).out).toContain('at 03:00'));
+  const [{ key, value }] = attic.platform('backups').store.local.list(SCHEDULES).entries;
+  const approval = rules[0].explain(key.slice(SCHEDULES.length), value, { nameOf: () => 'attic' });
+  expect(JSON.stringify(approval)).toContain('on attic every 24h at 03:00 (Europe/Oslo), keeping');
   const plan = async (...words) => {
     const { out, err } = await attic.robonet(['backup', 'run', path, '--on', 'attic', ...words, '--dry-run']);
     return out + err;

@@ -1,8 +1,8 @@
 import { fromStored } from './public/migrations.ts';
 import * as z from 'zod';
 import { access, loss, inOrderTo, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
-import { formatLimit } from '#core/terminal/duration.ts';
 import { describePolicy } from './model/history.ts';
+import { describeTiming } from './model/timing.ts';
 import { inheritance } from './records/inheritance.ts';
 import { ANY_NODE, INHERITANCE, RECOVERY_KEY, SCHEDULES } from './model/keys.ts';
 import { keyOf, schedule } from './records/registry.ts';
@@ -11,12 +11,12 @@ import { RESULTS } from './records/results.ts';
 export const rules: readonly WriteRule[] = [
   onPut(SCHEDULES, schedule, (key, value, { nameOf }) => {
     if (key !== keyOf(value)) return undefined;
-    const { host, path, everyMs, parts = [] } = value;
+    const { host, path, parts = [] } = value;
     const what = parts.includes('host-paths') ? "the whole mesh and its apps' host paths" : 'the whole mesh';
     const node = host === ANY_NODE ? ANY_NODE : nameOf(host);
     return inOrderTo(`schedule a backup to ${path}`, [
       access(
-        `copy ${what} to ${path} as root on ${node} every ${formatLimit(everyMs)}, keeping ${describePolicy(fromStored(value))}`,
+        `copy ${what} to ${path} as root on ${node} ${describeTiming(value)}, keeping ${describePolicy(fromStored(value))}`,
       ),
       ...(value.excludes ?? []).map((excluded) => loss(`leave ${excluded} out of that backup`)),
     ]);
