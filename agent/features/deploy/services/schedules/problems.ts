@@ -15,8 +15,8 @@ export function scheduleProblems(app: string, status: ScheduleStatus, here: stri
   const logCall = ['services.logs', { name: app, container, node }] as const;
   const logs = remedy('reads', `app logs ${app} ${container} --on ${node}`, logCall, { role: 'user' });
   const run = remedy('repairs', `app run ${app} --schedule ${name}`, [
-    'services.exec',
-    { name: app, command: [], schedule: name },
+    'services.run-schedule',
+    { name: app, schedule: name },
   ]);
   const restart = remedy('repairs', `app restart ${app} ${container}`, [
     'services.restart-container',

@@ -9,6 +9,7 @@ test.each([
   ['act', { action: 'reboot', on: [] }],
   ['services.deploy', { name: 'a', target: { kind: 'edit', variables: { A: 'b' } } }],
   ['services.deploy', { name: 'a' }],
+  ['services.exec', { name: 'shop', schedule: 'dump', command: ['rm', '-r', '/data'] }],
   ['settle', { node: 'a', copy: 'boot' }],
   ['approvals.request', { name: 'plugins.install', input: { name: 'a' } }],
 ])('a member gets no button for %s with %j', (method, input) => {
@@ -70,13 +71,3 @@ test.each([
     expect(context.operate.mock.calls).toMatchObject([[{ name: kind }, {}, { acceptLosses: ['volume:wiki@old'] }]]);
   },
 );
-
-test('the button of a scheduled command runs no other command, and reports a failure', () => {
-  const [button] = buttonsOf('services.exec', { name: 'shop', schedule: 'dump', command: ['rm', '-r', '/data'] });
-  expect(button.input).toEqual({ name: 'shop', command: [], schedule: 'dump', input: '' });
-  expect([[{ code: 0 }], [{ code: 1 }], []].map((items) => button.describe(items).tone)).toEqual([
-    undefined,
-    'warning',
-    'warning',
-  ]);
-});

@@ -37,6 +37,7 @@ import { pruneImages } from '#agent/features/deploy/images/public/changes.ts';
 import { removeName, renewCertificate } from '#agent/features/deploy/ingress/public/changes.ts';
 import { dismissData, moveApp, spreadApps } from '#agent/features/deploy/services/public/changes.ts';
 import { restartContainers } from '#agent/features/deploy/services/public/replica-changes.ts';
+import { runSchedule } from '#agent/features/deploy/services/public/schedule-change.ts';
 import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import {
   dismissLosses,
@@ -124,18 +125,8 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
   'services.restart': ({ name = '' }, _, api) => deployAction(api, name, { kind: 'restart' }, { label: 'Restart' }),
   'services.restart-container': ({ name = '', container = '' }, _, api) =>
     changeAction(api, restartContainers, { name, containers: [container] }, { label: `Restart ${container}` }),
-  // The button runs only a command of the app's approved definition, whatever command the remedy names.
-  'services.exec': ({ name = '', schedule = '' }): Action<'services.exec'> => ({
-    method: 'services.exec',
-    label: 'Run it now',
-    input: { name, command: [], schedule, input: '' },
-    confirm: `Run the scheduled command ${schedule} of ${name} now?`,
-    isStream: true,
-    describe: (items) =>
-      items.some((item) => 'code' in item && item.code === 0)
-        ? { message: `The command ${schedule} has succeeded.` }
-        : { message: `The command ${schedule} has failed again. Read the log of ${name}.`, tone: 'warning' },
-  }),
+  'services.run-schedule': ({ name = '', schedule = '' }, _, api) =>
+    changeAction(api, runSchedule, { name, schedule }, { label: 'Run it now' }),
   'services.rollback': ({ name = '' }, _, api) => deployAction(api, name, { kind: 'rollback' }, { label: 'Roll back' }),
   'services.spread': (_names, { only }, api) => {
     const { data: move } = chosenMove.safeParse(only);
