@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { defineChange } from '#agent/platform/changes/change.ts';
 import { describeRetention } from './model/describe.ts';
-import { dismissLosses, moveVolumes, recoverVolumes, restoreVolumes } from './public/data-changes.ts';
+import { dismissLosses, moveVolumes, recoverVolumes, restoreVolumes, takeSnapshot } from './public/data-changes.ts';
 import { pruneSnapshots, removeVolumes, setLimit } from './public/space-changes.ts';
 import { takeOverNode } from './public/takeover-change.ts';
 
@@ -33,6 +33,7 @@ export const setRetention = defineChange({
 
 export const changes = [
   takeOverNode,
+  takeSnapshot,
   restoreVolumes,
   moveVolumes,
   recoverVolumes,

@@ -13,7 +13,7 @@ import { isNodeSet } from './public/node-sets.ts';
 import { isEmpty, serviceName } from './public/records.ts';
 import { lookUp } from './sets/views.ts';
 
-type Verb = 'export' | 'replace' | 'move' | 'dismiss a loss in';
+type Verb = 'export' | 'take a snapshot of' | 'replace' | 'move' | 'dismiss a loss in';
 
 const TAKEOVER: Touch = { kind: 'admin', action: 'take over the volumes of another node' };
 
@@ -36,6 +36,7 @@ export function touchesOf(parts: Parts): Touches<'volumes'> {
     (await isFromBackupRunner(platform, from)) ? [] : [touch];
   return {
     'volumes.checkpoint': named('export'),
+    'volumes.take-snapshot': named('take a snapshot of'),
     'volumes.fingerprint': named('export'),
     'volumes.export': named('export'),
     'volumes.files': named('export'),

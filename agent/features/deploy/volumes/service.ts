@@ -165,6 +165,7 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       },
       ...spaceMethods(parts),
       'volumes.inventory': () => inventoryOf(parts),
+      'volumes.take-snapshot': (input, context) => new Requests(parts, context).takeSnapshot(input),
       'volumes.checkpoint': (input, context) => new Requests(parts, context).checkpoint(input),
       'volumes.move': (input, context) => {
         replanForMove();
@@ -259,6 +260,7 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       },
       'volumes.swap': ({ service, ...replacement }, { from }) => swapFor(parts, from, service, replacement),
       'volumes.snapshot': ({ service }) => local.holder(service).checkpoint(),
+      'volumes.keep-snapshot': ({ service }) => local.holder(service).checkpoint('undo'),
       'volumes.fingerprint-here': ({ service }) => fingerprintOf(local.get(service).set),
       'volumes.verify-here': ({ service }, { from }) => {
         const { set, standby } = local.get(service);

@@ -127,6 +127,18 @@ function restoreToSnapshot(which: string, synonyms: string, skipped: number): An
   });
 }
 
+const snapshotNow = (words: Pick<AnyFrame, 'examples' | 'nouns'> & { readonly verbs: string }): AnyFrame =>
+  frame({
+    method: 'volumes.take-snapshot',
+    commands: ['volume snapshots'],
+    ...words,
+    also: 'new, fresh, manual, its, just in case',
+    slots: { volume },
+    change: ({ volume }) => ({ name: 'volumes.take-snapshot', input: { volume } }),
+    input: ({ volume }) => ({ volume }),
+    answer: ({ service }) => ({ text: `Took a snapshot of ${service}.` }),
+  });
+
 const prune = (verbs: string, ...nouns: readonly string[]): AnyFrame =>
   commandFrame({
     method: 'volumes.prune',
@@ -286,6 +298,12 @@ export const vocabulary: Vocabulary = {
       input: ({ volume, snapshot }) => ({ volume, snapshot }),
       answer: restored,
     }),
+    snapshotNow({
+      examples: ['take a snapshot of {volume}'],
+      verbs: 'take, make, create, save, grab',
+      nouns: ['=snapshot, =restore point'],
+    }),
+    snapshotNow({ examples: ['snapshot {volume}'], verbs: 'snapshot' }),
     restoreToSnapshot('latest', 'last, newest, most recent', 0),
     // The latest snapshot has the present data.
     restoreToSnapshot('previous', 'prior', 1),

@@ -63,10 +63,6 @@ const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
     'sentences do not predict the effect of this failure. Ask "what happens if NODE fails". `robonet store status` and `robonet volume list` show the copies of your data',
   ],
   [
-    [/(?:^|, )(?:(?:take|make|create|do|save|grab) an? (?:\w+ )?(?:snapshot|restore point)|snapshot|checkpoint)\b/],
-    'volumes get their snapshots automatically, and before each update. "Snapshots of APP" lists them, and "back up now" makes a backup',
-  ],
-  [
     [
       /\bhow (?:to|(?:do|can) (?:i|we)) (?:add|join|set up)\b/,
       /\b(?:new|another|fifth) (?:raspberry )?(?:pi|node|machine)\b/,

@@ -29,6 +29,7 @@ const MANAGER_METHODS: readonly (keyof Api)[] = [
   'services.scale',
   'services.set-on-node',
   'volumes.restore',
+  'volumes.take-snapshot',
   'volumes.dismiss',
   'backups.run',
   'backups.dates',

@@ -1,8 +1,14 @@
 /** The jobs that an owner completes on the page of an app, of a catalogue's entry and of a node. */
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { features } from '#agent/features.ts';
+import { DeviceSession } from '#agent/features/interfaces/ui/device-session.ts';
+import { Devices } from '#agent/features/interfaces/ui/devices.ts';
 import { Pages } from '#agent/features/interfaces/ui/pages.ts';
+import { SESSION_MS, signSession } from '#agent/platform/authority/session.ts';
+import { createNodeCrypto } from '#core/node/crypto.ts';
+import { formatPublicKey } from '#mesh/driver/operator-key.ts';
 import { IMAGE } from '../app.ts';
 import { inject } from '../faults.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
@@ -11,30 +17,70 @@ import { Owner } from '../owner.ts';
 import { inFeature } from '../remote-device.ts';
 import type { Scenario } from '../world.ts';
 
+/** Pairs a browser, and returns a function that opens its session in an agent. */
+async function pair({ machines: [founder] }, role) {
+  const crypto = createNodeCrypto();
+  const pairOfKeys = crypto.signKey(randomBytes(32));
+  const key = formatPublicKey(pairOfKeys.publicKey);
+  await founder.api('approvals.add-operator', { name: role, role: role === 'manager' ? 'user' : role, key });
+  await founder.api('ui.add-device', { key, role, isConfirmed: true });
+  await sleep(5_000);
+  const signer = { publicKey: pairOfKeys.publicKey, sign: async (message) => crypto.sign(pairOfKeys, message) };
+  return async (platform) => {
+    const session = new DeviceSession(platform, new Devices(platform), key);
+    session.token = await signSession(signer, platform.node.status().self.aid, Date.now() + SESSION_MS);
+    return session;
+  };
+}
+
+function adminSession({ api }, calls) {
+  const call = (method, input, options) => {
+    calls.push({ method, input });
+    return api.call(method, input, options);
+  };
+  const status = () => api.call('status', {});
+  return { client: { ...api, call }, roleFor: () => 'admin', status, whileReachable: (load) => load };
+}
+
 /** Calls `work` with the blocks of a page, and with a function that finds the action of a button. */
-function onPage(machine, route, work = ({ blocks }) => blocks) {
-  return inFeature(machine, 'ui', async ({ api, signal }) => {
-    const status = () => api.call('status', {});
+function onPage(machine, route, work = ({ blocks }) => blocks, sessionOf = adminSession) {
+  return inFeature(machine, 'ui', async (platform) => {
+    const { signal } = platform;
     const calls = [];
-    const call = (method, input, options) => {
-      calls.push({ method, input });
-      return api.call(method, input, options);
-    };
-    const session = { client: { ...api, call }, roleFor: () => 'admin', status, whileReachable: (load) => load };
+    const session = await sessionOf(platform, calls);
     const pages = await Pages.load(session, features);
     const { blocks } = await pages.render(route, signal);
-    const buttons = blocks.flatMap((block) => [block, ...(block.rows ?? [])]).flatMap(({ actions = [] }) => actions);
+    const buttons = blocks
+      .flatMap((block) => [block, ...(block.rows ?? []), ...(block.notices ?? [])])
+      .flatMap(({ actions = [] }) => actions);
     const actionOf = (label) =>
       pages.findAction({ route, id: buttons.find((each) => each.label === label).id }, signal);
-    return work({ blocks, actionOf, api, calls });
+    return work({ blocks, buttons, actionOf, api: session.client, calls });
   });
 }
 
-const press = (machine, route, label) =>
-  onPage(machine, route, async ({ actionOf, api }) => {
-    const action = await actionOf(label);
-    return action.run({ api, values: {}, plan: (await action.preview({})).id, progress() {} });
-  });
+const press = (machine, route, label, sessionOf?) =>
+  onPage(
+    machine,
+    route,
+    async ({ actionOf, api }) => {
+      const action = await actionOf(label);
+      return action.run({ api, values: {}, plan: (await action.preview({})).id, progress() {} });
+    },
+    sessionOf,
+  );
+
+/** Asserts that a viewer has none of these buttons, and that the agent refuses their call. */
+const assertViewerCannot = (machine, route, viewer, labels, [method, input]) =>
+  onPage(
+    machine,
+    route,
+    async ({ buttons, api }) => {
+      assert(!buttons.some(({ label }) => labels.includes(label)));
+      await assert.rejects(api.call(method, input), /needs the role admin/);
+    },
+    viewer,
+  );
 
 const rowsOf = (blocks, title) =>
   blocks.find((block) => block.title === title).rows.map(({ cells }) => cells.map((cell) => cell?.text ?? cell));
@@ -71,6 +117,46 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal((await press(a, route, 'Run now')).message, 'dump has succeeded.');
     assert.match(await row(), /^dump\|succeeded today/);
     assert.equal(b.workloads.manager.jobs.length, 2);
+  },
+
+  async 'a manager runs a scheduled command, also from the notice of its failure, and a viewer cannot'(world) {
+    await Owner.setUp(world, 2, 0);
+    await world.must(`app up ${shop("{on: [b], schedules: {dump: {cron: '0 3 1 1 *', command: dump}}}")} --yes`);
+    const [a, b] = world.machines;
+    const manager = await pair(world, 'manager');
+    const viewer = await pair(world, 'viewer');
+    const route = { panel: 'apps', item: 'shop' };
+    b.workloads.manager.jobOutcome = { code: 1, output: 'connection refused', durationMs: 5_000 };
+    assert.match((await press(a, route, 'Run now', manager)).message, /^dump has failed/);
+    await sleep(60_000);
+
+    const call = ['services.run-schedule', { name: 'shop', schedule: 'dump' }];
+    await assertViewerCannot(a, route, viewer, ['Run now', 'Run it now'], call);
+    b.workloads.manager.jobOutcome = { code: 0, output: '', durationMs: 5_000 };
+    assert.equal((await press(a, route, 'Run it now', manager)).message, 'dump has succeeded.');
+    assert.equal(b.workloads.manager.jobs.length, 2);
+    await sleep(60_000);
+    assert.doesNotMatch(await world.must('status'), /scheduled command/);
+  },
+
+  async "a manager's button and a sentence each take a snapshot, which outlasts later writes"(world) {
+    await Owner.setUp(world, 2, 1);
+    const [a, b] = world.machines;
+    const manager = await pair(world, 'manager');
+    const viewer = await pair(world, 'viewer');
+    const route = { panel: 'apps', item: 'app1', section: 'data' };
+    const requested = async () => (await world.must('volume snapshots app1')).match(/\S+-undo(?= .*on request)/g) ?? [];
+    await assertViewerCannot(a, route, viewer, ['Take a snapshot'], ['volumes.take-snapshot', { volume: 'app1' }]);
+    await a.api('volumes.take-snapshot', { volume: 'app1', dryRun: true });
+    assert.deepEqual(await requested(), []);
+
+    for (const machine of [a, b])
+      assert.match((await press(machine, route, 'Take a snapshot', manager)).message, /^Took a snapshot of app1/);
+    assert.match(await world.must('do snapshot app1 --yes'), /Took a snapshot of app1/);
+    const taken = await requested();
+    assert.equal(taken.length, 3);
+    await sleep(120_000);
+    assert.deepEqual(await requested(), taken);
   },
 
   async 'the Install form leaves an app with kept data its old password'(world) {

@@ -413,14 +413,17 @@ export class Holder {
 
   /**
    * Returns a snapshot of the present contents, which is protected from thinning for a while. Reading it includes
-   * nested subvolumes.
+   * nested subvolumes. With a label, it is kept as long as the other snapshots with that label.
    */
-  checkpoint(): Promise<string> {
+  checkpoint(label?: 'undo'): Promise<string> {
     return this.#set.disk.runExclusive(async () => {
       const isOnTrial = this.#set.record.trial?.epoch === this.epoch;
+      // What a version on trial writes may be undone, so no snapshot may keep it.
+      if (isOnTrial && label !== undefined)
+        throw refused(`${this.#set.service} is being updated`, 'Take the snapshot when the update has ended.');
       const nested = isOnTrial ? [] : await this.#findNested();
       // No comparison shows a change within a nested subvolume.
-      const snapshot = await this.#snapshot(nested.length > 0);
+      const snapshot = await this.#snapshot(nested.length > 0, label);
       if (nested.length > 0) await this.#set.copy.makeWhole(this.epoch, snapshot, nested);
       this.replicator.hold(snapshot)();
       return snapshot;
@@ -627,9 +630,9 @@ export class Holder {
     return this.#set.copy.findNested(this.epoch);
   }
 
-  async #snapshot(isChanged = false): Promise<string> {
+  async #snapshot(isChanged = false, label?: 'undo'): Promise<string> {
     await this.#openLive();
-    return this.replicator.snapshot(undefined, isChanged);
+    return this.replicator.snapshot(label, isChanged);
   }
 
   async #openLive(): Promise<void> {

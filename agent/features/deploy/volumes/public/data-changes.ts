@@ -5,9 +5,19 @@ import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { describeMovedData, type Move } from './describe-move.ts';
 import { describeSetAside } from './describe-restore.ts';
 import { describeSnapshot } from './describe-snapshot.ts';
+import { VOLUME_LIMITS } from './limits.ts';
 
 const describeRestore = ({ service, snapshot }: OutputOf<Api['volumes.restore']>): string =>
   `the volumes of ${service} to ${describeSnapshot(snapshot)}`;
+
+export const takeSnapshot = methodChange({
+  method: 'volumes.take-snapshot',
+  summary: "Take a snapshot of a service's volumes now.",
+  steps: ({ service }) => [`take a snapshot of the replicated volumes of ${service}`],
+  outcome: ({ service }) => ({
+    message: `Took a snapshot of ${service}. The last ${VOLUME_LIMITS.labelledSnapshots} snapshots that were taken on request or before a restore are kept.`,
+  }),
+});
 
 export const restoreVolumes = methodChange({
   method: 'volumes.restore',

@@ -165,7 +165,7 @@ export const VOLUME_LIMITS = {
   retainedSnapshotsMax: 300,
   /** The pause in changes after which the preceding recent snapshot is also kept. */
   pauseMs: 5 * SECOND,
-  /** The number of snapshots that are kept from before restores and imports. */
+  /** The number of snapshots that are kept of those taken on request, or before restores and imports. */
   labelledSnapshots: 10,
   /** The number of earliest snapshots from before recent restores and imports that are also kept. */
   recentUndoSnapshots: 30,

@@ -174,6 +174,16 @@ export class Requests {
     );
   }
 
+  async takeSnapshot({ volume, dryRun }: Input<'volumes.take-snapshot'>): Output<'volumes.take-snapshot'> {
+    const found = find(this.#parts, volume);
+    const { service, record } = found;
+    if (volumesOfKind(record, 'replicated').length === 0) throw refused(`${volume} is local, and has no snapshots`);
+    const holder = this.#holderOf(found);
+    if (dryRun) return { service, snapshot: null };
+    const options = { signal: this.#signal, timeoutMs: LIMITS.stallMsMax };
+    return { service, snapshot: await this.#peers.rpc.call(holder, 'volumes.keep-snapshot', { service }, options) };
+  }
+
   async fingerprint({ volume }: Input<'volumes.fingerprint'>): Output<'volumes.fingerprint'> {
     const found = find(this.#parts, volume);
     const options = { signal: this.#signal, timeoutMs: HOUR };

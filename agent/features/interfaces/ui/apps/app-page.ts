@@ -19,7 +19,7 @@ import { endUpdateAction, removeAction, restartAction, updateAction } from './ch
 import { reserveAction } from './reservation.ts';
 import { editActions } from './edits.ts';
 import { linkOf, readFacts, subjectOf, troubleOf } from './facts.ts';
-import { snapshotsTable, volumesTable } from './history.ts';
+import { snapshotsTable, snapshotToolbar, volumesTable } from './history.ts';
 import { versionsTable } from './versions.ts';
 import { absentAppPage } from './removed.ts';
 import { schedulesTable } from './schedules-table.ts';
@@ -83,7 +83,7 @@ async function overview(request: Request, app: ServiceView): Promise<Blocks> {
 async function data(request: Request, app: ServiceView): Promise<Blocks> {
   const hasVolumes = app.spec.volumes !== undefined;
   const folders = writtenPathsOf(app.spec);
-  const parts = hasVolumes ? [volumesTable, appBackupBlock, snapshotsTable] : [appBackupBlock];
+  const parts = hasVolumes ? [volumesTable, appBackupBlock, snapshotToolbar, snapshotsTable] : [appBackupBlock];
   const blocks = await Promise.all(parts.map((part) => part(request, app).catch(failureBlock)));
   if (folders.length > 0) {
     const rows = folders.map((text) => ({ cells: [{ text, code: true }] }));

@@ -1,13 +1,13 @@
 /** An app's data, and the snapshots that it can return to. */
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
-import { restoreVolumes } from '#agent/features/deploy/volumes/public/data-changes.ts';
+import { restoreVolumes, takeSnapshot } from '#agent/features/deploy/volumes/public/data-changes.ts';
 import { removeVolumes } from '#agent/features/deploy/volumes/public/space-changes.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { SnapshotView } from '#agent/features/deploy/volumes/public/schemas.ts';
 import { hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
 import { volumePathOf } from '#agent/features/deploy/services/public/volume-names.ts';
-import type { PanelRequest, Row, Table } from '#agent/platform/contract/panel.ts';
+import type { PanelRequest, Row, Table, Toolbar } from '#agent/platform/contract/panel.ts';
 import { nodeLink } from '../panels/shared.ts';
 
 const PAGE_ROWS = 5;
@@ -40,6 +40,12 @@ export async function volumesTable({ api }: PanelRequest, { name }: ServiceView)
   };
 }
 
+/** Returns the button that takes a snapshot. A global app has one set of volumes on each node, and no such button. */
+export function snapshotToolbar({ api }: PanelRequest, { name, spec }: ServiceView): Promise<Toolbar> {
+  const take = changeAction(api, takeSnapshot, { volume: name }, { label: 'Take a snapshot' });
+  return Promise.resolve({ kind: 'toolbar', actions: spec.mode === 'global' ? [] : [take] });
+}
+
 export async function snapshotsTable({ api }: PanelRequest, { name: app, spec }: ServiceView): Promise<Table> {
   const volumes = spec.mode === 'global' ? await api.call('volumes.list', { volume: app }) : [{ service: app }];
   const lists = await Array.fromAsync(new Set(volumes.map(({ service }) => service)), async (name) =>
@@ -70,5 +76,5 @@ export async function snapshotsTable({ api }: PanelRequest, { name: app, spec }:
 function occasionOf({ label, updates = [], changedBytes }: SnapshotView): string | null {
   if (changedBytes !== undefined) return `${formatBytes(changedBytes)} of changes that were set aside`;
   if (updates.length > 0) return 'before an update';
-  return label && { undo: 'before a restore', unreplicated: 'changes that were set aside' }[label];
+  return label && { undo: 'on request, or before a restore', unreplicated: 'changes that were set aside' }[label];
 }
