@@ -379,7 +379,7 @@ function activeOf(text: string, known: Known): string {
   return object === undefined || base === verb ? text : `${base} ${object}${rest}`;
 }
 
-function baseFormOf(inflected: string, known: Known): string {
+export function baseFormOf(inflected: string, known: Known): string {
   const stem = inflected.replace(/(?:ing|ed)$/, '');
   return (
     [stem, `${stem}e`, stem.slice(0, -1)].find(

@@ -2,10 +2,12 @@ import { expect, test } from 'vitest';
 import { features } from '#agent/features.ts';
 import { namedLexicon, namesApi, NOW, readOnNamedMesh } from '#test/kit/sentence-mesh.ts';
 import { interpret } from './planner.ts';
+import { changesSomething } from './reading.ts';
 
 test.each([
   ['get the apps off nas, I want to check its memory', 'drain nas'],
   ['get all work off nas, we have to replace its fan', 'drain nas'],
+  ['nas is hot, get everything off nas, it is slow', 'drain nas'],
   ['get immich running, it is down', 'start immich'],
 ])('an order whose words could be a question stays an order beside its reason: %s', async (sentence, plain) => {
   expect(await readOnNamedMesh(sentence)).toMatchObject({ kind: 'graph', graph: (await readOnNamedMesh(plain)).graph });
@@ -19,6 +21,31 @@ test('an order beside a clause that is no reason is offered as a choice, and not
 });
 
 test.each([
+  ['have nas restarted, it is down', 'restart nas'],
+  ['nas is down, have it restarted', 'restart nas'],
+  ['nas should be restarted, it is down', 'restart nas'],
+  ['have nas drained, it is hot', 'drain nas'],
+  ['have wiki stopped', 'stop wiki'],
+  ['wiki is down, it needs restarting', 'restart wiki'],
+  ['get wiki running and show its status', 'get wiki running'],
+])('"%s" is not answered as a question, but offers "%s"', async (sentence, choice) => {
+  expect(await readOnNamedMesh(sentence)).toMatchObject({ kind: 'unclear', choices: [choice] });
+});
+
+test.each([
+  'has nas restarted, it is down',
+  'nas restarted, is it ok',
+  'has wiki stopped',
+  'have wiki stopped?',
+  'snapshots of wiki',
+])('"%s" stays a question', async (sentence) => {
+  const reading = await readOnNamedMesh(sentence);
+  expect([reading.kind, changesSomething(reading)]).toEqual(['graph', false]);
+});
+
+test.each([
+  ['take a snapshot of wiki now', { name: 'volumes.take-snapshot', input: { volume: 'wiki' } }],
+  ['snapshot wiki', { name: 'volumes.take-snapshot', input: { volume: 'wiki' } }],
   ['take over from pi-attic', { name: 'volumes.take-over', input: { node: 'pi-attic' } }],
   ['pi-attic is dead, take over its apps', { name: 'volumes.take-over', input: { node: 'pi-attic' } }],
   ['go on without pi-attic', { name: 'volumes.take-over', input: { node: 'pi-attic' } }],

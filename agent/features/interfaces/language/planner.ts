@@ -24,6 +24,7 @@ import { withNodeNames } from './node-set.ts';
 import { powerRefusalOf } from './outlook.ts';
 import { paraphrase, withoutIdiom } from './paraphrase.ts';
 import { PIS, withNodesForPis } from './pis.ts';
+import { possibleOrders, statementsIn } from './possible-orders.ts';
 import { questionsIn } from './question-clause.ts';
 import { hasUnknownWord, readExactly, readSentence, utteranceOf } from './read-sentence.ts';
 import {
@@ -35,7 +36,7 @@ import {
   type Reading,
   type Rejection,
 } from './reading.ts';
-import { type Known, mayHaveReason, outerClauses, withoutReason } from './reason.ts';
+import { type Known, mayHaveReason, withoutReason } from './reason.ts';
 import { mayHaveRemark, requestsIn } from './remark.ts';
 import { rewordedQuestion } from './rewording.ts';
 import { coversPast, IMPLIED_PERIOD, isAboutPast } from './tense.ts';
@@ -84,9 +85,9 @@ export async function interpret(
 }
 
 /**
- * Handles a sentence that reads as a question as a whole, although its first or last clause is an order. An answer would
+ * Handles a sentence that reads as a question as a whole, although one of its clauses may be an order. An answer would
  * let the user believe that the order was carried out. Returns the order if the rest is only a reason, and otherwise
- * offers it as a choice. Returns undefined if no such clause is an order.
+ * offers it as a choice. Returns undefined if no clause is an order.
  */
 async function readOrderIn(
   sentence: string,
@@ -94,16 +95,22 @@ async function readOrderIn(
   features: readonly Feature[],
   api: ApiCaller,
 ): Promise<Reading | undefined> {
-  for (const clause of outerClauses(sentence)) {
-    const order = await readWhole(clause, mesh, features, api, undefined);
-    if (order.kind !== 'graph' || !changesSomething(order)) continue;
-    const { frames } = await loadVocabularies(features);
-    const names = await loadNames(nameTypesOf(frames), api, { skills: mesh.lexicon.skills, status: mesh.status });
-    if (withoutReason(sentence, knownWords(mesh.lexicon, frames, names)).includes(clause))
-      return { ...order, sentence: order.sentence ?? clause };
-    const message = `"${clause}" is an order, and the rest of the sentence may limit it, so nothing was done.`;
-    return { kind: 'unclear', message, choices: [clause] };
-  }
+  const clauses = statementsIn(sentence);
+  if (clauses.length === 0) return undefined;
+  const { frames } = await loadVocabularies(features);
+  const names = await loadNames(nameTypesOf(frames), api, { skills: mesh.lexicon.skills, status: mesh.status });
+  const known = knownWords(mesh.lexicon, frames, names);
+  for (const clause of clauses)
+    for (const text of possibleOrders(clause, sentence, known)) {
+      const order = await readWhole(text, mesh, features, api, undefined);
+      if (order.kind !== 'graph' || !changesSomething(order)) continue;
+      if (withoutReason(sentence, known).includes(text)) return { ...order, sentence: order.sentence ?? text };
+      const message =
+        text === clause
+          ? `"${clause}" is an order, and the rest of the sentence may limit it, so nothing was done.`
+          : `"${clause}" may be an order, but nothing was done.`;
+      return { kind: 'unclear', message, choices: [text] };
+    }
   return undefined;
 }
 

@@ -109,19 +109,12 @@ export function mayHaveReason(sentence: string): boolean {
   return sentence.search(BOUNDARY) >= 0;
 }
 
-/**
- * Returns the sentence's first and last clause, unless it has only one. A clause that is a question or a single word is
- * left out.
- */
-export function outerClauses(sentence: string): readonly string[] {
-  const clauses = sentence
+/** Splits the sentence at the boundaries that surely end a clause. A question keeps its question mark. */
+export function clausesOf(sentence: string): readonly string[] {
+  return sentence
     .replaceAll('’', "'")
     .replace(/[\s.!)]+$/, '')
     .split(CLAUSE_END);
-  const outer = clauses.length < 2 ? [] : [clauses[0] ?? '', clauses.at(-1) ?? ''];
-  return outer.filter(
-    (clause) => clause.includes(' ') && !clause.endsWith('?') && !/^(?:wh\w+|how|is|are) /i.test(clause),
-  );
 }
 
 /**
