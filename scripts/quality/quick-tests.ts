@@ -12,18 +12,18 @@ export const SIMULATOR_SAMPLE: readonly string[] = [
 ];
 
 /** The sample of the tests that start whole agents. None of them needs root or another program. */
-export const AGENT_SAMPLE: readonly string[] = [
-  'agent/api/api.test.ts',
+const AGENT_SAMPLE: readonly string[] = [
   'agent/features/cluster/changes/changes.test.ts',
   'agent/features/cluster/kv/kv.test.ts',
-  'agent/features/cluster/operations/operations.test.ts',
   'agent/features/security/access/access.test.ts',
   'agent/features/storage/objects/safety.test.ts',
-  'test/authority.test.ts',
 ];
 
-/** The files that start a program only through the code that they test, which their imports do not show. */
-export const STARTS_PROGRAM_INDIRECTLY: readonly string[] = [];
+/** The files that need root or a program only through the code that they test, which their imports do not show. */
+const NEEDS_ROOT_OR_PROGRAM: readonly string[] = [
+  'agent/features/deploy/volumes/disk-refusals.test.ts',
+  'agent/features/maintenance/backups/storage/refusals.test.ts',
+];
 
 /** Test code that imports one of these modules starts an agent, a program or a browser. */
 const STARTERS = /^import (?!type )[^;]*from '(?:node:child_process|playwright-core|#agent\/runtime\/runtime\.ts)'/m;
@@ -33,7 +33,7 @@ const CONDITIONAL_TEST = /\.(?:runIf|skipIf)\(/;
 const isTestCode = (path: string): boolean => isTest(path) || path.endsWith('.fixture.ts');
 
 /** Whether a unit test file needs only Node, as far as the file and the test code that it imports show. */
-export function needsOnlyNode(checkout: Checkout, file: string): boolean {
+function needsOnlyNode(checkout: Checkout, file: string): boolean {
   const reached = new Set([file]);
   // The loop also visits the files that it adds.
   for (const path of reached) {
@@ -41,7 +41,7 @@ export function needsOnlyNode(checkout: Checkout, file: string): boolean {
     if (STARTERS.test(code) || CONDITIONAL_TEST.test(code)) return false;
     for (const { target } of importsOf(path, code)) if (target !== undefined && isTestCode(target)) reached.add(target);
   }
-  return !STARTS_PROGRAM_INDIRECTLY.includes(file);
+  return !NEEDS_ROOT_OR_PROGRAM.includes(file);
 }
 
 export function isQuickUnitTest(checkout: Checkout, file: string): boolean {

@@ -69,7 +69,7 @@ export async function addCatalog(invocation: Invocation, context: VerbContext): 
   return runLocalChange(
     {
       // A plan reads the whole catalogue, so it is made beforehand only if there is something to confirm.
-      plan: warnings.length === 0 || invocation.flag('dryRun') ? plan : await plan(),
+      plan: warnings.length === 0 ? plan : await plan(),
       asks: 'always',
       async run() {
         const added = await send(input);

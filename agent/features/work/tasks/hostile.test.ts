@@ -77,7 +77,11 @@ function lying(answer: (request: Reading) => ResponseOf<'task.read?'>): Peers {
     },
     record: () => undefined,
   } as unknown as TaskMesh; // as much as tasks look at
-  return new Peers(mesh, NO_STREAMS);
+  async function* open(_aid, _stream, { id, offset }) {
+    await new Promise((resolve) => setImmediate(resolve));
+    yield answer({ id, offset, bytesMax: LIMITS.pieceBytes, waitMs: 0 });
+  }
+  return new Peers(mesh, { open });
 }
 
 const lie = ({ offset, bytesMax }: Reading): Uint8Array => Buffer.from('lie').subarray(offset, offset + bytesMax);
