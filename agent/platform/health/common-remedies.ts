@@ -9,8 +9,6 @@ export const pageOfNode = (name: string): RemedyPage => ({ panel: 'nodes', item:
 
 export const STATUS = pageRemedy('status', { panel: 'apps', title: 'Apps' });
 
-export const UPDATE_EVERYWHERE = remedy('repairs', 'update --everywhere', ['update.start', {}], { role: 'admin-key' });
-
 /** Checks the node with this name. */
 export const doctorOn = (node: string): Remedy => remedy('reads', 'doctor', ['support.check', { node }], { node });
 

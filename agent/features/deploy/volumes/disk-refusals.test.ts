@@ -137,7 +137,10 @@ describe('a node', () => {
       ...{ ...writing, put: writing.transact, get: async () => stored && { value: stored, revision: 1 } },
       local: { get: () => local && { value: local }, list: () => ({ entries: [] }) },
     };
-    return { volumes: new LocalVolumes({ platform, pool, sets, gates: { removeKeptContainers: async () => {} } }), calls };
+    return {
+      volumes: new LocalVolumes({ platform, pool, sets, gates: { removeKeptContainers: async () => {} } }),
+      calls,
+    };
   }
 
   test.each([
