@@ -254,9 +254,9 @@ function processorMsOf(read, text) {
 describe.each(Object.entries(READERS))('%s', (_name, { size, read, files }) => {
   test.each(Object.entries(files))('with %s', { timeout: 120_000 }, (_shape, file) => {
     const first = processorMsOf(read, file(size));
+    const allowed = first < NEGLIGIBLE_MS ? NEGLIGIBLE_MS : GROWTH_MAX * processorMsOf(read, file(size / 8));
     // The first reading can include compiling the reader, or collecting the garbage of an earlier test.
-    const large = first < NEGLIGIBLE_MS ? first : Math.min(first, processorMsOf(read, file(size)));
-    const allowed = large < NEGLIGIBLE_MS ? NEGLIGIBLE_MS : GROWTH_MAX * processorMsOf(read, file(size / 8));
-    expect(large).toBeLessThan(allowed);
+    const large = first < allowed ? first : processorMsOf(read, file(size));
+    expect(large).toBeLessThan(Math.max(allowed, NEGLIGIBLE_MS));
   });
 });

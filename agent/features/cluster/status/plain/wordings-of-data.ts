@@ -54,6 +54,20 @@ export const DATA_WORDINGS: Wordings = {
     'Leave all nodes on. If this lasts, check their network and disks.',
   ],
   VOLUME_UNPROTECTED: ['{apps} {has|have} no spare copy', 'If that disk fails, only a backup can bring the data back.'],
+  VOLUME_SAVES_WAITING: [
+    '{apps} cannot finish saving',
+    'Each save waits until {nodes} reaches the other nodes.',
+    'Check the network of {nodes}.',
+  ],
+  VOLUME_RESTART_NEEDED: [
+    '{apps} would not move to another node after a failure',
+    'If that node fails, {apps} {waits|wait} for it.',
+    'Restart {apps}.',
+  ],
+  VOLUME_CONTAINER_KEPT: [
+    '{nodes} {keeps|keep} a former container of {apps}',
+    'It has saved files that are in no volume, copy or backup.',
+  ],
   VOLUME_INCOMPLETE: [
     'A folder of {apps} is not being copied',
     'Spare copies and snapshots lack that folder.',
