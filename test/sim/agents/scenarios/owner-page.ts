@@ -159,6 +159,18 @@ export const scenarios: Record<string, Scenario> = {
     assert.deepEqual(await requested(), taken);
   },
 
+  async 'no snapshot is taken of what a version on trial has written'(world) {
+    const owner = await Owner.setUp(world, 1, 1);
+    const [a] = world.machines;
+    const update = owner.deploy(world.apps[0], 'exits');
+    const isOnTrial = () =>
+      inFeature(a, 'volumes', ({ store }) => store.local.list('').entries.some(({ value }) => value?.trial != null));
+    assert(await world.until(isOnTrial, 60_000, 100));
+    await sleep(500);
+    await assert.rejects(a.api('volumes.take-snapshot', { volume: 'app1' }), /app1 is being updated/);
+    await update;
+  },
+
   async 'the Install form leaves an app with kept data its old password'(world) {
     await Owner.setUp(world, 1, 0);
     const [a] = world.machines;
