@@ -79,8 +79,8 @@ export class Dispatcher {
       parts.runningPerOwnerMax,
     );
     for (const { order, wish, operator } of kept) {
+      const task = newTask(order, this.#parts.peers.self);
       // After a restart no client is left to write its input.
-      const task = newTask({ ...order, input: false }, this.#parts.peers.self);
       this.#asked.set(order.id, { order: { ...order, input: false }, wish, operator, task });
     }
     for (const { job, phase, node, attempt } of this.#queue.entries) {
