@@ -350,22 +350,23 @@ async function synchronousAttribute(): Promise<void> {
   assert.equal(gates.state('strict').gap.cause, 'synchronous-writes');
 }
 
+const mounts = [
+  { type: 'volume', source: 'data', target: '/data' },
+  { type: 'volume', source: 'data', subpath: 'app.db', isFile: true, target: '/app/app.db' },
+  { type: 'host', source: '/usr', target: '/usr', readOnly: true },
+];
+
 async function filesBesideMountedFile(): Promise<void> {
-  const mounts = [
-    { type: 'volume', source: 'data', target: '/data' },
-    { type: 'volume', source: 'data', subpath: 'app.db', isFile: true, target: '/app/app.db' },
-    { type: 'host', source: '/usr', target: '/usr', readOnly: true },
-  ];
   const syncOf = (path) => job('single', FSYNC.replace('file', path));
   const besideFile = { cause: 'synchronous-writes', container: 'db', isBesideFile: true };
   await start('single', { mounts, network: undefined });
   const gates = await holding(subject, 'single');
   await expectHeld(gates, 'single', syncOf('/app/app.db'));
   await until(subject, syncOf('/elsewhere').hasReturned);
-  assert.equal(await gates.hasFilesBeside('single'), false);
+  assert.equal(await gates.findFileBeside('single'), undefined);
   assert.deepEqual(await expectGap(gates, 'single', syncOf('/app/log')), besideFile);
   await manager.stop('single', true);
-  assert.deepEqual([gates.state('single').gap, await gates.hasFilesBeside('single')], [besideFile, true]);
+  assert.deepEqual([gates.state('single').gap, await gates.findFileBeside('single')], [besideFile, 'log']);
 
   await manager.removeLeftovers([]);
   const [kept] = gates.keptContainers('single');
@@ -383,16 +384,22 @@ async function filesBesideMountedFile(): Promise<void> {
 }
 
 async function exemptService(): Promise<void> {
-  await start('alone', {});
+  await start('alone', { mounts });
   const gates = subject.startAgent();
   gates.exempt('alone');
   await manager.restart('alone', 'db');
+  assert.equal(await gates.findFileBeside('alone'), undefined);
   await gates.attach('alone');
   assert.equal(gates.state('alone').gap.cause, 'started-ungated');
   gates.hold('alone');
   await until(subject, subject.sync('alone').hasReturned);
   gates.open('alone');
+
+  await until(subject, job('alone', FSYNC.replace('file', '/app/log')).hasReturned);
+  assert.equal(await gates.findFileBeside('alone'), '/app/log');
   await manager.stop('alone');
+  await run(['podman', 'cp', `${gates.keptContainers('alone')[0]}:/app/log`, '/root/gate/unfiltered']);
+  await gates.removeKeptContainers('alone');
 }
 
 async function unsupportedMachine(): Promise<void> {

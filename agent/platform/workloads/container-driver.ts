@@ -31,6 +31,7 @@ import {
   portLabel,
   specsOf,
 } from './container-plan.ts';
+import { upgradeRemoval } from './container-removal.ts';
 import { awaitStarts, bindTo, hasEnded, launchErrorOf, showUnits, starterUnit, stopUnits } from './container-units.ts';
 import type { ContainerGroup, ExecOptions, Job, JobState, ServiceNetwork } from './containers.ts';
 import { DockerNeighbours } from './docker-neighbours.ts';
@@ -150,6 +151,7 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
 
   async stop(service: string, keepsContainers = false): Promise<void> {
     const folder = this.#folderOf(service);
+    upgradeRemoval(service, folder);
     if (keepsContainers && folder.exists) await this.#preventRemoval(service);
     await stopUnits([unitOf(service)]);
     await stopUnits(folder.readPlan().containers.map(({ name }) => containerUnit(service, name)));
@@ -220,8 +222,10 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     }
   }
 
-  async upgradeFirewalls(): Promise<void> {
-    for (const service of existsSync(this.#root) ? readdirSync(this.#root) : [])
+  async upgradeRunning(): Promise<void> {
+    const services = existsSync(this.#root) ? readdirSync(this.#root) : [];
+    for (const service of services) upgradeRemoval(service, this.#folderOf(service));
+    for (const service of services)
       if (existsSync(join(NETWORKS_FOLDER, `robonet-${service}.json`)))
         await runAsRoot('update of a firewall', ['/bin/sh', '-c', networkScript(service, 'add_sandbox_chain')]);
   }

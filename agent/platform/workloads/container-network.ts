@@ -2,8 +2,9 @@
 import { hash } from 'node:crypto';
 import { DYNAMIC_UIDS } from '../sandbox/accounts.ts';
 import { shellVariables } from './container-arguments.ts';
+import { SUBPATHS } from './container-mounts.ts';
 import { CONTAINER_DATA, UNGATED_DATA, VIRTUAL_RANGE } from './containers.ts';
-import { DNS_FUNCTIONS, NETWORK_FUNCTIONS } from './shell/scripts.ts';
+import { DNS_FUNCTIONS, KEEP_FUNCTIONS, NETWORK_FUNCTIONS } from './shell/scripts.ts';
 
 /** Where Podman keeps each network, as NAME.json. */
 export const NETWORKS_FOLDER = '/etc/containers/networks';
@@ -42,6 +43,7 @@ export function networkScript(service: string, rest: string): string {
     NETWORKS_FOLDER,
     CONTAINER_DATA,
     UNGATED_DATA,
+    SUBPATHS,
   });
-  return variables + DNS_FUNCTIONS + NETWORK_FUNCTIONS + rest;
+  return variables + DNS_FUNCTIONS + KEEP_FUNCTIONS + NETWORK_FUNCTIONS + rest;
 }

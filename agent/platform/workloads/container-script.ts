@@ -20,13 +20,13 @@ import {
 import { settingsFileOf, withDockerDefaults } from './container-defaults.ts';
 import { fingerprintOf } from './container-fingerprint.ts';
 import { lockFolderOf } from './container-locks.ts';
-import { file, mountsOf } from './container-mounts.ts';
+import { file, mountsOf, SUBPATHS } from './container-mounts.ts';
 import { nameResolutionOf } from './container-names.ts';
 import { type PlannedContainer, type ScriptPart, type ServiceContext, specsOf } from './container-plan.ts';
-import { type ContainerSpec, namespaceOwnersOf } from './container-spec.ts';
+import { type ContainerSpec, mountsWritableFile, namespaceOwnersOf } from './container-spec.ts';
 import { portZoneVariables } from './container-udp.ts';
 import { bindTo } from './container-units.ts';
-import { type BundledFile, type ContainerGroup, IMAGE_FACTS } from './containers.ts';
+import { type BundledFile, type ContainerGroup, IMAGE_FACTS, UNGATED_DATA } from './containers.ts';
 import { LOG_LIMIT_PROPERTIES } from './log-limit.ts';
 import { unitOf } from './systemd-driver.ts';
 import type { ServiceWorkload } from './workloads.ts';
@@ -34,6 +34,7 @@ import {
   CONTAINER_SCRIPT,
   DNS_FUNCTIONS,
   HOST_PATH_FUNCTIONS,
+  KEEP_FUNCTIONS,
   MOUNT_FUNCTIONS,
   ROUTE_FUNCTIONS,
 } from './shell/scripts.ts';
@@ -109,6 +110,10 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
       HAS_TTY: spec.tty === true,
       WORKDIR: spec.workdir,
       STOP_SECONDS: seconds(spec.stopTimeoutMs ?? service.stopTimeoutMs),
+      SERVICE: service.name,
+      MOUNTS_FILE: mountsWritableFile(spec),
+      SUBPATHS,
+      UNGATED_DATA,
       ...locks.variables,
     }),
     orderVariables(context, name, spec),
@@ -126,6 +131,7 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
     MOUNT_FUNCTIONS,
     DNS_FUNCTIONS,
     ROUTE_FUNCTIONS,
+    KEEP_FUNCTIONS,
     CONTAINER_SCRIPT,
   ].join('');
   const hook = {

@@ -400,3 +400,7 @@ export function startOrder(containers: Containers): readonly string[] {
   for (const name of Object.keys(containers)) visit(name, []);
   return order;
 }
+
+/** Whether it mounts a single file of a volume, beside which it may save files that no volume has. */
+export const mountsWritableFile = ({ mounts = [] }: ContainerSpec): boolean =>
+  mounts.some((mount) => mount.type === 'volume' && mount.isFile === true && mount.readOnly !== true);

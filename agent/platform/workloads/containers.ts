@@ -232,8 +232,8 @@ export interface ContainerEngine {
   dockerNeighbours(service: string): Promise<readonly DockerNeighbour[]>;
   /** Gives the running containers the node's name servers. It costs little if those are unchanged. */
   followNameServers(): Promise<void>;
-  /** Blocks sandboxed commands from the unpublished ports of services whose firewall lacks that rule. */
-  upgradeFirewalls(): Promise<void>;
+  /** Brings the firewall and the removal script of each service that an earlier release started up to date. */
+  upgradeRunning(): Promise<void>;
   /** Removes the containers that a reboot or a stop has kept, except those of `services`. */
   removeLeftovers(services: readonly string[]): Promise<void>;
 }

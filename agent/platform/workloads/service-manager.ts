@@ -77,7 +77,7 @@ export const SERVICE_MANAGER: Port<ServiceManager> = {
     namesAt: MINUTE,
     dockerNeighbours: MINUTE,
     followNameServers: QUERY_MS,
-    upgradeFirewalls: QUERY_MS,
+    upgradeRunning: QUERY_MS,
   },
   linux: (folders) => linuxServiceManager(new Drivers(folders)),
 };
@@ -151,7 +151,7 @@ function linuxServiceManager(drivers: Drivers): ServiceManager {
     namesAt: async (...query) => (await drivers.containers()).namesAt(...query),
     dockerNeighbours: async (service) => (await drivers.containers()).dockerNeighbours.of(service),
     followNameServers: async () => (await drivers.containers()).nameServers.follow(),
-    upgradeFirewalls: async () => (await drivers.containers()).upgradeFirewalls(),
+    upgradeRunning: async () => (await drivers.containers()).upgradeRunning(),
     removeLeftovers: async (services) => (await drivers.containers()).removeLeftovers(services),
   };
 }

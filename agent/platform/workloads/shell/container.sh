@@ -32,6 +32,10 @@ has_same_label() { [ "$(inspect '{{index .Config.Labels "robonet.settings"}}')" 
 
 remove() { podman rm --force --ignore --depend --time=0 "$container"; }
 
+# Whether it may have the only copy of files beside a mounted file. That also records them for the sync gate, whose
+# filter an earlier run may have lacked.
+has_own_data() { [ "$MOUNTS_FILE" = true ] && may_have_files_beside "$container"; }
+
 store_secrets() {
   for secret in $SECRETS; do podman secret create "$secret" "$secret"; done
 }
@@ -99,7 +103,14 @@ on_run() {
   fi
   rm -f "$NAME.pid" "$NAME.absent"
   case ${found#* } in
-    "exited $LABEL" | "created $LABEL") id=${found%% *} ;;
+    "exited $LABEL" | "created $LABEL")
+      id=${found%% *}
+      has_own_data || true
+      ;;
+    *" $LABEL")
+      if has_own_data; then keep_container "$container" "$(cat ./network 2>/dev/null)"; else remove; fi
+      create_permanent
+      ;;
     *)
       [ -z "$found" ] || remove
       create_permanent
@@ -207,11 +218,11 @@ on_exited() {
   forget_secrets
   remove_zone
   if [ ! -e "$NAME.pid" ]; then
-    remove || true
+    has_own_data || remove || true
   elif [ ! -e "$NAME.stopped" ] && ! is_stopped; then
     podman stop --time=0 "$container"
     podman container cleanup "$container"
-    is_stopped || remove
+    is_stopped || has_own_data || remove
   fi
 }
 

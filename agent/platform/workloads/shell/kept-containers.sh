@@ -1,31 +1,31 @@
 # shellcheck shell=sh
-# Keeps the containers of $SERVICE that have the only copy of files beside a mounted file, such as SQLite's NAME-wal.
-# sync-gate/ungated-data.pl describes the links in $UNGATED_DATA. A kept container's link is `kept PODMAN_NAME ID`.
+# Keeps the containers of $SERVICE that have the only copy of files beside a mounted file (files-beside.sh). A kept
+# container's link in $UNGATED_DATA is `kept PODMAN_NAME ID`.
 
-# Prints such a file for each folder that has one.
-files_beside() {
-  for link in "$UNGATED_DATA/$SERVICE/beside "*; do
-    [ ! -d "$link" ] || find "$link/" -maxdepth 1 -type f -size +0 -print -quit
+# with_containers COMMAND: adds the names of the service's containers, without those of `app run`.
+with_containers() {
+  names=$(podman ps --all --format='{{.Names}}') || return
+  # shellcheck disable=SC2046
+  "$1" $(echo "$names" | grep "^robonet-$SERVICE\\.[^_]")
+}
+
+# keep_container PODMAN_NAME NETWORK: renames it, so that it never starts again. Its files would damage a mounted file
+# that has changed since.
+keep_container() {
+  podman stop --time=0 "$1" || true
+  # The removal of a network would remove its containers.
+  [ -z "$2" ] || podman network disconnect --force "$2" "$1" || true
+  kept=robonet_kept.${1#robonet-}.$(cut -c 1-8 /proc/sys/kernel/random/uuid)
+  podman rename "$1" "$kept" || return
+  for link in "$UNGATED_DATA/$SERVICE/beside ${1#*.} "*; do
+    [ ! -L "$link" ] || mv -T "$link" "$UNGATED_DATA/$SERVICE/kept $kept ${link##* }"
   done
 }
 
-# Renames the containers, so that none starts again: its files would damage a mounted file that has changed since.
-# It keeps all of them, because Podman removes a container together with one whose namespace it shares.
+# It keeps all of them or none, because Podman removes a container together with one whose namespace it shares.
 keep_containers() {
-  [ -n "$(files_beside)" ] || return 0
-  suffix=$(cut -c 1-8 /proc/sys/kernel/random/uuid)
-  names=$(podman ps --all --format='{{.Names}}') || return
-  for name in $(echo "$names" | grep "^robonet-$SERVICE\\.[^_]"); do
-    podman stop --time=0 "$name"
-    # The removal of a network would remove its containers.
-    network=$(find_network)
-    [ -z "$network" ] || podman network disconnect --force "$network" "$name"
-    kept=robonet_kept.${name#robonet-}.$suffix
-    podman rename "$name" "$kept" || return
-    for link in "$UNGATED_DATA/$SERVICE/beside ${name#*.} "*; do
-      [ ! -L "$link" ] || mv -T "$link" "$UNGATED_DATA/$SERVICE/kept $kept ${link##* }"
-    done
-  done
+  may_have_files_beside "$@" || return 0
+  for name; do keep_container "$name" "$(find_network)" || return; done
 }
 
 forget_removed_containers() { find "$UNGATED_DATA/$SERVICE" -xtype l ! -name 'attribute *' -delete 2>/dev/null || true; }

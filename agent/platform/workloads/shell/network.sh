@@ -186,7 +186,7 @@ suspend_service() {
 
 # Removes everything but the volumes. The network goes after the containers, so that an interrupted run can be repeated.
 remove_service() {
-  keep_containers || return
+  with_containers keep_containers || return
   podman ps --all --format='{{.Names}}' | grep "^robonet-$SERVICE\\." |
     xargs -r -n 1 podman rm --force --ignore --depend --time=0
   if known=$(podman network ls --quiet); then

@@ -42,8 +42,11 @@ export interface SyncGates {
   state(service: string): GateState;
   /** Whether the service or one of its containers has been told to stop, and is still running. */
   isStopping(service: string): Promise<boolean>;
-  /** Whether the service's containers on this machine still have files that they saved beside a mounted file. */
-  hasFilesBeside(service: string): Promise<boolean>;
+  /**
+   * Returns a file that one of the service's containers on this machine has in its own layer beside a mounted file, with
+   * or without the filter. Finding one begins a gap.
+   */
+  findFileBeside(service: string): Promise<string | undefined>;
   /** The names in Podman of the containers that had such files when they were due to be removed. They never start again. */
   keptContainers(service: string): readonly string[];
   removeKeptContainers(service: string): Promise<void>;

@@ -13,7 +13,7 @@ import { containerUnit } from '../container-arguments.ts';
 import { readProc } from '../processes.ts';
 import { TRANSIENT_UNITS, unitOf } from '../systemd-driver.ts';
 import { type Gap, GAP_CAUSES, type GateState, type SyncGates } from './calls.ts';
-import { hasFilesBeside, keptContainersOf, lastingGapOf, removeKeptContainers } from './ungated-data.ts';
+import { findFileBeside, keptContainersOf, lastingGapOf, removeKeptContainers } from './ungated-data.ts';
 import { gateContainers, ungateContainers } from '../container-gate.ts';
 import { EXEMPT, GateSetup, hasPerl } from '../sync-gate-setup.ts';
 
@@ -98,7 +98,7 @@ export class LinuxSyncGates implements SyncGates {
     return stdout.trim() !== '';
   }
 
-  readonly hasFilesBeside = hasFilesBeside;
+  readonly findFileBeside = findFileBeside;
   readonly keptContainers = keptContainersOf;
   readonly removeKeptContainers = removeKeptContainers;
 

@@ -5,6 +5,6 @@ import { LinuxSyncGates } from './linux.ts';
 
 export const SYNC_GATES: Port<SyncGates> = {
   name: 'the sync gate',
-  deadlines: { attach: 2 * MINUTE, isStopping: MINUTE, hasFilesBeside: 3 * MINUTE, removeKeptContainers: 3 * MINUTE },
+  deadlines: { attach: 2 * MINUTE, isStopping: MINUTE, findFileBeside: 3 * MINUTE, removeKeptContainers: 3 * MINUTE },
   linux: ({ runDirectory }) => new LinuxSyncGates(runDirectory),
 };

@@ -40,9 +40,11 @@ export function keptContainersOf(service: string): readonly string[] {
 const callAsRoot = async (service: string, call: string): Promise<string> =>
   String(await rootShells.run(['timeout', '120', '/bin/sh', '-c', networkScript(service, call)]));
 
-export async function hasFilesBeside(service: string): Promise<boolean> {
-  if (!recordsOf(service).some(({ kind }) => kind === 'beside')) return false;
-  return (await callAsRoot(service, 'files_beside')) !== '';
+export async function findFileBeside(service: string): Promise<string | undefined> {
+  const [first] = (
+    await callAsRoot(service, 'command -v podman >/dev/null || exit 0; with_containers files_beside')
+  ).split('\n');
+  return first || undefined;
 }
 
 export async function removeKeptContainers(service: string): Promise<void> {

@@ -149,7 +149,7 @@ export class FakeServiceManager<Running extends Program> {
       namesAt: () => Promise.resolve([]),
       dockerNeighbours: () => Promise.resolve([]),
       followNameServers: () => Promise.resolve(),
-      upgradeFirewalls: () => Promise.resolve(),
+      upgradeRunning: () => Promise.resolve(),
       removeLeftovers: async (names) => {
         for (const name of this.kept) if (!names.includes(name)) this.kept.delete(name);
       },

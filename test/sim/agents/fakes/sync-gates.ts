@@ -60,7 +60,7 @@ export class FakeSyncGates {
         }),
       exempt: (service) => void this.#filtered.delete(service),
       isStopping: (service) => this.#host.call('gates.isStopping', 10, () => this.stopping.has(service)),
-      hasFilesBeside: async (service) => this.withFilesBeside.has(service),
+      findFileBeside: async (service) => (this.withFilesBeside.has(service) ? '/app/app.db-wal' : undefined),
       keptContainers: () => [],
       removeKeptContainers: () => Promise.resolve(),
       hold: (service) => {

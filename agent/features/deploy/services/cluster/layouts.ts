@@ -1,4 +1,5 @@
 /** Gathers what `place` needs from this node's copy of the store and its member list, and keeps the result until either changes. */
+import { mountsWritableFile } from '#agent/platform/workloads/container-spec.ts';
 import type { VolumePlan, VolumeState } from '#agent/features/deploy/volumes/public/interfaces.ts';
 import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/public/support.ts';
 import { copiesWanted } from '#agent/features/deploy/volumes/public/copies.ts';
@@ -197,9 +198,7 @@ export class Layouts {
       on: spec.on,
       isManual: spec.failover === 'manual',
       acceptsLoss: spec.failover === 'always',
-      mountsFile: Object.values(spec.containers ?? {}).some(({ mounts = [] }) =>
-        mounts.some((mount) => mount.type === 'volume' && mount.isFile === true && mount.readOnly !== true),
-      ),
+      mountsFile: Object.values(spec.containers ?? {}).some(mountsWritableFile),
       candidates,
       awaitingDevice,
       devices: followedDevicesOf(spec),

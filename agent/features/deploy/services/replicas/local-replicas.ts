@@ -120,7 +120,7 @@ export class LocalReplicas {
     const engine = this.#parts.platform.workloads.containers;
     if (engine.isInstalled() && !signal.aborted) {
       await this.#removeLeftovers();
-      await engine.upgradeFirewalls();
+      await engine.upgradeRunning();
     }
   }
 

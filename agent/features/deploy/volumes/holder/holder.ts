@@ -34,7 +34,7 @@ import { pastUndoneTakeover } from '../lease/split-brain.ts';
 import { assert } from '#core/errors/assert.ts';
 import { type HolderFacts, nextHolderStep } from './holder-step.ts';
 import { copiesWanted } from '../public/copies.ts';
-import { type GatingFacts, mainSiteSize, mayHaveCompleteStandby, needsFilter } from '../public/gating.ts';
+import { type GatingFacts, mainSiteSize, mayHaveCompleteStandby } from '../public/gating.ts';
 import { Wait } from '../public/wait.ts';
 
 export const canMove = (record: VolumeSet): boolean => volumesOfKind(record, 'local').length === 0;
@@ -76,7 +76,7 @@ export class Holder {
     this.renewal = new LeaseRenewal(set, this.replicator, (record) => this.#wanted(record));
     this.syncs = new HeldSyncs(set, this.replicator, {
       isListWanted: () => this.#isListWanted(this.#wantedWithoutList(set.record)),
-      needsFilter: () => needsFilter(this.#gating),
+      needsFilter: () => mayHaveCompleteStandby(this.#gating),
       updateRecord: () => this.renewal.step(),
     });
   }
@@ -264,7 +264,7 @@ export class Holder {
         await this.replicator.flush(to);
         await this.#set.write((record) => handedOver(record, to, base));
       };
-      await this.#whileStopped(move, { keepsFence: fence.isStopping, keepsContainers: this.#mayHaveFilesBeside });
+      await this.#whileStopped(move, { keepsFence: fence.isStopping, keepsContainers: this.#set.mayHaveFilesBeside });
       parts.platform.node.record({
         code: 'VOLUME_MOVED',
         severity: 'info',
@@ -276,21 +276,13 @@ export class Holder {
     });
   }
 
-  async #hasFilesBeside(): Promise<boolean> {
-    return this.#mayHaveFilesBeside && this.#set.parts.gates.hasFilesBeside(this.#set.workload);
-  }
-
-  get #mayHaveFilesBeside(): boolean {
-    const { parts, service } = this.#set;
-    return parts.plans.get(service)?.mountsFile === true || this.#set.hasDataInContainers;
-  }
-
   async #requireNoFilesBeside(): Promise<void> {
     const { service } = this.#set;
-    if (!(await this.#hasFilesBeside())) return;
+    const file = await this.#set.findFileBeside();
+    if (file === undefined) return;
     throw refused(
-      `${service} has saved files beside a mounted file, and a move would leave them behind`,
-      `Run \`robonet app stop ${service}\`, at which a database takes those files in, and move it then. To let it move by itself, mount the folder instead of the file.`,
+      `${service} has saved files beside a mounted file, such as ${file}, and a move would leave them behind`,
+      `Run \`robonet app stop ${service}\`, at which a database takes those files in, and move it then. To let it move by itself, mount the folder instead of the file, or add \`:ro\` to a file that it only reads.`,
     );
   }
 
@@ -528,7 +520,7 @@ export class Holder {
   async #shutDown(to: string | undefined): Promise<void> {
     try {
       if (to === undefined) return await this.#sendLastChanges();
-      if (await this.#hasFilesBeside()) return;
+      if ((await this.#set.findFileBeside()) !== undefined) return;
       await this.handOver(to);
       // The new holder may need this node's vote to confirm its epoch and to be assigned the service.
       const { parts, record } = this.#set;

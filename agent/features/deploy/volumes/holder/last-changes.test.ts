@@ -10,6 +10,7 @@ function formerHolder({ record, copy, damage = [] } = {}) {
     copy: { load: vi.fn(), lives: [1], snapshots: ['1-5-0', '1-6-0'], ...copy },
     parts: { pool: { stalledMs: 0 }, platform: { members: { list: () => members } } },
     disk: { runExclusive: (work) => work() },
+    hasDataInContainers: async () => false,
     snapshotOfPast: vi.fn(async () => '1-7-0'),
   };
 }
@@ -40,7 +41,7 @@ test.each([
 });
 
 test('a former holder with data outside its volumes confirms no last state', async () => {
-  const set = { ...formerHolder(), hasDataInContainers: true };
+  const set = { ...formerHolder(), hasDataInContainers: async () => true };
   await expect(sealLastChanges(set, 'b', 2)).rejects.toThrow('that are in no volume');
 });
 

@@ -32,7 +32,7 @@ export async function sealLastChanges(set: LocalSet, successor: string, epoch: n
   const { parts, copy, service } = set;
   const name = nameOf(parts, set.self);
   await set.read();
-  if (set.hasDataInContainers) throw refused(`${name} has files of ${service} that are in no volume`);
+  if (await set.hasDataInContainers()) throw refused(`${name} has files of ${service} that are in no volume`);
   // This needs no disk. The service cannot start here in the successor's epoch.
   if (set.record.epoch === epoch && set.record.base === set.finalSnapshot) return set.finalSnapshot;
   if (isDiskHung(parts) || set.damage.length > 0) throw refused(`the disk of ${name} has failed`);

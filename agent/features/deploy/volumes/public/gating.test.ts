@@ -1,21 +1,20 @@
 import { expect, test } from 'vitest';
-import { mayHaveCompleteStandby, needsFilter } from './gating.ts';
+import { mayHaveCompleteStandby } from './gating.ts';
 
 const THREE = { members: 3, hasLocalVolume: false, on: [] };
 
 test('an app that any of three members may run has the filter', () => {
-  expect([mayHaveCompleteStandby(THREE), needsFilter(THREE)]).toEqual([true, true]);
+  expect(mayHaveCompleteStandby(THREE)).toBe(true);
 });
 
 test.each([
-  [{ members: 1 }, false],
-  [{ hasLocalVolume: true }, false],
-  [{ on: ['a'] }, false],
-  [{ members: 2 }, true],
-  [{ isManual: true }, true],
-  [{ acceptsLoss: true }, true],
-  [{ devices: ['stick'] }, true],
-])('with %j an app has no filter, unless it mounts a file and can move: %s', (change, canMove) => {
-  const facts = { ...THREE, ...change };
-  expect([needsFilter(facts), needsFilter({ ...facts, mountsFile: true })]).toEqual([false, canMove]);
+  { members: 1 },
+  { members: 2 },
+  { hasLocalVolume: true },
+  { on: ['a'] },
+  { isManual: true },
+  { acceptsLoss: true },
+  { devices: ['stick'] },
+])('with %j an app has no filter', (change) => {
+  expect(mayHaveCompleteStandby({ ...THREE, ...change })).toBe(false);
 });

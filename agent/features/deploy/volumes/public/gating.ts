@@ -6,9 +6,7 @@ import type { VolumePlan } from './interfaces.ts';
 /** The fewest members that keep a quorum without one of them. */
 const FAILOVER_MEMBERS_MIN = 3;
 
-export interface GatingFacts extends Partial<
-  Pick<VolumePlan, 'acceptsLoss' | 'devices' | 'isManual' | 'mountsFile' | 'on'>
-> {
+export interface GatingFacts extends Partial<Pick<VolumePlan, 'acceptsLoss' | 'devices' | 'isManual' | 'on'>> {
   /** See `mainSiteSize`. */
   readonly members: number;
   readonly hasLocalVolume: boolean;
@@ -18,15 +16,9 @@ export interface GatingFacts extends Partial<
 export const mainSiteSize = (members: readonly NodeView[]): number =>
   members.filter((member) => member.liveness !== 'left' && !isRemote(member)).length;
 
-const mayLeaveNode = ({ members, hasLocalVolume, on = [] }: GatingFacts): boolean =>
-  members > 1 && !hasLocalVolume && on.length !== 1;
-
 /** Whether the definition and the mesh's size allow a failover that keeps what was synced. No passing state counts. */
 export function mayHaveCompleteStandby(facts: GatingFacts): boolean {
-  const { members, isManual = false, acceptsLoss = false, devices = [] } = facts;
-  return mayLeaveNode(facts) && members >= FAILOVER_MEMBERS_MIN && !isManual && !acceptsLoss && devices.length === 0;
+  const { members, hasLocalVolume, on = [], isManual = false, acceptsLoss = false, devices = [] } = facts;
+  const mayLeaveNode = !hasLocalVolume && on.length !== 1;
+  return mayLeaveNode && members >= FAILOVER_MEMBERS_MIN && !isManual && !acceptsLoss && devices.length === 0;
 }
-
-/** A planned move must leave no file behind that was saved beside a mounted one, and only the filter finds those. */
-export const needsFilter = (facts: GatingFacts): boolean =>
-  mayHaveCompleteStandby(facts) || (mayLeaveNode(facts) && facts.mountsFile === true);

@@ -87,9 +87,10 @@ test("the fence of a superseded holder closes despite its pin, and gets no stand
 test.each([
   [false, 903_000],
   [true, 960_000],
+  [false, 960_000, '/app/app.db-wal'],
 ])(
   'a pinned holder that was replaced keeps its subvolume until it has reported its changes: %s',
-  async (wasWritten, until) => {
+  async (wasWritten, until, fileBeside?) => {
     const platform = {
       members: { self: () => ({ aid: 'a' }) },
       state: { file: () => ({ isInUse: false }) },
@@ -101,7 +102,8 @@ test.each([
     const set = new LocalSet(
       {
         platform,
-        gates: { open: vi.fn(), state: () => ({}), keptContainers: () => [] },
+        gates: { open: vi.fn(), state: () => ({}), keptContainers: () => [], findFileBeside: async () => fileBeside },
+        plans: new Map([['db', { mountsFile: true }]]),
         leases: { read: vi.fn() },
         sets: { local: new Map([['db', { value, revision: 2 }]]) },
       },

@@ -163,10 +163,24 @@ export class LocalSet {
     return this.#fence.calls;
   }
 
+  /** Without a plan, as just after a boot, the service's mounts are unknown. */
+  get mayHaveFilesBeside(): boolean {
+    const { gates, plans } = this.parts;
+    return plans.get(this.service)?.mountsFile !== false || gates.state(this.workload).gap?.isBesideFile === true;
+  }
+
+  /** Returns a file that the service's containers here have beside a mounted file, and that a move would leave behind. */
+  async findFileBeside(): Promise<string | undefined> {
+    return this.mayHaveFilesBeside ? this.parts.gates.findFileBeside(this.workload) : undefined;
+  }
+
   /** Whether the service has saved files here that no snapshot has, so that snapshots cannot tell what it has lost. */
-  get hasDataInContainers(): boolean {
+  async hasDataInContainers(): Promise<boolean> {
     const { gates } = this.parts;
-    return gates.state(this.workload).gap?.isBesideFile === true || gates.keptContainers(this.workload).length > 0;
+    // The kept containers come last, because a container may be renamed meanwhile.
+    if (gates.state(this.workload).gap?.isBesideFile === true || (await this.findFileBeside()) !== undefined)
+      return true;
+    return gates.keptContainers(this.workload).length > 0;
   }
 
   get hasSystemd(): boolean {
@@ -398,7 +412,7 @@ export class LocalSet {
   async #correctLoss(epoch: number): Promise<void> {
     const { parts, copy, service } = this;
     const stated = lossOfEpoch(this.record, this.self, epoch);
-    if (stated === undefined || this.hasDataInContainers) return;
+    if (stated === undefined || (await this.hasDataInContainers())) return;
     const earlier = copy.snapshots;
     const last = await this.snapshotOfPast(epoch, []);
     if (last === undefined) return;
@@ -424,7 +438,7 @@ export class LocalSet {
     const { snapshots } = this.copy;
     const inSnapshots = divergenceOf(this.record, this.self, epoch, snapshots);
     if (inSnapshots === undefined) return;
-    const isComplete = !this.hasDataInContainers && (await this.copy.wasWritten(epoch)) === false;
+    const isComplete = !(await this.hasDataInContainers()) && (await this.copy.wasWritten(epoch)) === false;
     const loss = isComplete ? inSnapshots : withLastWindow(inSnapshots, this.parts.platform.clock.now().wall);
     const { value, revision } = await this.read();
     await this.swap(revision, withDivergence(value, loss));

@@ -3,6 +3,8 @@
 #
 #   beside CONTAINER ID      to a folder in the container's own layer, with files that belong to a mounted file
 #   attribute CONTAINER ID   to a volume in which a file has got the attribute `chattr +S`
+#
+# The ID is a number, or begins with `found-` in a record of ../files-beside.sh.
 my $RECORDS = '/var/lib/robonet-containers/.ungated';
 my $RECORDS_MAX = 64;
 
