@@ -178,8 +178,10 @@ async function takesOverVote(world) {
   await returns(world, a, b);
   await sleep(60_000);
   const { out } = await world.robonet('status', b);
-  assert.match(out, /b says that it has taken over from a/);
-  assert.doesNotMatch(out, /is down|not working|1 down/);
+  assert.match(out, /app1 does not run here, because b reports that its volumes were taken over/);
+  const headlines = (await b.api('status.checked', {})).problems.map(({ plain }) => plain?.headline).join('\n');
+  assert.match(headlines, /b says that it has taken over from a/);
+  assert.doesNotMatch(out + headlines, /is down|not working|1 down/);
   await rejoinsFromPage(world, b);
   await assertRejoined(world, a, b);
 }
