@@ -162,6 +162,9 @@ const measureFailover = async (): Promise<void> => {
       return (JSON.parse(printed) as { volumes: VolumeView[] }).volumes.find(isMet);
     });
   await sh(laptop, `provision admin@${b.address} admin@${voter.address} --accept-new --yes`);
+  // The service started on one node, and so without the sync gate.
+  await eventually(laptop, '{ robonet status --verbose || true; } | grep "app restart photos"');
+  await sh(laptop, 'robonet app restart photos --yes');
   await until('b can take over', ({ pinned, copies }) => pinned === null && (copies[0]?.ageMs ?? Infinity) < 10_000);
   await a.powerCut();
   await until('b has taken over', ({ holder, state }) => holder === 'b' && state === 'ready');

@@ -107,6 +107,11 @@ test('a laptop becomes an operator, and the card that it writes needs no other s
   await page.reload();
   await onLaptop('mkdir /media/card; touch /media/card/robonet.yaml; provision image --personalise /media/card');
   await lan.lab.addHost(boardWithCard('porch', BOARDS.porch, await onLaptop('cat /media/card/robonet.yaml')));
+  // The app started on one node, and so without the sync gate.
+  await until('`status` offers the restart', async () =>
+    (await statusOf(first)).problems.some(({ code }) => code === 'VOLUME_RESTART_NEEDED'),
+  );
+  await onLaptop('robonet app restart notes --yes');
   await until('the app survives the loss of any node', async () => {
     const { availability } = await statusOf(first);
     return availability.find(({ service }) => service === 'notes').survives.length === 3;
