@@ -73,16 +73,23 @@ function findAll() {
   });
 }
 
-/** Brings all apps to `a`, and saves one number that grows old and one that is new. Returns the old one. */
-async function prepare() {
+/** Brings all apps to `a`. After a fault, `a` learns of the failovers one by one, so each node is asked. */
+async function gather() {
   await until('all apps are on a', async () => {
-    const away = [...(await volumesOn('a'))].filter(([, { holder }]) => holder !== 'a');
-    await Promise.all(away.map(([name]) => sh('a', `robonet volume move ${name} --to a`)));
+    const views = await Promise.all(NODES.map(volumesOn));
+    const away = new Set(views.flatMap((view) => [...view].flatMap(([name, { holder }]) => (holder === 'a' ? [] : name))));
+    await Promise.allSettled([...away].map((name) => sh('a', `robonet volume move ${name} --to a`)));
+    expect([...away]).toEqual([]);
     return true;
   });
   await findAll();
+}
+
+/** Saves one number that grows old, and one that is new. Returns the old one. */
+async function prepare(ageMs = WRITEBACK_MS) {
+  await gather();
   const old = await saveEverywhere();
-  await sleep(WRITEBACK_MS);
+  await sleep(ageMs);
   await until('the apps that may fail over have a complete standby', async () => {
     const volumes = await volumesOn('a');
     expect(MOBILE.filter((name) => !volumes.get(name).copies.some(({ isComplete }) => isComplete))).toEqual([]);
@@ -150,7 +157,7 @@ describe.each(['other', 'card'])('with `volumes.disk` set to %s', (disk) => {
   });
 
   test('a shutdown of all nodes loses nothing', async () => {
-    await prepare();
+    await prepare(0);
     await Promise.all(NODES.map((node) => lan.host(node).shutDown()));
     await Promise.all(NODES.map((node) => lan.host(node).powerOn()));
     await expectSaved(() => lastNumber);
