@@ -77,7 +77,9 @@ function findAll() {
 async function gather() {
   await until('all apps are on a', async () => {
     const views = await Promise.all(NODES.map(volumesOn));
-    const away = new Set(views.flatMap((view) => [...view].flatMap(([name, { holder }]) => (holder === 'a' ? [] : name))));
+    const away = new Set(
+      views.flatMap((view) => [...view].flatMap(([name, { holder }]) => (holder === 'a' ? [] : name))),
+    );
     await Promise.allSettled([...away].map((name) => sh('a', `robonet volume move ${name} --to a`)));
     expect([...away]).toEqual([]);
     return true;

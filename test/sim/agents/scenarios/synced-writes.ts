@@ -250,6 +250,15 @@ export const scenarios: Record<string, Scenario> = {
     await expectWait(world, app);
   },
 
+  async 'an app that does nothing but sync without a change stops waiting'(world) {
+    const { app, holder } = await savingApp(world, 3, Infinity);
+    const { gates } = holder.workloads;
+    const startedAt = now();
+    while (gates.state(app.name).isHolding && now() - startedAt < 30_000)
+      await new Promise((done) => gates.sync(app.name, done));
+    assert.deepEqual(await completeOn(holder), []);
+  },
+
   async 'an app can save at its stop when all nodes shut down together'(world) {
     const { app, holder, standbys } = await savingApp(world, 3, Infinity);
     let hasSaved = false;

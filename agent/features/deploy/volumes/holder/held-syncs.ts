@@ -248,7 +248,10 @@ export class HeldSyncs {
 
   async #deliver(snapshot: string): Promise<void> {
     const lacking = (): readonly string[] => this.#awaited.filter((node) => !this.#replicator.has(node, snapshot));
-    for (const node of lacking()) this.standbys.charge(node);
+    for (const node of this.#awaited) {
+      if (this.#replicator.has(node, snapshot)) this.standbys.chargeCheck(node, this.waitingMs);
+      else this.standbys.charge(node);
+    }
     await this.#untilNoneLacks({
       lacking,
       work: () => lacking().flatMap((node) => this.#replicator.sendNow(node) ?? []),

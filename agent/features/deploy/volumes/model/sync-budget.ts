@@ -9,6 +9,12 @@ const USED_SHARE_MAX = 0.9;
 /** The period over which `isUsuallyExceeded` averages, and the least time for which it must have observed the app. */
 const USUAL_MS = HOUR;
 const OBSERVED_MS_MIN = 10 * MINUTE;
+/**
+ * The lasting time between syncs without a change, and their number in a row, which allows for a database's checkpoint
+ * of many files.
+ */
+const CHECK_INTERVAL_MS = 100;
+const CHECK_BURST = 500;
 
 /** Whether this replication window comes from the write budget of an SD card. */
 export const isCardWindow = (windowMs: number): boolean => windowMs > LIMITS.roundMs;
@@ -35,6 +41,8 @@ export class SyncBudget {
   readonly #burst = new Debt();
   /** Limits the wear of SD cards. */
   readonly #wear = new Debt();
+  /** Limits the time that syncs without a change wait, which cost no round. */
+  readonly #checks = new Debt();
   /** The rounds that the app would have needed within the last `rejoinQuietMs`, oldest first. */
   #demand: readonly { readonly at: number; readonly rounds: number }[] = [];
   #refusedAt = -Infinity;
@@ -51,6 +59,17 @@ export class SyncBudget {
     this.#burst.add(now, LIMITS.syncIntervalMs);
     if (isCardWindow(windowMs)) this.#wear.add(now, intervalOf(windowMs));
     return true;
+  }
+
+  /**
+   * Pays for a sync that had nothing to send. Returns false if the app lastingly makes too many of those, or spends over
+   * half of its time on them. Slowed down so, it would never make enough changes to use up its rounds.
+   */
+  takeCheck(now: number, waitedMs: number): boolean {
+    this.#checks.add(now, Math.max(CHECK_INTERVAL_MS, Math.min(2 * waitedMs, LIMITS.syncIntervalMs)));
+    if (this.#checks.at(now) < CHECK_BURST * CHECK_INTERVAL_MS) return true;
+    this.#refusedAt = now;
+    return false;
   }
 
   /** Notes the rounds that the app needed in the last `elapsedMs`, whether or not the standby was complete. */

@@ -97,6 +97,11 @@ export class CompleteStandbys {
     if (!this.#candidate(node).budget.take(sinceBoot(), windowMs)) this.drop(node);
   }
 
+  /** The same for a sync of which this standby lacked nothing. */
+  chargeCheck(node: string, waitedMs: number): void {
+    if (!this.#candidate(node).budget.takeCheck(sinceBoot(), waitedMs)) this.drop(node);
+  }
+
   /** Takes a standby off the wanted list. Syncs wait for it until a write of the record has succeeded. */
   drop(node: string): void {
     // A holder that was cut off itself has learned nothing about the standby.
