@@ -63,7 +63,7 @@ async function pairs(world: World, nodes: number): Promise<void> {
 
 async function setsUp(world: World, nodes: number): Promise<void> {
   const { a, failsOver } = await withVoters(world, nodes);
-  const cuts = await finishes(world, scheduleAction, { values: BUCKET, failsOver });
+  const cuts = await finishes(world, (api) => scheduleAction({ api, timeZone: 'UTC' }), { values: BUCKET, failsOver });
   assert.deepEqual(cuts.slice(0, 2), ['storing the credentials', 'storing the schedule']);
   await sleep(10_000);
   const [{ path, schedule }] = await a.api('backups.list');

@@ -73,7 +73,11 @@ test('the method of every remedy has a button, a link, or a reason for having ne
     return actions.length === 0 && link === undefined;
   });
   expect(calls.length).toBeGreaterThan(50);
-  expect(without.sort()).toEqual(Object.values(ONLY_IN_TERMINAL).flat().sort());
+  expect(without.toSorted((a, b) => a.localeCompare(b))).toEqual(
+    Object.values(ONLY_IN_TERMINAL)
+      .flat()
+      .toSorted((a, b) => a.localeCompare(b)),
+  );
 });
 
 describe('a failed change', () => {
