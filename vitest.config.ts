@@ -79,7 +79,7 @@ const lansAtOnce = Number(process.env['ROBONET_LANS'] ?? 2);
 
 const SLOW = [
   /\/test\/(?:sim\/(?:agents\/)?)?[^/]+$|\.long\.test\.ts$/,
-  /\/journeys\/(?:installation|app-failover|voters|ui|operators)/,
+  /\/journeys\/(?:guides|installation|app-failover|voters|ui|operators)/,
   /\/lan\/(?:plugins|https|services|pools|update|vpn|key-rotation|ingress|apply|app-files|approvals)\./,
 ];
 
