@@ -1,8 +1,10 @@
 /** Commands that follow work through an agent which stops meanwhile. */
-import { writeFileSync } from 'node:fs';
+import { randomUUID } from 'node:crypto';
+import { rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
@@ -16,12 +18,16 @@ afterAll(() => mesh.stop());
 test('run, workflow run, pool submit --wait and map finish with all their output after their agent has restarted', async () => {
   const [attic, desk] = mesh.agents;
   const file = join(mesh.folder, 'slow.yaml');
-  writeFileSync(file, JSON.stringify({ name: 'slow', steps: { wait: { sleep: '4s' } } }));
-  const slowEcho = ['sh', '-c', 'sleep 4; echo "$0"', '{}'];
+  writeFileSync(file, JSON.stringify({ name: 'slow', steps: { wait: { sleep: '25s' } } }));
+  // The work waits for this file, so that it outlasts the restart also on a busy machine.
+  const finish = join(tmpdir(), `robonet-followers-${randomUUID()}`);
+  onTestFinished(() => rmSync(finish, { force: true }));
+  const wait = `until [ -e ${finish} ]; do sleep 0.2; done`;
+  const slowEcho = ['sh', '-c', `${wait}; echo "$0"`, '{}'];
   await attic!.robonet(['worker', 'start', 'echo', '--on', 'attic', '--', ...slowEcho]);
   vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from([Buffer.from('x\n')]) as never);
   const commands = [
-    ['run', '--no-input', '--on', 'attic', '--', 'sh', '-c', 'echo before; sleep 4; echo after; exit 3'],
+    ['run', '--no-input', '--on', 'attic', '--', 'sh', '-c', `echo before; ${wait}; echo after; exit 3`],
     ['workflow', 'run', file],
     ['pool', 'submit', 'echo', 'a', '--wait'],
     ['map', '--on', 'attic', '--', ...slowEcho],
@@ -37,8 +43,11 @@ test('run, workflow run, pool submit --wait and map finish with all their output
   const [{ created }] = mapPool();
   await desk!.stop();
   await desk!.start();
-  await eventually(() => expect(mapPool()[0].revision).toBeGreaterThan(created));
+  // A map that ends here has failed, and its result says why.
+  const resumed = eventually(() => expect(mapPool()[0].revision).toBeGreaterThan(created)).then(() => 'resumed');
+  expect(await Promise.race([resumed, commands.at(-1)])).toBe('resumed');
   expect(mapPool()).toMatchObject([{ created }]);
+  writeFileSync(finish, '');
   const err = expect.stringContaining('reconnecting');
   expect(await Promise.all(commands)).toMatchObject([
     { code: 3, out: 'before\nafter\n', err },

@@ -145,6 +145,7 @@ export const TRIED_ELSEWHERE: Readonly<Record<string, string>> = {
   'test/lan/undo.test.ts': 'volumes.move volumes.restore volumes.import services.scale services.exec',
   'test/indirect-rights.test.ts': 'volumes.import-all backups.restore-app',
   'test/sim/agents/scenarios/fleet.ts': 'services.set-on-node',
+  'test/sim/agents/scenarios/owner-page.ts': 'services.run-schedule',
   'test/undo-admissions.test.ts': 'approve access.verify',
   'test/undo-dismissals.test.ts': 'volumes.dismiss services.dismiss schedule-dismiss alerts.acknowledge',
 };

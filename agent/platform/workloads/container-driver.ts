@@ -31,7 +31,7 @@ import {
   portLabel,
   specsOf,
 } from './container-plan.ts';
-import { upgradeRemoval } from './container-removal.ts';
+import { upgradeRemoval } from './migrations.ts';
 import { awaitStarts, bindTo, hasEnded, launchErrorOf, showUnits, starterUnit, stopUnits } from './container-units.ts';
 import type { ContainerGroup, ExecOptions, Job, JobState, ServiceNetwork } from './containers.ts';
 import { DockerNeighbours } from './docker-neighbours.ts';

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { ServiceFolder } from './container-folder.ts';
 import { SUBPATHS } from './container-mounts.ts';
 import { networkScript } from './container-network.ts';
-import { upgradeRemoval } from './container-removal.ts';
+import { upgradeRemoval } from './migrations.ts';
 import { CONTAINER_DATA } from './containers.ts';
 import { CONTAINER_SCRIPT, KEEP_FUNCTIONS } from './shell/scripts.ts';
 

@@ -16,6 +16,12 @@ const archive = () => archiveOf(new Map([['imported', 'text']]));
 const oneArchive = { body: async () => [await archive()] };
 const allArchives = { body: async () => Array.fromAsync(joinParts([[await archive()]])) };
 const epochOf = async (scene, app) => (await scene.volumeRecord(app)).value.epoch;
+/** After a move or a restore, the record is pinned until a standby is complete again. With one voter it always is. */
+async function takeoverOf(scene, app) {
+  if (scene.voters > 1) await scene.until(async () => !(await scene.volumeRecord(app)).value.isPinned, 300_000);
+  return { service: app, epoch: await epochOf(scene, app), isHolderOff: true };
+}
+
 /** Only the holder may send these to a standby. */
 const fromHolder = { from: holder, to: standby };
 
@@ -166,7 +172,7 @@ export const peer: Examples = {
   'volumes.verify-here': onApps(ofService, fromHolder),
   'volumes.edit-undo-points': onApps((_scene, app) => ({ service: app, edit: { kind: 'data' } }), { to: holder }),
   'volumes.take-over': [
-    ...onApps(async (scene, app) => ({ service: app, epoch: await epochOf(scene, app), isHolderOff: true }), {
+    ...onApps(takeoverOf, {
       to: standby,
       fails: ({ voters }) => (voters === 1 ? /may still be running/ : undefined),
       // The app starts on the new holder only once the former holder's lease has ended.

@@ -62,11 +62,12 @@ export function start(platform: Platform): Service<'pools'> {
       async *'pools.map'({ workers, id = randomBytes(4).toString('hex'), ...options }, { body, principal, signal }) {
         if (workers.grantToken !== undefined)
           throw new Fault(errors.poolRequestRefused, 'only the workers of `pools.deploy` take a grant');
-        const { deployment } = await deployments.place(workers);
         const pool = TEMPORARY_PREFIX + id;
         const earlier = (await deployed.get(pool))?.value;
-        if (earlier !== undefined && subjectOf(pool, earlier) !== subjectOf(pool, deployment))
+        if (earlier !== undefined && subjectOf(pool, earlier) !== subjectOf(pool, workers))
           throw new Fault(errors.poolRequestRefused, `another map has the id ${id}`);
+        // A map that continues keeps its workers. An agent that has just started would find their nodes offline.
+        const deployment = earlier ?? (await deployments.place(workers)).deployment;
         const lease = await store.lease(MAP_LEASE_MS);
         try {
           await deployed.put(

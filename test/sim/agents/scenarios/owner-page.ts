@@ -139,6 +139,26 @@ export const scenarios: Record<string, Scenario> = {
     assert.doesNotMatch(await world.must('status'), /scheduled command/);
   },
 
+  async 'sentinel undo takes back what a scheduled command wrote when a member without a key ran it'(world) {
+    await Owner.setUp(world, 2, 0);
+    const [, b] = world.machines;
+    const compose = `services: {db: {image: ${IMAGE}, restart: always, volumes: ['data:/data']}}
+volumes: {data: {}}
+x-robonet: {on: [b], schedules: {dump: {cron: '0 3 1 1 *', command: dump}}}`;
+    const target = { kind: 'compose', source: { files: { 'compose.yaml': compose } } };
+    await b.apiWithoutKey('services.deploy', { name: 'shop', target });
+    assert(await world.until(() => b.programs('shop').length === 1));
+    const files = () => b.programs('shop')[0].context.volumes.get('/data');
+    await b.inAgent(() => files().write('dump', 'good'));
+    await sleep(120_000);
+
+    await b.apiWithoutKey('services.run-schedule', { name: 'shop', schedule: 'dump' });
+    await b.inAgent(() => files().write('dump', 'spoiled'));
+    await sleep(10_000);
+    await world.must('sentinel undo b --since 1m --yes');
+    assert(await world.until(() => b.programs('shop').length === 1 && files().read('dump') === 'good'));
+  },
+
   async "a manager's button and a sentence each take a snapshot, which outlasts later writes"(world) {
     await Owner.setUp(world, 2, 1);
     const [a, b] = world.machines;
