@@ -84,6 +84,7 @@ test('only the platform starts workloads', () => {
     'hardware/binding/otp-binding.ts',
     'lib/facts/background-report.ts',
     'backups/storage/programs.ts',
+    'apps/docker-files-beside.ts',
     'apps/docker-project.ts',
     'images/push-command.ts',
     'onboarding/colonize/appliance.ts',

@@ -22,7 +22,13 @@ const dockerContainer = z.object({
   HostConfig: z.object({ RestartPolicy: z.object({ Name: z.string() }) }),
   NetworkSettings: dockerEndpoints,
   Mounts: z.array(
-    z.object({ Type: z.string(), Name: z.string().optional(), Source: z.string(), Destination: z.string() }),
+    z.object({
+      Type: z.string(),
+      Name: z.string().optional(),
+      Source: z.string(),
+      Destination: z.string(),
+      RW: z.boolean().optional(),
+    }),
   ),
 });
 export type DockerContainer = z.infer<typeof dockerContainer>;

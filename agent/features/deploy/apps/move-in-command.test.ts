@@ -1,5 +1,8 @@
-import { expect, test } from 'vitest';
-import { requireUnused } from './move-in-command.ts';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { requireUnused, stopForCopy } from './move-in-command.ts';
 
 test.each([
   [[{ name: 'shop' }], [], 'in the mesh already'],
@@ -9,4 +12,48 @@ test.each([
   const client = { call: (method) => (method === 'services.list' ? services : { volumes }) };
   await expect(requireUnused(client, 'shop')).rejects.toThrow(text);
   await requireUnused(client, 'wiki');
+});
+
+/** Stops a container that mounts /app/app.db and has these files in its own layer. `onStop` runs in that layer. */
+function stopWith(files, { onStop = ':', RW = true } = {}) {
+  const folder = mkdtempSync(`${tmpdir()}/docker-`);
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    rmSync(folder, { recursive: true });
+  });
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(`${folder}/layer/app/${path}`), { recursive: true });
+    writeFileSync(`${folder}/layer/app/${path}`, text);
+  }
+  const script = `#!/bin/sh
+cd ${folder}/layer
+case $1 in
+  stop) ${onStop} ;;
+  diff) find . -mindepth 1 -printf 'A /%P\\n' ;;
+  cp) [ -e ../broken ] || exec tar -c ".\${2#*:}" ;;
+esac`;
+  writeFileSync(`${folder}/docker`, script, { mode: 0o755 });
+  writeFileSync(`${folder}/app.db`, '');
+  vi.stubEnv('PATH', `${folder}:${process.env.PATH}`);
+  const Mounts = [{ Type: 'bind', Source: `${folder}/app.db`, Destination: '/app/app.db', RW }];
+  return stopForCopy([{ Id: '1', Name: '/shop-db-1', container: 'db', HostConfig: { RestartPolicy: {} }, Mounts }]);
+}
+
+test('refuses a container that has a write-ahead log beside a mounted file after its stop', async () => {
+  await expect(stopWith({ 'app.db-wal': 'row'.repeat(100_000) })).rejects.toThrow(
+    'db has /app/app.db-wal beside the mounted file /app/app.db',
+  );
+});
+
+test('refuses a file beside a mounted file that Docker cannot read', async () => {
+  await expect(stopWith({ 'app.db-wal': 'row' }, { onStop: ': >../broken' })).rejects.toThrow('cannot read');
+});
+
+test.each([
+  ['a log that its stop removes', { 'app.db-wal': 'row' }, { onStop: 'rm app/app.db-wal' }],
+  ['an empty log and its index', { 'app.db-wal': '', 'app.db-shm': 'index' }, {}],
+  ['only other files', { 'app.db': 'mount point', 'other.log': 'line', 'app.db.d/file': 'text' }, {}],
+  ['a file beside a read-only mount', { 'app.db.bak': 'text' }, { RW: false }],
+])('accepts a container with %s', async (_, files, options) => {
+  await expect(stopWith(files, options)).resolves.toBeUndefined();
 });

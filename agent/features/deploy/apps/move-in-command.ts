@@ -22,6 +22,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
+import { requireNoFilesBeside } from './docker-files-beside.ts';
 import { requireKnownInternal, sharedWithDocker } from './docker-networks.ts';
 import {
   docker,
@@ -46,6 +47,7 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
   const inDocker = await dockerContainers();
   const containers = matchContainers(app, source.project ?? name, inDocker);
   await requireKnownInternal(client, app, containers);
+  await requireNoFilesBeside(containers.filter(({ State }) => !State.Running));
   const shared = sharedWithDocker(name, containers, inDocker);
   const images = new Map(containers.map(({ image, Image }) => [image, Image]));
   const fromDocker = await volumesToCopy(app, containers);
@@ -92,7 +94,7 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
       signal.throwIfAborted();
       output.note(`Stopping ${name} in Docker.`);
       stopped = containers;
-      await stop(containers);
+      await stopForCopy(containers);
       // A program may write its files as it stops.
       const { source: files } = collectSource(readApp(reading.options));
       const request = { ...requestFor(files, false), folder: files.directory };
@@ -151,12 +153,14 @@ export async function requireUnused(client: AgentClient, name: string): Promise<
     );
 }
 
-async function stop(containers: readonly Matched[]): Promise<void> {
+/** Stops the containers. Throws if one then has data beside a mounted file, which the copy would lack. */
+export async function stopForCopy(containers: readonly Matched[]): Promise<void> {
   for (const { Id, HostConfig } of containers.toReversed()) {
     // Docker would otherwise start the container again at the next boot.
     if (HostConfig.RestartPolicy.Name === 'always') await docker('update', '--restart=unless-stopped', Id);
     await docker('stop', Id);
   }
+  await requireNoFilesBeside(containers);
 }
 
 /**

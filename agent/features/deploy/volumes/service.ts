@@ -38,6 +38,7 @@ import {
   listSnapshots,
   listVolumes,
   measureSnapshots,
+  hasFilesBeside,
   whyNoFailover,
   windowOn,
 } from './sets/views.ts';
@@ -355,6 +356,7 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
         const record = parts.sets.local.get(service)?.value;
         return record === undefined || isEmpty(record) ? undefined : { node: record.holder, canMove: canMove(record) };
       },
+      hasFilesBeside: (service) => hasFilesBeside(parts, service),
       whyNoFailover: (service) => whyNoFailover(parts, service),
       versionsOf: (service) => {
         const record = local.find(service)?.set.record;

@@ -22,6 +22,31 @@ test.each([
   expect(effects.map(({ level, kind }) => `${level} ${kind}`)).toEqual(expected);
 });
 
+test.each([
+  ['replaces the container', { db: 'db:2' }, true, true],
+  ['removes the container', { db: null }, true, true],
+  ['replaces another container', { web: 'web:2' }, true, false],
+  ['only restarts the app', { generation: 7 }, true, false],
+  ['replaces a container without such files', { db: 'db:2' }, false, false],
+])('whether a plan that %s asks about files beside a mounted file', async (_, change, hasFiles, asks) => {
+  const mounts = [{ type: 'volume', source: 'data', subpath: 'app.db', isFile: true, target: '/app/app.db' }];
+  const appOf = ({ db = 'db:1', web = 'web:1', generation }) =>
+    serviceSpec.parse({
+      containers: { web: { image: web }, ...(db && { db: { image: db, mounts } }) },
+      volumes: { data: {} },
+      generation,
+    });
+  const parts = {
+    platform: { use: async () => ({ hasFilesBeside: async (set) => set === 'shop' && hasFiles }) },
+    volumes: { setsOf: () => ['shop'] },
+  };
+  const acting = { api: { call: async () => ({ volumes: [] }) } };
+  const draft = { name: 'shop', parts, acting, current: appOf({}), imports: [] };
+  const effects = await dataEffects(draft, { spec: appOf(change) });
+  const warning = { level: 'confirm', text: expect.stringContaining('removing db deletes those files') };
+  expect(effects).toMatchObject(asks ? [warning] : []);
+});
+
 test("a rollback with data needs that version's snapshot, and the owner's confirmation", async () => {
   const snapshots = ['one', 'one', 'two'].map((from, at) => ({ id: `1-${at}-0`, at, updates: [{ from }] }));
   const spec = specOf('db:1', 'old');

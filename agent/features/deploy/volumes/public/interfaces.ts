@@ -206,6 +206,8 @@ export interface Volumes {
   onChange(listener: () => void): void;
   /** The only node that may run the service. Undefined until its volumes have been created. */
   holderOf(service: string): { readonly node: string; readonly canMove: boolean } | undefined;
+  /** Whether the holder reports files that the service has saved beside a mounted file. False without a response. */
+  hasFilesBeside(service: string): Promise<boolean>;
   /** Returns why no standby would take over if the holder failed now, or null if one would. */
   whyNoFailover(service: string): Promise<string | null>;
   /**

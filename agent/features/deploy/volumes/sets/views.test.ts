@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { whyPinned } from './views.ts';
+import { hasFilesBeside, whyPinned } from './views.ts';
 
 test.each([
   [[], [], 'no other node with btrfs-progs'],
@@ -19,4 +19,16 @@ test('a volume that is bound to devices names them as the reason, although it ha
   const record = { holder: 'a', standbys: ['b'], volumes: { data: 'replicated' }, devices: ['zigbee', 'zwave'] };
   expect(whyPinned({}, 'db', { ...record, isPinned: true })).toBe('it moves only with zigbee and zwave');
   expect(whyPinned({}, 'db', { ...record, isPinned: false })).toBeNull();
+});
+
+test.each([
+  [{ kind: 'gap', gap: { cause: 'synchronous-writes', isBesideFile: true } }, true],
+  [{ kind: 'gap', gap: { cause: 'synchronous-writes' } }, false],
+  [undefined, false],
+])("whether the holder's report of %j means files beside a mounted file", async (waitCause, expected) => {
+  const parts = {
+    sets: { local: { get: () => ({ value: { holder: 'a' } }) } },
+    platform: { members: { online: () => [{ aid: 'a' }] }, rpc: { call: async () => ({ waitCause }) } },
+  };
+  expect(await hasFilesBeside(parts, 'shop')).toBe(expected);
 });

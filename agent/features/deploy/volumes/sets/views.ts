@@ -161,6 +161,12 @@ export async function whyNoFailover(parts: Parts, service: string): Promise<stri
   return `${pinned ?? TOO_FEW_VOTERS}; ${nameOf(parts, copy.node)} has a copy, and takes over on your command`;
 }
 
+export async function hasFilesBeside(parts: Parts, service: string): Promise<boolean> {
+  const holder = parts.sets.local.get(service)?.value.holder;
+  const cause = holder === undefined ? undefined : (await reportOf(parts, holder, service))?.waitCause;
+  return cause?.kind === 'gap' && cause.gap.isBesideFile === true;
+}
+
 export async function listVolumes(parts: Parts, reference: string | undefined): Promise<VolumeView[]> {
   return (await Promise.all(findAll(parts, reference).map((each) => viewsOf(parts, each)))).flat();
 }
