@@ -33,7 +33,7 @@ async function pair({ machines: [founder] }, role) {
   };
 }
 
-function adminSession({ api }, calls) {
+async function adminSession({ api }, calls) {
   const call = (method, input, options) => {
     calls.push({ method, input });
     return api.call(method, input, options);
@@ -47,7 +47,7 @@ function onPage(machine, route, work = ({ blocks }) => blocks, sessionOf = admin
   return inFeature(machine, 'ui', async (platform) => {
     const { signal } = platform;
     const calls = [];
-    const session = sessionOf(platform, calls);
+    const session = await sessionOf(platform, calls);
     const pages = await Pages.load(session, features);
     const { blocks } = await pages.render(route, signal);
     const buttons = blocks
