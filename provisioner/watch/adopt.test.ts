@@ -137,6 +137,14 @@ describe.skipIf(problem !== null)('a machine that provision --watch has found', 
     expect(invitations()).toContain('--unattended');
   }, 30_000);
 
+  test("the secret is erased from the journal, in which cloud-init logs each key's comment", () => {
+    const root = join(sshd.dir, 'journals');
+    const journals = ['run', 'var'].map((top) => join(root, top, 'log/journal/1/system.journal'));
+    for (const path of journals) write(path, `\0MESSAGE=ci-info: | ${keyLine} |\0`);
+    execFileSync('sh', ['-c', eraseScript, 'sh', root, 'none']);
+    for (const path of journals) expect(readFileSync(path, 'utf8')).toMatch(/^\0MESSAGE=ci-info: .*-x{32} \|\0$/);
+  });
+
   test('erasing fails if a copy of the secret remains', () => {
     const root = join(sshd.dir, 'read-only');
     write(join(root, 'boot/user-data'), keyLine);

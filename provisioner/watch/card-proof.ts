@@ -16,6 +16,8 @@ const AUTHORIZED_KEYS_BYTES_MAX = 256 * 1024;
 const PLACES = [
   'boot/firmware/user-data boot/user-data boot/firmware/firstrun.sh boot/firstrun.sh',
   'var/lib/cloud run/cloud-init var/log/cloud-init*',
+  // cloud-init logs each key's comment. journald goes on using an overwritten file, but `journalctl --verify` reports it.
+  'run/log/journal var/log/journal var/log/syslog',
   'root/.ssh home/*/.ssh',
 ].join(' ');
 
