@@ -40,9 +40,9 @@ export type Answer = readonly [question: RegExp, keys: string];
 export interface Typing {
   /** The host on which the guide says to type it. */
   readonly on?: string;
-  /** It runs until Ctrl-C, which the reader presses on seeing this, or after so many milliseconds. */
+  /** The command runs until Ctrl-C, which is pressed when this output appears, or after so many milliseconds. */
   readonly until?: RegExp | number;
-  /** Its questions, besides the usual confirmations and passwords, with the keys that answer them. */
+  /** The questions of the command, besides the usual confirmations and passwords, with the keys that answer them. */
   readonly answers?: readonly Answer[];
   /** The reader borrows the admin's key for it. */
   readonly withKey?: boolean;
