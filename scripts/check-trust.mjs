@@ -321,7 +321,7 @@ function checkProof(text, peer, at) {
   require(same && contradict && whose.equals(proof.a), at, 'its objects do not contradict each other');
 }
 
-// --- the score (trust.md section 4, ADR 0006) ------------------------------------------------------------------------
+// --- the score (trust.md section 4, T-13) ----------------------------------------------------------------------------
 
 function expNegative(x) {
   if (x > 40) return 0;

@@ -149,7 +149,7 @@ export function compareCheckpoints(a: Checkpoint, b: Checkpoint): number {
 
 /**
  * Whether two checkpoints sign different contents for one position, which is equivocation. Position 0 is exempt, because a direction's genesis depends on both
- * ends (ADR 0007).
+ * ends (docs/internals/protocols/hcth.md#resuming-a-link).
  */
 export function checkpointsConflict(a: Checkpoint, b: Checkpoint): boolean {
   const samePlace =

@@ -1,7 +1,7 @@
 /**
  * Encrypts and decrypts the frames of one session. Each direction re-keys itself after a fixed number of records, and
  * after every fifteenth checkpoint frame (a quarter of an hour). Both ends count the same frames, so no message is
- * needed and no record is lost (docs/internals/decisions/0010).
+ * needed and no record is lost (W-25).
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { TransportStates } from '#mesh/channel/handshake.ts';

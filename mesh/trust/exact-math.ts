@@ -1,7 +1,7 @@
 /**
  * The three mathematical functions that the trust score needs, computed so that every machine gets the same bits. They
  * use only + − × ÷ on doubles, which ECMAScript defines exactly, and an integer square root. The results of `Math.exp`
- * and similar functions depend on the implementation, so they must not decide rights (docs/internals/decisions/0006).
+ * and similar functions depend on the implementation, so they must not decide rights (T-13).
  */
 import { assert } from '#core/errors/assert.ts';
 

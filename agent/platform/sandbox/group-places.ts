@@ -1,6 +1,6 @@
 /**
  * Finds where this agent can create control groups without systemd: the cgroup v2 hierarchy, and the v1 hierarchies that have a limiting controller. No
- * process is moved, and the agent's own limits keep applying (ADR 0043).
+ * process is moved, and the agent's own limits keep applying.
  */
 import { existsSync, mkdtempSync, readFileSync, rmdirSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';

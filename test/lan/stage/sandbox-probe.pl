@@ -1,5 +1,5 @@
 #!/usr/bin/perl
-# Prints each thing that the sandbox should prevent and does not, then "done". The numbers are those in docs/internals/plugins.md.
+# Prints each thing that the sandbox should prevent and does not, then "done".
 # It reads only the test's own canary file, opens no connection, and makes system calls with arguments that have no effect.
 use strict;
 my $column = `uname -m` =~ /x86_64/ ? 0 : 1;

@@ -1,4 +1,7 @@
-/** The rule of every rollout: which node goes next, and when the rollout waits or ends (docs/internals/rollouts.md). Pure. */
+/**
+ * The rule of every rollout: which node goes next, and when the rollout waits or ends. Pure. See
+ * docs/internals/operations.md#rollouts.
+ */
 import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import { classOf } from '#agent/platform/peers/node-class.ts';
 import type { Millis } from '#core/time/time.ts';

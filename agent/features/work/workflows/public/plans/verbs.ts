@@ -1,4 +1,4 @@
-/** The verbs of sentences. The grammar, the type check, the preview and the language model's prompt are derived from these declarations (ADR 0043). Pure. */
+/** The verbs of sentences. The grammar, the type check, the preview and the language model's prompt are derived from these declarations (K-32). Pure. */
 import { ERRANDS } from '#agent/features/work/actions/public/errands.ts';
 import { type Orderable, riskOf } from '#agent/features/work/actions/public/orderable.ts';
 import { ACTIONS } from '#agent/features/work/actions/public/registry.ts';
