@@ -882,7 +882,7 @@ describe('other verbs', () => {
     expect(await robonet('approve', 'cccc cccc cccc cccc')).toMatchObject({ code: 0 });
   });
 
-  it('node suggests the name that was meant', async () => {
+  it('`robonet node` suggests the nearest name for a misspelt node, and pings an existing one', async () => {
     expect(await robonet('node', 'atic')).toMatchObject({
       code: 65,
       err: expect.stringContaining('did you mean attic?'),

@@ -494,14 +494,14 @@ describe('objects written byte by byte from the protocol pages', () => {
     expect(refused.filter(holds)).toEqual([]);
   });
 
-  test("C-82: an admin's consent holds for one member to follow, plan and challenge", () => {
+  test("C-82: an admin's signature is valid only for the member to follow, the plan and the challenge that it names", () => {
     const { consent, sig, refused } = byHand.follow;
     const holds = (change) => crypto.verify(seven.publicKey, bytes(sig), messageOf({ ...consent, ...change }));
     expect(holds({})).toBe(true);
     expect(refused.filter(holds)).toEqual([]);
   });
 
-  test('H-64: the next key on paper, and what only looks like it', () => {
+  test('H-64: the exported next key has the specified text, and malformed texts are refused', () => {
     const { rotation, text, refused } = byHand.nextKey;
     const seed = repeat(0x08, 32);
     expect(nextKeyText(crypto, aid, rotation, seed)).toBe(text);

@@ -61,7 +61,7 @@ test('a setting without a description gets a plain message', () => {
   ]);
 });
 
-test('a wrong choice lists the values that the description leaves out', () => {
+test('the error for an invalid choice lists the allowed values if the description does not', () => {
   const reading = readSettings('disk: sd\n', z.strictObject({ disk: z.enum(['card', 'other']).describe('its kind') }));
   expect(reading).toMatchObject({
     problems: [{ text: 'disk: "sd" is not allowed; expected its kind (one of card, other)' }],

@@ -160,7 +160,7 @@ describe('what is signed', () => {
     expect(decodeRequestEntry(crypto, encodeRequestEntry(entry))?.order).toEqual(entry.order);
   });
 
-  test('Q-2: an executor that reads another order refuses it', () => {
+  test('Q-2: a certificate is refused for an order that differs from the approved one', () => {
     const { log, entry } = asked();
     const verdict = verifyCertificate({
       crypto,

@@ -200,7 +200,7 @@ describe('meshes behind meshes', () => {
     return { world, meshes };
   }
 
-  test('F-9: a mesh is told of behind one that lets both sides through, and a request finds its way there and back', () => {
+  test('F-9: a mesh that allows transit announces its neighbours to each other, and forwards a request and its response', () => {
     const { world, meshes } = chain('transit', 3, ['drill', 'transit']);
     const [a, , c] = meshes;
     if (a === undefined || c === undefined) throw new Error('three meshes');

@@ -130,7 +130,7 @@ describe('strangers on the LAN', () => {
 });
 
 describe('a power cut', () => {
-  it('between setting the old identity aside and writing a new one leaves no membership of somebody else', async () => {
+  it('between archiving the old identity and writing the new one does not leave the node a member', async () => {
     const founder = await start('founder');
     await founder.found({ name: 'attic', admission: 'approve', trustProfile: 'home' });
     const { token } = await founder.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });

@@ -339,7 +339,7 @@ describe('MESH-09: the quorum of a class of commands', () => {
 });
 
 describe('bad answers', () => {
-  test('to no request, twice, to the own one, without a vote: each is refused and changes nothing', () => {
+  test('an approval is refused for an unknown request, a second time, at the requester and at a non-voter', () => {
     const world = new World(crypto);
     const [one, two, three, four] = meshOfNodes(world, 4, 3);
     const request = ask(world, one!, drill('node-1', 'node-2', 'node-3'));

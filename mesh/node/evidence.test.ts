@@ -244,7 +244,7 @@ describe('B5: a proof of equivocation', () => {
     expect(stage.founder.codes).not.toContain('EQUIVOCATION');
   });
 
-  it('H-45: of a key that a rotation has replaced convicts nobody: it may be in a thief’s hands', () => {
+  it('H-45: convicts nobody if it is signed with a key that a rotation has replaced', () => {
     const stage = three();
     const { world, founder, kitchen, attic } = stage;
     const proof = proofAgainst(kitchen.identity);

@@ -432,7 +432,7 @@ describe('a mesh of several voters', () => {
     world.runUntil(() => nodes.every((node) => meshView(node).quorum === 3), 10_000);
   });
 
-  test('C-43: a voter that lost its vote while nobody could tell it finds out when it is back', () => {
+  test('C-43: a voter that was removed while it was cut off learns of its removal when it reconnects', () => {
     const world = new World(crypto);
     const nodes = meshOfNodes(world, 4, 3);
     const [one, two] = nodes;

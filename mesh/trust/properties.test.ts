@@ -52,7 +52,7 @@ function linked(minutes: number, eachMinute: (meter: SlotMeter, minute: number) 
 }
 
 describe('properties of trust', () => {
-  test('T-1: it starts at exactly 0, whoever asks', () => {
+  test('T-1: the score and the level start at 0 in every profile', () => {
     for (const profile of Object.values(TRUST_PROFILES))
       expect([new PeerTrust(profile).score, new PeerTrust(profile).level]).toEqual([0, 0]);
   });

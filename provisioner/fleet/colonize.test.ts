@@ -128,7 +128,7 @@ describe.skipIf(problem !== null)(
       });
     });
 
-    it('run again changes nothing and makes no invitation', async () => {
+    it('a second run on a member changes nothing and creates no invitation', async () => {
       const before = meshFile('invites');
       const result = await provision(target('admin'), '--json');
       expect(result.json()).toMatchObject({ type: 'provision', exit: 0, hosts: [{ result: 'already-member' }] });
@@ -378,7 +378,7 @@ describe.skipIf(problem !== null)(
       expect(result.stdout + result.stderr).not.toContain('rnk1.');
     });
 
-    it('list and show know it; show prints the key alone', async () => {
+    it('`escrow list` names the host without its key, and `escrow show` prints only the key', async () => {
       const list = await invoke(['escrow', 'list']);
       expect([list.code, list.stdout]).toEqual([0, expect.stringContaining(FINGERPRINT)]);
       expect(list.stdout + list.stderr).not.toContain('rnk1.');

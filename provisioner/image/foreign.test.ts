@@ -9,7 +9,7 @@ it('asks nothing for the processor that is here', async () => {
   await expectToRun(own, failing('RN-PROV-072'));
 });
 
-it('says what to do where the kernel knows no emulator, and what is missing where nobody can tell', async () => {
+it("reports that the machine cannot run another architecture's programs, and passes other errors on", async () => {
   await expect(expectToRun(foreign, failing('RN-PROV-072'))).rejects.toThrow(
     `this machine cannot run ${foreign} programs`,
   );

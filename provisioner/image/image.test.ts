@@ -166,7 +166,7 @@ describe.skipIf(missing.length > 0)(`a card${skipped}`, () => {
     await personalise(partition, await planCard(partition, seed), agent);
   }
 
-  it('of ours carries the seed, as a person would write it', async () => {
+  it('with a roboNet image gets the seed as a commented robonet.yaml', async () => {
     await useTool(['cp', at('base.img'), at('card.img')]);
     await copyToFat(
       fatOf(at('card.img'), (await partitionsOf(at('card.img'))).fatAt),

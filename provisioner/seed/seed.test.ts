@@ -103,7 +103,7 @@ describe('robonet.yaml', () => {
     }
   });
 
-  it('what makes the board reachable counts although the rest is wrong', () => {
+  it('keeps valid Wi-Fi settings although the rest of the file is invalid', () => {
     const text = 'nme: attic\nwifi: {country: DE, network: home, password: short}\nssh_key: nonsense\n';
     expect(readSeed(text)).toMatchObject({ kind: 'bad', reachable: { ssh_key: undefined, wifi: undefined } });
     const sound = readSeed('nme: attic\nwifi: {country: DE, network: home, password: "12345678901"}\n');

@@ -59,7 +59,7 @@ describe('stripping an executable', () => {
     expect(stripElf(once)).toEqual(once);
   });
 
-  test('makes this very Node smaller, and its layout stays sound', () => {
+  test('shrinks the running Node binary by over 10 MB, and keeps its page layout valid', () => {
     const node = readFileSync(process.execPath);
     const stripped = stripElf(node);
     expect(node.length - stripped.length).toBeGreaterThan(10e6);

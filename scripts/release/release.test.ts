@@ -49,7 +49,7 @@ test("Imager's catalogue names the image at the release's address", () => {
   });
 });
 
-test('the report of tests tells those that did not run from those that passed or failed', () => {
+test('the test report lists failed, unrun and passed files separately', () => {
   const result = (isPassed) => ({ name: '', key: '', isPassed, at: '2027-01-02T03:04:05.000Z' });
   const report = testReport('1.0.0', 'abc  robonet-linux-x64\n', [
     { name: 'lan: a.test.ts', result: result(true) },

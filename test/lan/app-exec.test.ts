@@ -148,7 +148,7 @@ describe.each(Object.keys(trees))('%s', (name) => {
     expect((await sh('root', script)).stdout).toBe('1\n126\n127\n255\n');
   });
 
-  test("only root can read a command's process file, and none is left", async () => {
+  test("only root can read a command's process file, which is deleted when the command ends", async () => {
     const script = `run sh -c 'echo up; sleep 2' | { read -r; stat -c '%a %U' ${FOLDER} ${FOLDER}/exec-*; cat; }
       run absent; ls ${FOLDER} | grep ^exec-`;
     expect((await sh('root', script)).stdout).toBe('700 root\n600 root\n');

@@ -80,7 +80,7 @@ test('a card is written and read back, and carries its seed', async () => {
   expect(await seedOn(join(folder, 'card'))).toContain('name: attic');
 });
 
-test('a card that is too small is left as it is; one that goes away while it is written is told, and starts nothing', async () => {
+test('refuses a card that is too small, and reports a card that fails during the write and revokes its invitation', async () => {
   const small = await write(await cardOf(20, 'too-small'), 'barn');
   expect([small.code, small.stderr]).toEqual([
     expect.any(Number),

@@ -123,7 +123,7 @@ test('PHYS-01 a board joins by itself, the mesh of its invitation and no other, 
   );
 });
 
-test('PHYS-01 a board whose invitation came too late is pending within 60 s: why, model, RAM, MAC, and the phrase of its own console', async () => {
+test("PHYS-01 a board with a revoked invitation is listed as pending within 60 s, with the reason, its hardware and its console's phrase", async () => {
   const { token, tokenId } = await robonetOk<{ readonly token: string; readonly tokenId: string }>(lan.host('laptop'), [
     'invite',
   ]);

@@ -31,7 +31,7 @@ async function browse(
   return { browser, heard: () => heard };
 }
 
-test('who misses somebody asks again; who misses nobody does not, and takes the question of another for its own', async () => {
+test('repeats a query only while a member is missing, and not if another node has just sent the same query', async () => {
   const [seeking, content] = await Promise.all([browse('_seeking._tcp', false), browse('_content._tcp', true)]);
   await expect.poll(() => seeking.heard(), SOON).toBeGreaterThan(2);
   expect(content.heard()).toBe(1);

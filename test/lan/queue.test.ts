@@ -134,7 +134,7 @@ test('TASK-04, TASK-10 what may be repeated begins again elsewhere, the rest is 
   await waitForMembers(lan.host('attic'), NAMES, lan.evidence);
 });
 
-test('TASK-09 of 500 tasks none is lost, everybody sees its place, an urgent one goes first, and one person has only a share', async () => {
+test("TASK-09 queues 500 tasks without loss, shows their positions, runs an urgent one first, and limits one user's share", async () => {
   const client = attic();
   const ids: string[] = [];
   const beganAt = performance.now();

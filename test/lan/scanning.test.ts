@@ -90,7 +90,7 @@ test('PHYS-02 with --sweep a host nobody has ever spoken with is found', async (
   expect(await stranger.authLog()).not.toMatch(/Accepted|Failed|Invalid user|authenticating user/);
 });
 
-test('PHYS-02 on the screen the first rows appear, and leaving it changes nothing', async () => {
+test('PHYS-02 the interactive scan shows its first rows, and exits with 130 on Ctrl-C', async () => {
   const startedAt = performance.now();
   const screen = await Terminal.open(lan.host('laptop'), ['provision', '--scan']);
   try {

@@ -121,7 +121,7 @@ test('SECU-02 trust explain lists the events, and an offline tool recomputes the
   expect(document.score).toBeCloseTo(stated / 10_000, 4);
 });
 
-test('SECU-02 a history that was touched no longer yields its number', async () => {
+test('SECU-02 a trust export with an edited score fails verification', async () => {
   const auditor = lan.host('auditor');
   const exported = JSON.parse(await auditor.readFile('/tmp/worker-trust.json')) as Record<string, unknown>;
   const generous = JSON.stringify(exported, (key, value: unknown) =>

@@ -120,7 +120,7 @@ test("a file that a container has from its host is not one of the node's disks",
   expect(readMounts(root).flatMap((mount) => (isFileMount(root, mount) ? [mount.at] : []))).toEqual(['/etc/hosts']);
 });
 
-test('the innermost, latest mount holds a path', () => {
+test('resolves a path to its innermost mount, and to the latest of several on one mount point', () => {
   const root = staged({
     '/proc/mounts':
       'rootfs / rootfs rw 0 0\n/dev/a / ext4 ro 0 0\n/dev/b /var ext4 rw 0 0\n/dev/c /var/lib/robonet2 ext4 ro 0 0\n',

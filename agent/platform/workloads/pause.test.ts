@@ -38,7 +38,7 @@ describe.runIf(process.platform === 'linux')('a paused service', () => {
     expect(isFrozen()).toBe(false);
   });
 
-  test('stays frozen if its lease has ended meanwhile', async () => {
+  test('stays frozen after the pause if its lease has ended meanwhile', async () => {
     const { top, child, ended, isFrozen } = await suspend('60');
     writeFileSync(`${top}/fence/db.frozen`, '999999999999999999\n');
     child.stdin.end();

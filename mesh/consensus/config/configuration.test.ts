@@ -72,7 +72,7 @@ describe('quorums', () => {
 });
 
 describe('configurations', () => {
-  test('one survives its encoding; cut bytes decode to nothing', () => {
+  test('decoding returns the encoded configuration, and rejects truncated bytes and a learner that is also a voter', () => {
     const config: Configuration = {
       voters: ['a', 'b', 'c'],
       learners: [{ id: 'd', promote: true, incarnation: 7 }],

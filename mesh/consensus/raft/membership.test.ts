@@ -68,7 +68,7 @@ describe('changes of the configuration', () => {
     expect(change(group, leader, { kind: 'remove', id: cyd!.id })).toMatchObject({ kind: 'settled' });
   });
 
-  test('C-17: a learner counts for nothing, is promoted when it has kept up for ten seconds, and a mesh of one grows like this', () => {
+  test('C-17: a learner has no vote, and is promoted only after it has kept up for ten seconds', () => {
     const group = new Group(['ada']);
     const leader = group.elect();
     const bob = group.add('bob');

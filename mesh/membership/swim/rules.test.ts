@@ -426,7 +426,7 @@ describe('telling', () => {
 });
 
 describe('a bad line', () => {
-  it('M-13 whose answers keep coming late is unstable once two find so, not dead; where most are late, it is our own line', () => {
+  it('M-13 a member with late replies is unstable once two members report it, unless most members reply late', () => {
     const steadiness = new LatenessTracker();
     const answer = (id: string, tookMs: number): void => {
       for (let index = 0; index < LIMITS.lateWindow; index += 1) steadiness.answered(id, index % 2 === 0 ? 2 : tookMs);

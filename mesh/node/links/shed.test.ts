@@ -8,7 +8,7 @@ const holder = (connection: number, standing: Holder['standing'], bytesHeld: num
   score,
 });
 
-test('what is held too much is given back by strangers first, then by the lobby, then by the least trusted members', () => {
+test('frees buffer memory by closing strangers first, then the lobby, then the least trusted members', () => {
   const holders = [
     holder(1, 'member', 100, 9_000),
     holder(2, 'member', 100, 10),

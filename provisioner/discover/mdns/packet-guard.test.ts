@@ -11,7 +11,7 @@ function packet(questions: number, answers: number, behind: number): Uint8Array 
 }
 
 describe('the guard of multicast packets', () => {
-  test('lets a packet pass that can hold what it claims, and none that cannot', () => {
+  test('accepts a packet only if its size fits the record counts in its header', () => {
     expect(isPlausiblePacket(packet(1, 0, 5))).toBe(true);
     expect(isPlausiblePacket(packet(1, 0, 4))).toBe(false);
     expect(isPlausiblePacket(packet(1, 2, 27))).toBe(true);

@@ -41,7 +41,7 @@ test('sudo init installs the program and its service, and the user needs no sudo
   expect((await laptop.run(['robonet', 'nodes'], { user: 'pi' })).code).toBe(77);
 });
 
-test('the founder returns after a crash and after a reboot, and serves the group robonet', async () => {
+test("the founder's agent restarts after a crash and a reboot, and accepts commands from the group robonet", async () => {
   const laptop = lan.host('laptop');
   process.kill((await agentPid(laptop))!, 'SIGKILL');
   await eventually('the restarted agent answers the user', () => inOldLogin(laptop, 'nodes'));

@@ -24,7 +24,7 @@ const documentOf = async (command) => JSON.parse(await shell(lan.host('attic'), 
 
 // The recorded image is for x86-64.
 describe.runIf(process.arch === 'x64')('the state of release 0.5', { timeout: 400_000 }, () => {
-  test('opens whole, and its open deployment finishes with the password that it was given', async () => {
+  test('opens completely, and its unfinished deployment completes with the stored password', async () => {
     const attic = lan.host('attic');
     await attic.writeFile('/srv/gate/open', '');
     await Promise.all(['attic', 'cabin', 'shed'].map((name) => openState(lan.host(name), RELEASED_OPERATION_STATE)));

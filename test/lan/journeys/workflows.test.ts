@@ -58,7 +58,7 @@ test('WFL-01 a graph branches, fans out and joins, live in the terminal; mistake
   expect((await robonetOk(attic(), ['workflow', 'list'])).runs).toHaveLength(2);
 });
 
-test('the disk report asks every node and warns', async () => {
+test('the example workflow disk-report measures every node and warns about a full disk', async () => {
   const steps = stepsOf(await robonetOk(attic(), ['workflow', 'run', '/srv/disk-report.yaml', '--input', 'limit=0']));
   expect(
     [0, 1, 2].map((index) => steps[`measure[${index}]`].attempts[0].node).sort((a, b) => a.localeCompare(b)),

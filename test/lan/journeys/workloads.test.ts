@@ -50,7 +50,7 @@ test('a skill opens a device and writes to a folder only while it has a grant', 
   expect(await exitCodes()).toEqual([2, 2]);
 });
 
-test('one run as root needs confirmation', async () => {
+test('running a task as root needs confirmation', async () => {
   expect(await sh('! robonet run --on pi --user root -- id 2>&1')).toContain('--yes');
   await sh(
     `robonet run --all --user root --workdir /etc --yes --output who --output-dir /srv/all -- sh -c 'whoami > who'`,

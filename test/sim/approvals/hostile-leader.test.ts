@@ -46,7 +46,7 @@ test('a leader that keeps approvals out of the log is not followed any more; the
   expect(one!.swarm!.status().mesh!.leader).not.toBe('node-1');
 });
 
-test('nor one that keeps requests out of it', async () => {
+test('the voters replace a leader that keeps approval requests out of the log', async () => {
   const from = '  #enter(entry: RequestEntry, mesh: MeshState, done: (failed: Refusal | undefined) => void): void {\n';
   const { world, nodes, phase } = await meshWith([
     {

@@ -180,7 +180,7 @@ describe('a mesh in virtual time', () => {
     for (const id of told) expect(world.node(id).machine.view).not.toContain(forgotten);
   });
 
-  it('M-11 whoever leaves or stops in order is never seen as dead, and is up again when it returns', () => {
+  it('M-11 a member that leaves or stops cleanly is never seen as down, and is up again when it returns', () => {
     for (const nodes of [5, 60]) {
       const world = new SwimWorld({ seed: '1', nodes, settled: true });
       const dead = downs(world);

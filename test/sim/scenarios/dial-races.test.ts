@@ -7,7 +7,7 @@ import { World } from '../world.ts';
 
 const RESETS = 150;
 
-it('H-29: of two dials at once one is kept, whichever of their frames comes first', () => {
+it('H-29: exactly one of two simultaneous dials is kept, in any order of their frames', () => {
   const crypto = new KeyRegistry().port();
   const world = new World({ seed: 'dial races', cryptoOf: () => crypto, memories: false, choosesVoters: false });
   const { machines } = found(world, 2);

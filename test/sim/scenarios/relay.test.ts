@@ -157,7 +157,7 @@ describe('a remote device', () => {
     expect(founder.events.filter(({ code }) => /^MEMBER_|RESUMED/.test(code))).toEqual([]);
   });
 
-  test('RL-10, RL-12 is quiet once it is marked, still signs checkpoints, and is probed again without the mark', () => {
+  test('RL-10, RL-12 uses under 3 MB a day once it is marked, still signs checkpoints, and is probed again without the mark', () => {
     const { home, device, site, founder, world } = withDevice(3, 1, false, { natTimeoutMs: 30_000 });
     const key = remoteNodeKey(device.lineage.text);
     home.writeApproved(put(key));

@@ -41,7 +41,7 @@ test('one of several contenders gets a lock, and a key with a time to live expir
   await kv('delete', 'lock');
 });
 
-test('a watch tells where a revision with several changes ends', async () => {
+test('a watch marks a change that is not the last of its revision', async () => {
   await kv('put', 'pair/a', '1');
   const { revision } = await json('put', 'pair/b', '1');
   await kv('delete', 'pair/', '--prefix');

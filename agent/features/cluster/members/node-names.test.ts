@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => mesh.stop());
 
-test('the reserved names are the subcommands', () => {
+test('the reserved node names are exactly the subcommands of `robonet node`', () => {
   const { verbs } = robonetProgram.verbs.find(({ name }) => name === 'node');
   expect([...RESERVED_NAMES]).toEqual(verbs.map(({ name }) => name).sort());
 });

@@ -320,7 +320,7 @@ describe('without a signature', () => {
   });
 });
 
-test('a second operation on the same lock is refused on every node, and the same one is joined', async () => {
+test('refuses a second operation on the same lock from any node, but returns the running one for an identical request', async () => {
   const starts = [0, 1, 2].map((on) => begin(`rival ${on}`, [gate()], { on, lock: 'app notes' }));
   const results = await Promise.allSettled(starts);
   const [winner, ...rest] = results.filter(({ status }) => status === 'fulfilled').map(({ value }) => value);

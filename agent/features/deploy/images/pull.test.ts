@@ -80,7 +80,7 @@ test('two pulls at once fetch a layer once', async () => {
   expect(starts).toEqual([0]);
 });
 
-test('a check for a newer image asks once, only about pulled tags, and reports a failure', async () => {
+test('a check for a newer image runs in the background, only for tags that were pulled, and reports a failure', async () => {
   const { server, host } = await registryOf([newLayer()]);
   const newest = async (image) => (await client.call('images.newest', { images: [image] }))[image];
   const { pin } = (await pull(host)).at(-1);

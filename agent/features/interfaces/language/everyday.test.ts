@@ -155,7 +155,7 @@ test('a question that begins with "do" is no order', async () => {
   expect((await readOnNamedMesh('do my apps update')).intent.isReadOnly).toBe(true);
 });
 
-test('a name that cannot be loaded is not called meaningless', async () => {
+test('if the list of services cannot be loaded, the refusal says so instead of calling the name unknown', async () => {
   const call = (method) =>
     method === 'services.list' ? Promise.reject(new Fault('RN-MESH-021', 'late')) : namesApi.call(method);
   const reading = await interpret('is immich up', { lexicon: namedLexicon, now: NOW }, features, { ...namesApi, call });

@@ -213,7 +213,7 @@ describe('an answer', () => {
       }),
   );
 
-  test('says that a source knows only the present, or that it ignores a value', async () => {
+  test('says so if its source has no history, or if it ignores a value in the question', async () => {
     const outputs = {
       'sentinel.explain': { name: 'nas', stage: 'normal', notices: [] },
       'objects.retention': { keepMs: 1_000, folders: [] },
@@ -276,7 +276,7 @@ describe('an answer', () => {
     ['search the logs of nas for timeout', /^It is unknown what happened on nas, where the log is turned off/],
   ])('to "%s" begins with what was asked', async (said, lead) => expect(await answerTo(said, sources)).toMatch(lead));
 
-  test('does not take the last change of a service for its last start', async () => {
+  test("does not report a service's last change as the time of its last start", async () => {
     const outputs = { 'services.history': [{ action: 'created', author: 'root', at: NOW }] };
     expect(await answerTo('when did mqtt last restart', outputs)).toMatch(
       /^When the program of mqtt last started is unknown/,

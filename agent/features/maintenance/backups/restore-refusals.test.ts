@@ -95,7 +95,7 @@ describe('the plan of a restore', () => {
     return failed.map(({ error }) => error);
   }
 
-  test('replaces nothing of which the mesh cannot tell whether it exists', async () => {
+  test('fails for an item if the mesh cannot tell whether the item already exists', async () => {
     expect(await failuresOf({})).toEqual([]);
     expect(await failuresOf({ unlisted: ['secret'] })).toEqual(['the mesh cannot tell whether it exists: no quorum']);
   });

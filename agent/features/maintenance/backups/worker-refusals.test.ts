@@ -199,7 +199,7 @@ describe("restic's files", () => {
     };
   }
 
-  test('give no archive of which nothing can be read', async () => {
+  test('cannot be read as an archive if all of their content is damaged', async () => {
     const archiveOf = (repository) =>
       Array.fromAsync(new Salvage(repository, { recovered: new Map(), earlier: async () => [] }).archive('top'));
     await archiveOf(repositoryOf(['lost'], ['intact']));

@@ -35,7 +35,7 @@ test.each([
   expect(node.system.set).not.toHaveBeenCalled();
 });
 
-test('a jump is noticed across a restart, and the others do not undo what an admin has just set', async () => {
+test('notices a clock jump across a restart, and does not follow peers just after an admin has set the clock', async () => {
   const node = nodeWith();
   const outdated = await new OwnClock(node).read();
   node.system.jumpMs = 60_000;

@@ -39,7 +39,7 @@ test.each([2 * MINUTE, 5 * MINUTE + 2_000])(
   },
 );
 
-test('a restart of all nodes is none although one of them was killed and another has a wrong clock', () => {
+test('an orderly restart of all nodes is no blackout, even if one was killed and another has a wrong clock', () => {
   const stopped = (wall) => run(MINUTE, { wall, previousRun: { isClean: true, at: wall - 2 * MINUTE } });
   expect(find([...pis, node('c')], { a: stopped(NOW + 100 * DAY), b: run(MINUTE), c: stopped(NOW) })).toBeUndefined();
 });

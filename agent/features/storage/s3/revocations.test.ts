@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
 import { RevocationCheck } from './revocations.ts';
 
-test('a node that has just started waits for the quorum, and one that is cut off later keeps serving', async () => {
+test('the revocation check waits for a quorum after a start, but keeps serving if the quorum is lost later', async () => {
   const node = { reads: 0, read: () => (node.reads < 3 ? Promise.reject(new Error('no quorum')) : Promise.resolve()) };
   const store = {
     get: () => {

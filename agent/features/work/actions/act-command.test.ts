@@ -92,7 +92,7 @@ describe('a verb that changes machines', () => {
     ]);
   });
 
-  it('tells a machine that failed from a request that was denied', async () => {
+  it('exits with 1 if a node fails, and with 77 if the request is vetoed', async () => {
     const [attic, cellar] = targets;
     outcome = commandOf({
       phase: 'stopped',
@@ -142,7 +142,7 @@ describe('a sentence that orders something', () => {
     ]);
   });
 
-  it('shows with --dry-run whom it means, and asks nobody to confirm anything', async () => {
+  it('lists the target nodes with --dry-run, and asks for no confirmation', async () => {
     const { code, out } = await robonet('do', '--dry-run', 'reboot the 2 hottest nodes');
     expect([code, out, asked()]).toEqual([
       0,

@@ -148,7 +148,7 @@ it('touches only folders that both have named', async () => {
   });
 });
 
-it('does not call a file copied that was still being written when it was taken', async () => {
+it('reports an incomplete copy of a file that was still being written when it was copied', async () => {
   put('a', 'half');
   await copying.act(['clips', 'shed'], 'rn1attic');
   put('a', 'half, and the rest');

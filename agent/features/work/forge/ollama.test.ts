@@ -83,7 +83,7 @@ test('a private prompt goes to no remote model, even if the name was local at th
   ]);
 });
 
-test('a default model that has become remote answers no prompt that does not name it', async () => {
+test('a prompt that names no model is not sent to a default model that has become remote', async () => {
   models.at(-1).remote_host = 'https://cloud.invalid';
   expect((await forge('ask', 'unnamed')).code).not.toBe(0);
   expect((await forge('add', url)).out).toContain('has become remote');

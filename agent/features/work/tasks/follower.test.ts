@@ -61,7 +61,7 @@ it('so has one whose node is silent for too long, and what it says later is not 
   expect([task.view.state, task.view.exitCode]).toEqual(['unknown', null]);
 });
 
-it('a link that takes only small answers gets smaller questions', async () => {
+it('requests smaller pieces of output after a response was too large for the link', async () => {
   const heard: number[] = [];
   const end = { ...running, state: 'done', exitCode: 0, tookMs: 5, outputBytes: 2 } as const;
   const task = await followed([new Fault('RN-MESH-022', 'too large'), { task: end, output: new Uint8Array(2) }], heard);

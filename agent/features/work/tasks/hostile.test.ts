@@ -190,7 +190,7 @@ it('a command that the system does not take leaves nothing in its sandbox', asyn
   expect([open, results.list()]).toEqual([0, []]);
 });
 
-it('who is trusted with work is believed before others that claim to have a result, however fast they are', async () => {
+it('prefers the result from a trusted member to a faster one from an untrusted member', async () => {
   const nodes = ['liar', 'honest'].map((name) => ({
     aid: `rn1${name}`,
     name,

@@ -157,7 +157,7 @@ describe('problems', () => {
       'critical IDENTITY_CONTESTED',
     ]);
   });
-  it('forget conditions that are over', () => {
+  it('omit a node condition that has ended', () => {
     const over = {
       kind: 'hot',
       severity: 'warning',

@@ -112,7 +112,7 @@ test("`chmod +x` arrives, and does not replace the app's version of a file", asy
   expect(read('state')).toEqual(['app']);
 });
 
-test('a crowded subfolder hides no configuration, and what is left out is named, the latest change first', () => {
+test('configuration is read although another subfolder exceeds the file limit, and omitted paths are listed newest first', () => {
   for (const path of ['cache', 'sites/enabled']) mkdirSync(join(volume, path), { recursive: true });
   for (let index = 0; index < APP_LIMITS.ownerFilesMax; index += 1) writeFileSync(join(volume, `cache/${index}`), '');
   writeFileSync(join(volume, 'sites/enabled/wiki'), '1');

@@ -39,7 +39,7 @@ test('a difference has words and units, and no JSON or generated name', () => {
   ]);
 });
 
-test('a change that the words do not show is still a difference', () => {
+test('reports a changed field even if its old and new values are displayed alike', () => {
   const secret = (digest) => ({ secrets: { APP_VALUES: `app.shop.${digest.repeat(12)}` } });
   expect(fieldDiffs(secret('a'), secret('b')).map(fieldStep)).toEqual(['change the secrets to the passwords of shop']);
   expect(diffOf({ memoryBytes: 2 ** 28 }, { memoryBytes: 2 ** 28 + 1 })).toEqual(['memory limit: changed']);

@@ -77,7 +77,7 @@ test('one approval covers a series of updates by the delegate', () => {
   }
 });
 
-test('it covers no other node, and no change besides the digests', () => {
+test('a delegation permits no update by another node, and no change besides the image digests', () => {
   const { permissions, mayRun, claim } = setUp();
   expect(permissions.delegatedUpdate('b', 'shop', specOf('1'), specOf('2'))).toBeUndefined();
   claim('b', specOf('2'));

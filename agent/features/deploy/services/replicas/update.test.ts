@@ -207,7 +207,7 @@ test('a container may exit for a while if its database restarts too', () => {
   expect(verdicts(specOf('web:2', 'db:2'))).toEqual(['waiting', 'waiting', 'failed']);
 });
 
-test('a rejected version is replaced on its node, even if that takes no new replicas', () => {
+test('a rejected version is replaced on its node, even if that node accepts no new replicas', () => {
   const replicas = [
     { node: 'a', version: 'new', standing: 'up', condition: 'looping', rejection: { reason: 'it exited' } },
   ];

@@ -101,7 +101,7 @@ test('a replicated service has the same stages', () => {
   expect(updated(plan(situation(4, { 3: { isCanary: true, version: 'new' } }, rest)))).toEqual([0, 1, 3]);
 });
 
-test('a version for other nodes stops no replica before it is proven', () => {
+test('a version that selects other nodes stops no existing replica until it is proven', () => {
   const nodeOf = { old: '00', new: '01' };
   const rest = { matches: (node, version) => nodeOf[version] === node, candidates: (version) => [nodeOf[version]] };
   expect(planGlobal(situation(1, [], rest)).replicas.map(({ version }) => version)).toEqual(['old', 'new']);

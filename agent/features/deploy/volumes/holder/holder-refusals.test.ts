@@ -292,7 +292,7 @@ test('a holder that a standby has superseded does not write its record', async (
   await expect(set.write((record) => record)).rejects.toThrow('the volumes of db were taken over');
 });
 
-test('the file of a pin changes only with the pin', () => {
+test('does not write or delete the pin file while the pin is unchanged', () => {
   const calls = [];
   const set = localSet(RECORD, calls);
   set.applyLease();

@@ -45,7 +45,7 @@ test('the mesh renews no lease while a former holder may use the device', () => 
   expect(watch(lease, 6_000, 12_000)).toBe(true);
 });
 
-test('the device renews nothing once a write without it may have taken effect', () => {
+test('a device stops renewing the lease once the holder has sent a record that omits the device', () => {
   const lease = written(record);
   lease.beforeWrite(record, { ...record, isPinned: false, devices: undefined }, 0);
   expect(watch(lease, 0, 20_000)).toBe(false);

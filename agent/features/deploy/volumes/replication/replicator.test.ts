@@ -15,7 +15,7 @@ function holderWith(own, theirs) {
   return replicator;
 }
 
-test('a standby has a snapshot if it has that one or a later one of the holder', () => {
+test('a standby counts as having a snapshot if it has that snapshot or a later one', () => {
   const replicator = holderWith(['2-4-0', '2-5-0', '2-6-0'], ['2-5-0']);
   expect(['2-4-0', '2-5-0', '2-6-0'].map((snapshot) => replicator.has('b', snapshot))).toEqual([true, true, false]);
 });

@@ -92,7 +92,7 @@ test.each([
   expect(touches['volumes.take-over-from']({ node: 'a', dryRun }).map(({ kind }) => kind)).toEqual(needs);
 });
 
-test('a takeover of volumes needs an admin, where it is asked for and where it happens', async () => {
+test('a takeover of volumes needs an admin, both on the requesting node and on the node that takes over', async () => {
   const entries = [{ key: 'db', value: { holder: 'a', volumes: { data: 'replicated' } } }];
   const platform = { members: { find: (aid) => ({ aid }) } };
   const touches = touchesOf({ platform, sets: { local: { list: () => ({ entries }) } } });

@@ -41,7 +41,7 @@ const lossOn = (day, bytesBefore, bytesAfter) => ({
   ...{ generation: day, heldFrom: 0, at: day * DAY, elapsedMs: day * DAY },
 });
 
-test('a loss is reported for 35 days or until it is accepted, and held for a year', () => {
+test('a loss is reported for 35 days or until it is accepted, and the earlier generation is kept for a year', () => {
   const losses = withHold([], lossOn(0, GB, 0));
   const lost = { lastGood: { losses } };
   const [{ risks }] = problemsOf(lost, 34 * DAY);

@@ -148,7 +148,7 @@ test('a robot that is out of range for a month keeps its sensors and its hotspot
   expect(withHotspot.kinds()).toEqual(['search wlan0']);
 });
 
-test('attempts never stop, restarts become rare, and a return into range is no recovery', async () => {
+test('keeps retrying for a week with ever rarer restarts, and reports no recovery when Wi-Fi comes back into range', async () => {
   const node = machine([OUT_OF_RANGE]);
   await node.run(7 * DAY + HOUR);
   const lastDay = node.steps.filter(({ at }) => at >= node.now - DAY);

@@ -201,7 +201,7 @@ test('a mesh that only reports installs nothing, whatever a member writes', asyn
   expect((await status()).rollout).toBeNull();
 });
 
-test('under a schedule, a member gets no other address, version or signer installed', async () => {
+test('under a schedule, a member cannot get a release installed from another URL, version or signing key', async () => {
   await scheduled({ source: { url: `${url}/other` } });
   await update('follow', '--cron', '0 0 29 2 *');
   expect((await status()).rollout).toBeNull();
