@@ -137,12 +137,15 @@ describe.skipIf(problem !== null)('a machine that provision --watch has found', 
     expect(invitations()).toContain('--unattended');
   }, 30_000);
 
-  test("the secret is erased from the journal, in which cloud-init logs each key's comment", () => {
-    const root = join(sshd.dir, 'journals');
-    const journals = ['run', 'var'].map((top) => join(root, top, 'log/journal/1/system.journal'));
-    for (const path of journals) write(path, `\0MESSAGE=ci-info: | ${keyLine} |\0`);
+  test("the secret is erased from every log that can have cloud-init's list of key comments", () => {
+    const root = join(sshd.dir, 'logs');
+    const names = ['journal/1/system.journal', 'cloud-init-output.log', 'boot.log', 'syslog.1', 'messages'];
+    const logs = ['run/log/journal/1/system.journal', ...names.map((name) => `var/log/${name}`)].map((path) =>
+      join(root, path),
+    );
+    for (const path of logs) write(path, `\0MESSAGE=ci-info: | ${keyLine} |\0`);
     execFileSync('sh', ['-c', eraseScript, 'sh', root, 'none']);
-    for (const path of journals) expect(readFileSync(path, 'utf8')).toMatch(/^\0MESSAGE=ci-info: .*-x{32} \|\0$/);
+    for (const path of logs) expect(readFileSync(path, 'utf8')).toMatch(/^\0MESSAGE=ci-info: .*-x{32} \|\0$/);
   });
 
   test('erasing fails if a copy of the secret remains', () => {

@@ -15,9 +15,10 @@ const AUTHORIZED_KEYS_BYTES_MAX = 256 * 1024;
  */
 const PLACES = [
   'boot/firmware/user-data boot/user-data boot/firmware/firstrun.sh boot/firstrun.sh',
-  'var/lib/cloud run/cloud-init var/log/cloud-init*',
-  // cloud-init logs each key's comment. journald goes on using an overwritten file, but `journalctl --verify` reports it.
-  'run/log/journal var/log/journal var/log/syslog',
+  'var/lib/cloud run/cloud-init',
+  // cloud-init prints each key's comment on the console, which Plymouth copies to boot.log. Without a console, it goes to
+  // the output log, the journal and syslog. journald goes on using an overwritten file, but `journalctl --verify` reports it.
+  'var/log run/log',
   'root/.ssh home/*/.ssh',
 ].join(' ');
 
