@@ -9,6 +9,7 @@ import { hrefOf } from './page/route.ts';
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 120_000 });
 const MARKUP = '<img src=x onerror=alert(1)><b>bold</b>';
+const LINE = `ssh-ed25519 ${'A'.repeat(68)} ${MARKUP}`;
 let mesh, attic, ui, browser, page, faults;
 
 const example = {
@@ -20,6 +21,7 @@ const example = {
     {
       kind: 'toolbar',
       actions: [
+        { label: 'Show the line', method: 'policy', input: {}, describe: () => ({ message: 'Paste it.', code: LINE }) },
         {
           label: 'Rewind',
           method: 'drill',
@@ -194,6 +196,18 @@ test("a feature's panel is searched, sorted, filtered and paged, and its action 
   await expect.poll(async () => (await names())[0]).toBe('file 94');
   await page.getByLabel('Filter Numbers').fill('FILE 119');
   await expect.poll(names).toEqual(['file 119']);
+});
+
+test('a shown line is copied by its button, also where the browser has no clipboard API', async () => {
+  await visit('example');
+  await page.evaluate('delete Navigator.prototype.clipboard');
+  await click('Show the line');
+  await click('Copy');
+  await page.getByRole('button', { name: 'Copied' }).waitFor();
+  const search = page.getByLabel('Find a step');
+  await search.press('Control+V');
+  expect(await search.inputValue()).toBe(LINE);
+  await click('Dismiss');
 });
 
 test('a running task is cancelled, and a service is inspected and stopped', async () => {

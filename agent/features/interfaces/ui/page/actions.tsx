@@ -5,6 +5,7 @@ import type { Preview, Values } from '#agent/platform/contract/panel.ts';
 import type { Button, Message, Route } from '../panels/protocol.ts';
 import { noticeOf, RequestError, runJob } from './api.ts';
 import { Controls, Remedies, type Track } from './buttons.tsx';
+import { Copyable } from './copyable.tsx';
 import { ActionDialog } from './dialog.tsx';
 import { NoticeView } from './notice.tsx';
 import { hrefOf } from './route.ts';
@@ -94,7 +95,7 @@ export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.El
       <div class="toast" role="status">
         {message && (
           <NoticeView {...message}>
-            {message.code && <pre class="copyable">{message.code}</pre>}
+            {message.code && <Copyable key={message.code} text={message.code} />}
             <Remedies {...message} />
             <button onClick={() => setMessage(undefined)}>Dismiss</button>
           </NoticeView>
