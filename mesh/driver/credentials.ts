@@ -11,6 +11,8 @@ const LABEL = labelled('HCTH1:author');
 export interface Credentials {
   /** Returns the operator with this hexadecimal public key, if there is one. */
   operator(key: string): Operator | undefined;
+  /** The identities of the voters whose vote was approved. A leader alone can neither add nor remove one. */
+  approvers(): readonly string[];
   /** How an identity was removed from the mesh; undefined for a member or an unknown identity. */
   removal(aid: string): 'leave' | 'forget' | 'close' | 'bar' | undefined;
   /** The latest removed identity with this name, fingerprint or id. */
@@ -38,6 +40,7 @@ export interface Credentials {
 export function createCredentials(crypto: CryptoPort, swarm: () => Swarm | null): Credentials {
   return {
     operator: (key) => swarm()?.ledger?.approvals.operators.get(key),
+    approvers: () => [...(swarm()?.ledger?.approvers.heard ?? [])],
     removal: (aid) => swarm()?.ledger?.registry.removed.get(aid)?.how,
     findRemoved: (reference) =>
       Array.from(swarm()?.ledger?.registry.removed ?? [], ([aid, { name, fingerprint, index }]) => ({

@@ -2,15 +2,19 @@ import { expect, test } from 'vitest';
 import { Delegations } from '../records/delegations.ts';
 import { isMove, writesToMove } from './move-delegation.ts';
 
+const APPROVERS = ['laptop', 'a', 'b'];
 const GIVEN = { node: 'laptop', witnesses: ['a', 'b'], pushed: [], isActive: true };
 
-function partsWith(given, removed = []) {
+function partsWith(given, removed = [], voters = APPROVERS) {
   const store = { at: () => ({ local: { list: () => ({ entries: [{ key: '0', created: 2, value: given }] }) } }) };
-  const nodes = ['laptop', 'a', 'b', 'worker']
-    .filter((aid) => !removed.includes(aid))
-    .map((aid) => ({ aid, voter: aid !== 'worker' }));
-  const members = { list: () => nodes, get: (wanted) => nodes.find(({ aid }) => aid === wanted) };
-  const credentials = { removal: (aid) => (removed.includes(aid) ? 'forget' : undefined) };
+  const members = {
+    list: () => voters.map((aid) => ({ aid, voter: true })),
+    get: (aid) => ({ voter: voters.includes(aid) }),
+  };
+  const credentials = {
+    approvers: () => APPROVERS.filter((aid) => !removed.includes(aid)),
+    removal: (aid) => (removed.includes(aid) ? 'forget' : undefined),
+  };
   const delegations = new Delegations(store, { definitions: { local: new Map() } });
   return { platform: { members, node: { credentials } }, permissions: { delegations } };
 }
@@ -38,6 +42,13 @@ test.each([
   ['writes nothing', [], 'laptop'],
 ])('a request is no move if it %s', (_, writes, by) => {
   expect(isMove(partsWith(GIVEN), writes, by)).toBe(false);
+});
+
+test('a node that only the leader has made a voter becomes neither a witness nor the delegate', () => {
+  const parts = partsWith(GIVEN, [], ['a', 'b', 'worker']);
+  expect(isMove(parts, requestOf({ ...MOVED, witnesses: ['b', 'worker'] }), 'a')).toBe(false);
+  expect(isMove(parts, requestOf(MOVED), 'a')).toBe(true);
+  expect(writesToMove(parts, 'shop', 'worker')).toEqual([]);
 });
 
 test('an ended approval cannot be taken over', () => {

@@ -11,12 +11,13 @@ const FEATURE_PREFIX = 'services/';
 
 /** Returns the writes that make `node` the delegate. Empty if nothing must change, or if `node` may not take over. */
 export function writesToMove({ platform, permissions }: Parts, name: string, node: string): readonly Write<unknown>[] {
-  const { members } = platform;
+  // A leader writes the list of voters alone, and could otherwise choose its own witness.
+  const approvers = platform.node.credentials.approvers();
   const active = permissions.delegations.activeOf(name);
-  if (active === undefined || members.get(node)?.voter !== true) return [];
+  if (active === undefined || !approvers.includes(node)) return [];
   const hasLostWitness = active.witnesses.some((aid) => platform.node.credentials.removal(aid) !== undefined);
   if (active.node === node && !hasLostWitness) return [];
-  const witnesses = members.list().flatMap(({ aid, voter }) => (voter && aid !== node ? aid : []));
+  const witnesses = approvers.filter((aid) => aid !== node);
   return permissions.delegations.assign(name, { ...active, node, witnesses: witnesses.sort() });
 }
 
