@@ -1,5 +1,6 @@
 /** A feature is the folder agent/features/GROUP/NAME and one line in agent/features.ts (docs/internals/adding-a-feature.md). */
 import type { EffectiveSettings } from '#agent/platform/config/load-config.ts';
+import type { Advice } from '#core/errors/advice.ts';
 import type { Log } from '#core/log/log.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
@@ -30,7 +31,6 @@ import type { StartLoop } from './control/loops.ts';
 import type { DataDisk } from './state/data-disk.ts';
 import type { Health, HealthRegistry, Problem } from './health/health.ts';
 import type { Obligation } from './health/obligation.ts';
-import type { Advice } from './health/remedy.ts';
 import type { InstrumentedIo } from './host/instrumented-io.ts';
 import type { Leader } from './store/leader.ts';
 import type { Machine } from './machine/machine.ts';

@@ -504,5 +504,5 @@ export class FeatureHost {
 
 function checkFailure(feature: string, error: unknown): Problem {
   const text = `the health of ${feature} is unknown: ${messageOf(error)}`;
-  return { code: 'CHECK_FAILED', severity: 'warning', subject: feature, text, next: nextStepFor(error) };
+  return { code: 'CHECK_FAILED', severity: 'warning', subject: feature, text, ...nextStepFor(error) };
 }

@@ -2,6 +2,7 @@
 import type { AgentEnvironment } from '#agent/platform/feature.ts';
 import { type Health, nextStepFor } from '#agent/platform/health/health.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { type Advice, advise, inTerminal } from '#core/errors/advice.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
 
@@ -45,7 +46,11 @@ export class StartFailures {
     if (this.#signal.aborted) return;
     const retryMs = Math.max(RETRY_MS_MIN, Math.min(RETRY_MS_MAX, 2 * (this.#failures.get(feature)?.retryMs ?? 0)));
     const timer = this.#environment.clock.after(retryMs, () => this.#signal.aborted || retry()).unref();
-    this.#set(feature, { cause: messageOf(error), retryMs, timer }, `${nextStepFor(error)} The agent keeps retrying.`);
+    this.#set(
+      feature,
+      { cause: messageOf(error), retryMs, timer },
+      advise`${nextStepFor(error)} The agent keeps retrying.`,
+    );
   }
 
   recordSlow(feature: string): void {
@@ -53,7 +58,7 @@ export class StartFailures {
     this.#set(
       feature,
       { cause, retryMs: this.#failures.get(feature)?.retryMs ?? 0 },
-      'Run `robonet doctor` on that node, and check its disks and mounts.',
+      inTerminal('Run `robonet doctor` on that node, and check its disks and mounts.'),
     );
   }
 
@@ -65,13 +70,13 @@ export class StartFailures {
     this.#announce([...this.#failures.keys()]);
   }
 
-  #set(feature: string, failure: Failure, next: string): void {
+  #set(feature: string, failure: Failure, next: Advice): void {
     const earlier = this.#failures.get(feature);
     clearTimeout(earlier?.timer);
     this.#failures.set(feature, failure);
     const text = `the ${feature} feature did not start: ${failure.cause}`;
     if (earlier?.cause !== failure.cause) this.#environment.log('error', text);
-    this.#health.raise(feature, { code: 'FEATURE_FAILED', severity: 'critical', text, next });
+    this.#health.raise(feature, { code: 'FEATURE_FAILED', severity: 'critical', text, ...next });
     this.#announce([...this.#failures.keys()]);
   }
 }

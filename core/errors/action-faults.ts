@@ -1,3 +1,4 @@
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type FaultEntry, NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 
@@ -6,7 +7,7 @@ export const actionFaults = {
     title: 'a selected node cannot run this command',
     why: 'The node is offline, lacks the service or package manager, or refused. The message names it.',
     ...NOTHING_CHANGED,
-    next: 'Select other nodes with --on. With --needs or --all, unsuitable nodes are skipped and listed.',
+    ...inTerminal('Select other nodes with --on. With --needs or --all, unsuitable nodes are skipped and listed.'),
     retry: 'later',
     exit: EXIT.unavailable,
   },
@@ -15,7 +16,9 @@ export const actionFaults = {
     why: 'Too few other voters are online. Without this node the mesh would be read-only.',
     effect: 'Nothing was changed on this node.',
     changedNothing: true,
-    next: 'Bring the other voters online (`robonet voters` lists them), or add one with `robonet voters add NODE`.',
+    ...inTerminal(
+      'Bring the other voters online (`robonet voters` lists them), or add one with `robonet voters add NODE`.',
+    ),
     retry: 'later',
     exit: EXIT.tryAgain,
   },
@@ -23,7 +26,7 @@ export const actionFaults = {
     title: 'an approved command failed on a node',
     why: 'The mesh approved the command, but it failed on the node. The message has the error from that node.',
     effect: 'The rollout stopped at that node. Earlier nodes keep the change; later nodes did not start.',
-    next: 'Read `robonet events` on that node, fix the cause and run the command again.',
+    ...inTerminal('Read `robonet events` on that node, fix the cause and run the command again.'),
     retry: 'never',
     exit: EXIT.failed,
   },
@@ -31,7 +34,7 @@ export const actionFaults = {
     title: 'a node has not come back online',
     why: 'The node started its step of the rollout and has not reported since. The message names it.',
     effect: 'The remaining nodes wait for it for up to an hour.',
-    next: 'Check that node. When it is back, `robonet audit` shows the result.',
+    ...advise`Check that node. ${inTerminal('When it is back, `robonet audit` shows the result.')}`,
     retry: 'later',
     exit: EXIT.tryAgain,
   },
@@ -39,7 +42,7 @@ export const actionFaults = {
     title: 'the command was not confirmed',
     why: 'A change requested with `robonet do`, or a quorum repair, needs a typed confirmation or the plan ID.',
     ...NOTHING_CHANGED,
-    next: 'Read the plan, then add --confirm with its ID.',
+    ...inTerminal('Read the plan, then add --confirm with its ID.'),
     retry: 'never',
     exit: EXIT.notPermitted,
   },
@@ -47,7 +50,7 @@ export const actionFaults = {
     title: 'a program on the node keeps a hold',
     why: "A single request cannot wait for a hold as long as it may last. An admin's `robonet reboot` can.",
     ...NOTHING_CHANGED,
-    next: 'Run the command again when the hold has ended, or end it with `robonet node holds override NODE`.',
+    ...inTerminal('Run the command again when the hold has ended, or end it with `robonet node holds override NODE`.'),
     retry: 'later',
     exit: EXIT.tryAgain,
   },

@@ -1,8 +1,8 @@
+import type { Advice } from '#core/errors/advice.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
-import type { Remedy } from '#core/errors/remedy.ts';
 
 /** The description of a fault code. */
-export interface FaultEntry {
+export interface FaultEntry extends Advice {
   /** The fault's title: one lower-case line without specifics, such as "the host key has changed". */
   readonly title: string;
   /** The usual causes of the fault, which `robonet explain` prints. */
@@ -11,10 +11,6 @@ export interface FaultEntry {
   readonly effect: string;
   /** Set if `effect` says that nothing was done. A command whose earlier steps succeeded then limits that claim to the failed step. */
   readonly changedNothing?: boolean;
-  /** What the user should do next. */
-  readonly next: string;
-  /** The commands that `next` names, as data. */
-  readonly remedies?: readonly Remedy[] | undefined;
   readonly retry: 'never' | 'later' | 'now';
   readonly exit: ExitCode;
 }

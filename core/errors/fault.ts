@@ -2,6 +2,7 @@
  * Faults are expected errors that are reported to the user. Codes and `effect` are stable API; messages are not. docs/reference/errors.md and `robonet explain
  * CODE` are generated from the catalogue.
  */
+import { type Advice, adviceOf } from '#core/errors/advice.ts';
 import { catalogue } from '#core/errors/catalogue.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
@@ -38,6 +39,8 @@ export class Fault extends Error {
   readonly next: string;
   /** The commands that `next` names, as data. */
   declare readonly remedies?: readonly Remedy[];
+  /** The passages of `next` that only a terminal can follow. */
+  declare readonly inTerminal?: readonly string[];
   readonly exit: ExitCode;
   /** The data that the call would lose. Set when the call was refused because it did not accept these losses. */
   declare readonly losses?: readonly DataLoss[];
@@ -52,8 +55,9 @@ export class Fault extends Error {
     particulars: {
       effect?: string;
       changedNothing?: boolean;
-      next?: string;
-      remedies?: readonly Remedy[] | undefined;
+      next?: Advice | string | undefined;
+      remedies?: Advice['remedies'];
+      inTerminal?: Advice['inTerminal'];
       retry?: FaultEntry['retry'];
       cause?: unknown;
       losses?: readonly DataLoss[] | undefined;
@@ -67,9 +71,13 @@ export class Fault extends Error {
     this.retry = particulars.retry ?? entry.retry;
     this.effect = particulars.effect ?? entry.effect;
     this.changedNothing = (particulars.effect === undefined ? entry : particulars).changedNothing ?? false;
-    this.next = particulars.next ?? entry.next;
-    const { remedies = [] } = particulars.next === undefined ? entry : particulars;
-    if (remedies.length > 0) this.remedies = remedies;
+    const given = particulars.next ?? entry;
+    const { next, remedies, inTerminal } = adviceOf(
+      typeof given === 'string' ? { ...particulars, next: given } : given,
+    );
+    this.next = next;
+    if (remedies !== undefined) this.remedies = remedies;
+    if (inTerminal !== undefined) this.inTerminal = inTerminal;
     this.exit = entry.exit;
     if (particulars.losses !== undefined) this.losses = particulars.losses;
   }
@@ -109,24 +117,23 @@ export function faultFromReport(report: unknown): Fault {
   const code = text('code');
   const message = text('message');
   const effect = text('effect');
-  const next = text('next');
   const exit = Object.values(EXIT).find((known) => known === fields['exit'] && known !== EXIT.ok);
   const retry = (['never', 'later', 'now'] as const).find((known) => known === fields['retry']);
   const changedNothing = fields['changedNothing'] === true;
   const losses = parseLosses(fields['losses']);
-  const remedies = parseRemedies(fields['remedies']);
+  const inTerminal = [fields['inTerminal']].flat().filter((passage) => typeof passage === 'string');
+  const advice = { next: text('next'), remedies: parseRemedies(fields['remedies']), inTerminal };
   if (isFaultCode(code))
     return new Fault(code, message, {
       effect,
       changedNothing,
-      next,
-      remedies,
+      ...advice,
       retry: retry ?? catalogue[code].retry,
       losses,
     });
   if (code.startsWith('RN-') && exit !== undefined && retry !== undefined)
     return new Fault(
-      { code: `RN-${code.slice(3)}`, title: message, why: '', effect, changedNothing, next, remedies, retry, exit },
+      { code: `RN-${code.slice(3)}`, title: message, why: '', effect, changedNothing, ...advice, retry, exit },
       message,
       { losses },
     );

@@ -1,3 +1,4 @@
+import { inTerminal } from '#core/errors/advice.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
 
@@ -6,7 +7,7 @@ export const httpFaults = {
     title: 'the HTTP server cannot listen',
     why: 'Another program uses the port, the port needs root, or this machine does not have the address.',
     effect: 'Nothing listens on that address.',
-    next: 'Choose another address with --listen.',
+    ...inTerminal('Choose another address with --listen.'),
     retry: 'never',
     exit: EXIT.unavailable,
   },
@@ -15,7 +16,9 @@ export const httpFaults = {
     why: 'A file is unreadable or not PEM, the key is encrypted, or the key belongs to another certificate.',
     effect: 'Nothing was changed.',
     changedNothing: true,
-    next: 'Pass a PEM certificate with --tls-cert and its unencrypted key with --tls-key, or omit both for a self-signed certificate.',
+    ...inTerminal(
+      'Pass a PEM certificate with --tls-cert and its unencrypted key with --tls-key, or omit both for a self-signed certificate.',
+    ),
     retry: 'never',
     exit: EXIT.badInput,
   },

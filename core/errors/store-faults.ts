@@ -1,3 +1,4 @@
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type FaultEntry, NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 
@@ -39,7 +40,7 @@ export const storeFaults = {
     title: 'the store has no quorum',
     why: 'Writes and up-to-date reads need a leader and a majority of the voters.',
     ...NOTHING_CHANGED,
-    next: 'Bring the missing voters back online. `robonet status` names them. `robonet kv get --local` reads the copy on this node.',
+    ...advise`Bring the missing voters back online. ${listing('status')} names them. ${inTerminal('`robonet kv get --local` reads the copy on this node.')}`,
     retry: 'later',
     exit: EXIT.tryAgain,
   },
@@ -47,7 +48,7 @@ export const storeFaults = {
     title: 'the outcome of the write is unknown',
     why: 'The write was sent to the leader, but no result arrived in time. Usually the quorum was lost meanwhile.',
     effect: 'The write takes effect once or not at all, and never after a later write from this node.',
-    next: 'Run `robonet status`. When the quorum is back, read the key before you write again.',
+    ...advise`Run ${listing('status')}. When the quorum is back, read the key before you write again.`,
     retry: 'later',
     exit: EXIT.tryAgain,
   },

@@ -1,3 +1,4 @@
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
 
@@ -6,7 +7,7 @@ export const streamFaults = {
     title: 'a stream was cut off',
     why: 'The other node cancelled it, was restarted, or was unreachable for a minute.',
     effect: 'Only part of the data may have arrived.',
-    next: 'Check the node with `robonet status`, then try again.',
+    ...advise`Check the node with ${listing('status')}, then try again.`,
     retry: 'later',
     exit: EXIT.tryAgain,
   },
@@ -30,7 +31,7 @@ export const streamFaults = {
     title: 'a node does not offer this stream',
     why: 'It runs an older agent.',
     effect: 'The stream was not opened.',
-    next: 'Run `robonet update` on that node.',
+    ...inTerminal('Run `robonet update` on that node.'),
     retry: 'never',
     exit: EXIT.unavailable,
   },

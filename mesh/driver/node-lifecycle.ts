@@ -255,7 +255,7 @@ export class NodeLifecycle {
   #refusalOf({ kind }: Command): Fault | undefined {
     const { fault } = this.#disk;
     if (fault === undefined || (this.loop.offline === undefined && READING_COMMANDS.has(kind))) return undefined;
-    return kind === 'store' ? new Fault(STORE_ERRORS.unavailable, fault.message, { next: fault.next }) : fault;
+    return kind === 'store' ? new Fault(STORE_ERRORS.unavailable, fault.message, { next: fault }) : fault;
   }
 
   async #open(atLeast: number, reason: StartReason): Promise<void> {

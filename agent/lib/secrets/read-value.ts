@@ -1,5 +1,6 @@
 /** Reads a secret's value from a file, a pipe or a prompt without echo. */
 import { createInterface } from 'node:readline/promises';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { readTextFile, textFileOf } from '#core/node/read-text-file.ts';
@@ -51,6 +52,6 @@ async function prompt(label: string, signal: AbortSignal): Promise<string> {
 
 function refusal(text: string): Fault {
   return new Fault(ERROR_CODE.invalidCommandLine, text, {
-    next: `Give up to ${SECRET_BYTES_MAX / 1024} KiB of text on standard input or with --file. Encode binary data with base64.`,
+    next: advise`${inTerminal(`Give up to ${SECRET_BYTES_MAX / 1024} KiB of text on standard input or with --file.`)} Encode binary data with base64.`,
   });
 }

@@ -4,6 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { systemClock } from '../time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, faultFromReport } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
@@ -246,7 +247,7 @@ export class PeerRpc {
       ERROR_CODE.invalidRequest,
       `the agent on ${this.#members.self().name} does not support this request`,
       {
-        next: 'Upgrade it with `robonet update --everywhere`.',
+        next: inTerminal('Upgrade it with `robonet update --everywhere`.'),
       },
     );
   }

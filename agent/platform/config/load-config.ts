@@ -4,6 +4,7 @@
  */
 import { existsSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
@@ -41,7 +42,7 @@ export async function loadConfig(path: string | undefined, overrides: Overrides)
   // A missing folder of simulated facts would describe a machine with no board, memory or disk.
   if (facts !== undefined && !(existsSync(facts) && statSync(facts).isDirectory()))
     throw new Fault(ERROR_CODE.configurationUnreadable, `${facts} is not a folder of simulated hardware facts`, {
-      next: 'Name an existing folder with --facts (or `facts:`), or leave it out to read this machine.',
+      next: inTerminal('Name an existing folder with --facts (or `facts:`), or leave it out to read this machine.'),
     });
   return {
     ...settings,

@@ -299,8 +299,11 @@ export interface Notice<Button = Action> {
   readonly next: string;
   /** The remedies that `next` and the consequences name. The page calls each by the label of its button or link. */
   readonly remedies?: readonly Remedy[] | undefined;
-  /** The sentences of `next` that need a terminal. The page moves them here, and shows them in a collapsed section. */
-  readonly inTerminal?: string | undefined;
+  /**
+   * The passages of `next` and of the consequences that only a terminal can follow. The browser gets their whole
+   * sentences here instead of in `next`, and shows them in a collapsed section.
+   */
+  readonly inTerminal?: readonly string[] | undefined;
   /** What the request in this notice would do. These lines are never collapsed. */
   readonly effects?: readonly string[];
   /** A problem's full text and then its consequences, shown in a collapsed section. */

@@ -1,13 +1,14 @@
 /** Remedies that many features share. Each is a command in the terminal, and has a page or a button on the web page. */
+import { listing } from '#core/errors/advice.ts';
 import type { RemedyPage } from '#core/errors/remedy.ts';
-import { pageRemedy, type Remedy, remedy } from './remedy.ts';
+import { type Remedy, remedy } from './remedy.ts';
 
 /** The checklist, which has the forms for backups and alert receivers. */
 export const SETUP_PAGE = { panel: 'setup', title: 'Set-up' };
 
 export const pageOfNode = (name: string): RemedyPage => ({ panel: 'nodes', item: name, title: name });
 
-export const STATUS = pageRemedy('status', { panel: 'apps', title: 'Apps' });
+export const STATUS = listing('status');
 
 /** Checks the node with this name. */
 export const doctorOn = (node: string): Remedy => remedy('reads', 'doctor', ['support.check', { node }], { node });
@@ -24,3 +25,12 @@ export const verifyRemedy = (node: string): Remedy =>
 
 export const serviceDetails = (name: string): Remedy =>
   remedy('reads', `service list ${name}`, ['services.list', { name }]);
+
+export const operationProgress = (id: string): Remedy =>
+  remedy('reads', `operations follow ${id}`, null, {
+    role: 'user',
+    page: { panel: 'operations', title: 'Operations' },
+  });
+
+export const cancelOperation = (id: string): Remedy =>
+  remedy('dismisses', `operations cancel ${id}`, ['operations.cancel', { id }]);

@@ -1,4 +1,5 @@
 /** `platform.health`: the problems of this node. The status feature merges them into the mesh-wide list (docs/internals/health.md). */
+import { type Advice, adviceOf, advise, inTerminal, pageRemedy } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
@@ -7,7 +8,6 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { DAY, type Millis, MINUTE } from '#core/time/time.ts';
 import { type Clock, systemClock } from '../time/clock.ts';
 import { fact } from './obligation.ts';
-import type { Advice } from './remedy.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 
@@ -97,7 +97,7 @@ export interface LoopOptions {
   /**
    * The next step shown with that problem. Defaults to the error's own next step, or the command that shows the log.
    */
-  readonly next?: string;
+  readonly next?: Advice | string;
   /**
    * How long failures must last before they are reported as a problem. Defaults to 30 s; 0 reports the first failure.
    */
@@ -239,7 +239,7 @@ export class HealthRegistry {
         text: lacksQuorum
           ? `too few nodes answer, so ${activity} has to wait`
           : `${activity} keeps failing: ${messageOf(error)}`,
-        next: next ?? nextStepFor(error),
+        ...adviceOf(next ?? nextStepFor(error)),
         dependsOn: lacksQuorum ? [fact('quorum')] : dependsOn,
       };
       const { mono } = this.#clock.now();
@@ -287,14 +287,14 @@ function stuckProblem({
     severity,
     subject: activity,
     text: `${activity} has not finished within ${formatDuration(roundMsMax)}`,
-    next: 'Check its disks with `robonet doctor`. If they work, reboot it.',
+    ...advise`${inTerminal('Check its disks with `robonet doctor`.')} If they work, reboot it.`,
     dependsOn,
   };
 }
 
 /** The next step for an error that no person's command caused. */
-export function nextStepFor(error: unknown): string {
-  return error instanceof Fault
-    ? error.next
-    : 'Read the log with `robonet logs --level warning`, and run `robonet doctor` on that node.';
+export function nextStepFor(error: unknown): Advice {
+  if (error instanceof Fault) return adviceOf(error);
+  const log = pageRemedy('logs --level warning', { panel: 'logs', title: 'Logs' });
+  return advise`Read the log with ${log}. ${inTerminal('Then run `robonet doctor` on that node.')}`;
 }

@@ -16,5 +16,12 @@ export const remedySchema = z.object({
     .describe('the part of the web page that corresponds to the command'),
 });
 
+/** The `inTerminal` field of a problem or an error. */
+export const terminalPassages = z
+  .array(z.string())
+  .readonly()
+  .optional()
+  .describe('the passages of `next` that only a terminal can follow');
+
 /** The `remedies` field of an error. */
 export const errorRemedies = z.array(remedySchema).readonly().optional().describe('the commands in `next`, as data');

@@ -1,5 +1,6 @@
 /** The problems that `robonet status` shows for lost files. */
-import { advise, remedy } from './remedy.ts';
+import { advise } from '#core/errors/advice.ts';
+import { remedy } from './remedy.ts';
 import type { Problem } from './health.ts';
 import type { StateFileLoss } from '../state/state.ts';
 

@@ -9,6 +9,7 @@ import { endOfHolders, withHolder } from '../authority/key-holders.ts';
 import type { Principal } from '../contract/principal.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { systemClock } from '../time/clock.ts';
+import { adviceOf } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -185,13 +186,13 @@ export class HttpEndpoint {
               },
             ];
       });
-    const next = isFault(this.#failure) ? this.#failure.next : 'Enable the endpoint again.';
+    const advice = isFault(this.#failure) ? this.#failure : 'Enable the endpoint again.';
     return [
       {
         code: ERROR_CODE.cannotListen,
         severity: 'warning',
         text: `the ${this.#name} endpoint is down: ${messageOf(this.#failure)}`,
-        next,
+        ...adviceOf(advice),
       },
     ];
   }

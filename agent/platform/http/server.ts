@@ -6,6 +6,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
 import { getRequestListener, type HttpBindings } from '@hono/node-server';
 import type { Hono } from 'hono';
+import { type Advice, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -211,7 +212,7 @@ function externalAddresses(): readonly string[] {
 }
 
 function listenFault(error: unknown, { host, port }: ListenSettings): Fault {
-  const fault = (why: string, next: string): Fault =>
+  const fault = (why: string, next: Advice | string): Fault =>
     new Fault(ERROR_CODE.cannotListen, `cannot listen on ${formatHostPort(host, port)}: ${why}`, {
       next,
       cause: error,
@@ -220,18 +221,20 @@ function listenFault(error: unknown, { host, port }: ListenSettings): Fault {
     case 'EADDRINUSE':
       return fault(
         'the port is in use',
-        `Stop the program that uses it (\`ss -ltnp sport = :${port}\` names it), or choose another port with --listen.`,
+        inTerminal(
+          `Stop the program that uses it (\`ss -ltnp sport = :${port}\` names it), or choose another port with --listen.`,
+        ),
       );
     case 'EACCES':
-      return fault('this user may not use the port', 'Choose a port above 1023 with --listen.');
+      return fault('this user may not use the port', inTerminal('Choose a port above 1023 with --listen.'));
     case 'EADDRNOTAVAIL':
     case 'ENOTFOUND':
     case 'EAI_AGAIN':
       return fault(
         `${hostname()} does not have that address`,
-        `Use one of its addresses, or --listen :${port} for all of them.`,
+        inTerminal(`Use one of its addresses, or --listen :${port} for all of them.`),
       );
     default:
-      return fault(messageOf(error), 'Choose another address with --listen.');
+      return fault(messageOf(error), inTerminal('Choose another address with --listen.'));
   }
 }

@@ -1,3 +1,4 @@
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
@@ -9,7 +10,7 @@ export const errors = defineErrors({
     title: 'another operation is under way',
     why: 'Another operation holds the lock of this app or node.',
     ...NOTHING_CHANGED,
-    next: 'Wait for it, or end it. `robonet operations` lists them.',
+    ...advise`Wait for it, or end it. ${listing('operations')} lists them.`,
     retry: 'later',
     exit: EXIT.tryAgain,
   },
@@ -18,7 +19,7 @@ export const errors = defineErrors({
     title: 'no such operation',
     why: 'The id is wrong, or the operation ended long ago.',
     ...NOTHING_CHANGED,
-    next: '`robonet operations` lists them.',
+    ...advise`${listing('operations')} lists them.`,
     retry: 'never',
     exit: EXIT.failed,
   },
@@ -27,7 +28,7 @@ export const errors = defineErrors({
     title: 'the operation has no valid authority',
     why: "Its author's rights have ended, its record is not what was signed, or its node has lost that record.",
     effect: 'Its finished steps stay in effect.',
-    next: 'End it with `robonet operations cancel`, and start it again.',
+    ...inTerminal('End it with `robonet operations cancel`, and start it again.'),
     retry: 'never',
     exit: EXIT.notPermitted,
   },
@@ -36,7 +37,7 @@ export const errors = defineErrors({
     title: 'the operation has not finished',
     why: 'It has made no progress for a while, usually because a node is off.',
     effect: 'It goes on once it can.',
-    next: 'See `robonet status`.',
+    ...advise`See ${listing('status')}.`,
     retry: 'later',
     exit: EXIT.tryAgain,
   },
@@ -54,7 +55,7 @@ export const errors = defineErrors({
     title: 'it is too late to cancel the operation',
     why: 'It only watches work that goes on without it, such as the rollout of a version that is stored.',
     ...NOTHING_CHANGED,
-    next: 'Undo that work with its own command, such as `robonet app rollback`.',
+    ...inTerminal('Undo that work with its own command, such as `robonet app rollback`.'),
     retry: 'never',
     exit: EXIT.badInput,
   },

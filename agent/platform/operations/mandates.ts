@@ -2,6 +2,7 @@
  * Determines whose rights an operation acts with. Each node decides this for itself, from the signature or from its own
  * private record.
  */
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { validate } from '../codec/validate.ts';
@@ -48,7 +49,7 @@ export class Mandates {
     const steps = (await feature?.operationKinds?.())?.operations.find((each) => each.kind.name === kind);
     if (feature !== undefined && steps !== undefined) return { feature, steps };
     throw new Fault(ERROR_CODE.invalidRequest, `the agent on ${members.self().name} has no operation ${kind}`, {
-      next: 'Check the name, or upgrade with `robonet update --everywhere`.',
+      next: inTerminal('Check the name, or upgrade with `robonet update --everywhere`.'),
     });
   }
 

@@ -1,7 +1,7 @@
 /** An operation as clients see it, and what they send to start one. */
 import * as z from 'zod';
 import { delegatedNodes } from '../authority/author.ts';
-import { errorRemedies } from '../health/remedy-schema.ts';
+import { errorRemedies, terminalPassages } from '../health/remedy-schema.ts';
 import { OPERATION_LIMITS as LIMITS } from './limits.ts';
 
 export const operationId = z.string().regex(/^[\da-f]{12}$/);
@@ -15,6 +15,7 @@ export const failure = z.object({
   changedNothing: z.boolean(),
   next: z.string(),
   remedies: errorRemedies,
+  inTerminal: terminalPassages,
   retry: z.string(),
   exit: z.int(),
   losses: z

@@ -1,5 +1,6 @@
 /** Encodes messages between agents as RMP maps, which the receiver validates field by field. It suits infrequent messages; the mesh's own are more compact. */
 import type * as z from 'zod';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { decodeRmp } from '#core/msgpack/decode.ts';
@@ -17,7 +18,7 @@ export function decodeMessage<Schema extends z.ZodType>(schema: Schema, bytes: U
   const read = check(schema, decoded.kind === 'ok' ? plain(decoded.value) : undefined, 'message');
   if (read.kind === 'valid') return read.value;
   throw new Fault(ERROR_CODE.invalidTask, `another agent sent a message that this one cannot read (${read.problem})`, {
-    next: 'Run `robonet update --everywhere` so that all nodes run the same version.',
+    next: inTerminal('Run `robonet update --everywhere` so that all nodes run the same version.'),
   });
 }
 

@@ -1,4 +1,5 @@
 /** Selects nodes by name or by capability. */
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nearest, didYouMean } from '#core/terminal/suggest.ts';
@@ -113,8 +114,8 @@ export function termsOf(text: string, nodes: readonly NodeFacts[]): readonly Ter
       {
         next:
           term.what === 'skill'
-            ? 'Register it with `robonet config set skills.NAME PROGRAM --node NODE`. For a skill of a plugin, check `robonet plugin list`.'
-            : 'Check the spelling, or label a node with `robonet node label NODE KEY=VALUE`.',
+            ? advise`${inTerminal('Register it with `robonet config set skills.NAME PROGRAM --node NODE`.')} For a skill of a plugin, check ${listing('plugin list')}.`
+            : inTerminal('Check the spelling, or label a node with `robonet node label NODE KEY=VALUE`.'),
       },
     );
   }

@@ -1,4 +1,5 @@
 /** Lets a remote device read encrypted values of the store, with keys that it keeps in memory only. */
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
@@ -31,7 +32,9 @@ export async function requireBackupKey(host: Host): Promise<void> {
   const self = host.members.self();
   if (isRemote(self) && host.node.store.withheld(BACKUPS).length > 0)
     throw new Fault(ERROR_CODE.nodeNotPermitted, 'this remote device may not read the records of backups', {
-      next: `Run this at the main site, or let an admin run \`robonet node label ${self.name} read-backups=yes\`.`,
+      next: inTerminal(
+        `Run this at the main site, or let an admin run \`robonet node label ${self.name} read-backups=yes\`.`,
+      ),
     });
 }
 

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Grant } from './grant.ts';
@@ -26,7 +27,7 @@ export function findAccount(name: string): Account {
   const { status, stdout } = spawnSync('getent', ['passwd', name], { encoding: 'utf8', env: { PATH }, timeout: 2_000 });
   if (status !== 0)
     throw new Fault(ERROR_CODE.invalidTask, `this node has no user '${name}'`, {
-      next: 'Create the account there, or give another --user.',
+      next: inTerminal('Create the account there, or give another --user.'),
     });
   const [, , uid, gid, , home = '/'] = stdout.split(':');
   return { name, uid: Number(uid), gid: Number(gid), home };

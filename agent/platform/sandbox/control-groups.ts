@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type GroupPlace, refusalOf } from './group-places.ts';
@@ -63,7 +64,7 @@ export class ControlGroup {
       ERROR_CODE.sandboxUnavailable,
       `this node cannot make a control group for the command (${refusal})`,
       {
-        next: 'Run `robonet doctor` there, and restart its agent.',
+        next: inTerminal('Run `robonet doctor` there, and restart its agent.'),
       },
     );
   }

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { DatabaseSync, type StatementSync } from 'node:sqlite';
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -89,7 +90,7 @@ export class StateDatabase extends DatabaseSync {
         {
           cause: error,
           effect: 'The database was not changed. Other features keep running.',
-          next: 'Check the disk with `robonet doctor`, then try again.',
+          next: inTerminal('Check the disk with `robonet doctor`, then try again.'),
         },
       );
     }
@@ -184,7 +185,7 @@ export class StateDatabase extends DatabaseSync {
       throw new Fault(ERROR_CODE.stateDirectoryUnusable, `the database ${this.file.path} is damaged`, {
         cause: error,
         effect: 'The file is set aside and replaced.',
-        next: 'Try again. `robonet status` says what was lost.',
+        next: advise`Try again. ${listing('status')} says what was lost.`,
         retry: 'now',
       });
     }

@@ -2,6 +2,7 @@
  * Divides the replicated store among the features. Each has a reserve that the others cannot take, and all share the rest. The node
  * that submits a write enforces this, so the replicated rules stay the same for agents of every version.
  */
+import { type Advice, adviceOf, advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
@@ -10,7 +11,7 @@ import { STORE_LIMITS } from '#mesh/store/limits.ts';
 import { chargeOf } from '#mesh/store/rules.ts';
 import { STORE_ERRORS, type Transaction, type Write } from '#mesh/store/types.ts';
 import type { Health } from '../health/health.ts';
-import { type Advice, advise, remedy } from '../health/remedy.ts';
+import { remedy } from '../health/remedy.ts';
 import { guardWrite, outsideCall } from '../control/call-scope.ts';
 import { refuseInDryRun } from '../control/dry-run.ts';
 
@@ -29,7 +30,7 @@ interface Quota extends Partial<Advice> {
 export const STORE_QUOTAS: Readonly<Record<string, Quota>> = {
   kv: {
     reservedBytes: 2_048 * KIB,
-    next: 'Find large keys with `robonet kv list`, and delete them with `robonet kv delete KEY`.',
+    ...inTerminal('Find large keys with `robonet kv list`, and delete them with `robonet kv delete KEY`.'),
   },
   pools: { reservedBytes: 1_536 * KIB, headroomBytes: 1_024 * KIB },
   workflows: { reservedBytes: 768 * KIB, headroomBytes: 512 * KIB },
@@ -167,7 +168,7 @@ export class StoreQuotas {
       if (bytes > 0 && inFlight() > this.#room(feature) && !writes.every(isExempt)) {
         const use = `${formatBytes(this.#store.used(`${feature}/`))} of the ${formatBytes(this.#limit(feature))}`;
         throw new Fault(STORE_ERRORS.quota, `${feature} is full: it uses ${use} that the replicated store has for it`, {
-          next: this.#advice(feature).next,
+          next: this.#advice(feature),
         });
       }
       return await outsideCall(submit);
@@ -199,8 +200,8 @@ export class StoreQuotas {
       (most, name) => (borrowed(name) > borrowed(most) ? name : most),
       feature,
     );
-    const { next = `Remove what you no longer need from ${largest}.`, remedies } = STORE_QUOTAS[largest] ?? {};
-    return { next: largest === feature ? next : `Most of the shared space is used by ${largest}. ${next}`, remedies };
+    const advice = adviceOf({ next: `Remove what you no longer need from ${largest}.`, ...STORE_QUOTAS[largest] });
+    return largest === feature ? advice : advise`Most of the shared space is used by ${largest}. ${advice}`;
   }
 
   /** Raises the problem that a feature's quota is full, and clears it once the refused write would fit. */

@@ -1,23 +1,21 @@
 /** Reports an error as text or as one JSON document: its cause, effect, next step and code. An error that is not a fault is reported as a bug. */
+import { type Advice, adviceOf } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { DataLoss } from '#core/errors/loss.ts';
-import type { Remedy } from '#core/errors/remedy.ts';
 
 /**
  * An error as it is sent to clients of the local socket and to other nodes. `--json` prints the same object without
- * `changedNothing`.
+ * `changedNothing` and `inTerminal`.
  */
-export interface ErrorReport {
+export interface ErrorReport extends Advice {
   readonly code: string;
   readonly message: string;
   readonly effect: string;
   readonly changedNothing: boolean;
-  readonly next: string;
-  readonly remedies?: readonly Remedy[];
   readonly retry: string;
   readonly exit: ExitCode;
   readonly losses?: readonly DataLoss[];
@@ -28,23 +26,22 @@ export function errorReport(error: unknown): ErrorReport {
   const fault = isFault(error)
     ? error
     : new Fault(ERROR_CODE.unexpectedError, `unexpected: ${messageOf(error)}`, { cause: error });
-  const { code, message, effect, changedNothing, next, retry, exit, losses, remedies } = fault;
+  const { code, message, effect, changedNothing, retry, exit, losses } = fault;
   return {
     code,
     message,
     effect,
     changedNothing,
-    next,
+    ...adviceOf(fault),
     retry,
     exit,
     ...(losses !== undefined && { losses }),
-    ...(remedies !== undefined && { remedies }),
   };
 }
 
 /** Prints an error as text or JSON, according to the output mode, and returns its exit code. */
 export function reportError(error: unknown, output: Output, program: string): ExitCode {
-  const { changedNothing: _, ...report } = errorReport(error);
+  const { changedNothing: _, inTerminal: __, ...report } = errorReport(error);
   if (output.json) output.document('error', { error: report });
   else {
     const paint = output.notePalette;

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { entriesOf, flatten, type Values } from '#agent/platform/config/values.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { isNodeName, nameKey, reservedNameFault } from '#mesh/admission/names.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -112,7 +113,10 @@ function rollbackTarget(history: History, wanted: number | 'previous'): number {
   const last = changesIn(history, 'applied', 'running').findLast(({ edits }) => edits.length > 0);
   if (wanted === 'previous') return last === undefined ? latest : last.version - 1;
   if (wanted < oldest || wanted > latest)
-    throw invalid(`there is no version ${wanted}; expected ${oldest} to ${latest}`, 'See `robonet config history`.');
+    throw invalid(
+      `there is no version ${wanted}; expected ${oldest} to ${latest}`,
+      advise`See ${listing('config history')}.`,
+    );
   return wanted;
 }
 
@@ -120,7 +124,7 @@ function refuseOverlap(running: Change | undefined, edits: readonly Assignment[]
   if (running === undefined || !(isStaged || running.edits.some(({ key }) => edits.some((edit) => edit.key === key))))
     return;
   throw new Fault(errors.configChangeConflicts, `version ${running.version} is still being rolled out`, {
-    next: `Wait for it, or cancel it with \`robonet config rollback ${running.version - 1}\`.`,
+    next: inTerminal(`Wait for it, or cancel it with \`robonet config rollback ${running.version - 1}\`.`),
   });
 }
 
@@ -265,7 +269,7 @@ async function planRollout(
   if (canary !== undefined && !affected.some(({ aid }) => aid === canary.aid))
     throw invalid(
       `${canary.name} cannot be the canary: ${whyUnaffected(platform, canary, locals.get(`node:${canary.aid}`), { edits, before, after })}`,
-      'Choose another node, or leave out --canary.',
+      inTerminal('Choose another node, or leave out --canary.'),
     );
   // The nodes that the mesh and this command depend on go last.
   const rank = ({ aid, self, leader, voter }: NodeView): number =>

@@ -1,8 +1,9 @@
 /** The problems that `robonet status` reports about the configuration. */
 import { fact } from '#agent/platform/health/obligation.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import { isDeepStrictEqual } from 'node:util';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { HOUR } from '#core/time/time.ts';
 import { findReflashed } from './boards.ts';
 import { changesIn } from './history.ts';
@@ -19,8 +20,10 @@ export function configProblems(
   const { members } = platform;
   const conflicts = resolutions.flatMap((resolution): Problem[] => {
     const text = conflictText(resolution, members.list());
-    const next = `Choose the value: \`robonet config set ${resolution.key} VALUE --node ${members.self().name}\`.`;
-    return text === null ? [] : [{ code: 'CONFIG_CONFLICT', severity: 'warning', text, next }];
+    const next = inTerminal(
+      `Choose the value: \`robonet config set ${resolution.key} VALUE --node ${members.self().name}\`.`,
+    );
+    return text === null ? [] : [{ code: 'CONFIG_CONFLICT', severity: 'warning', text, ...next }];
   });
   return [
     ...conflicts,

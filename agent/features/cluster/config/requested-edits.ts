@@ -1,4 +1,5 @@
 /** Turns the edits of a request into validated assignments. */
+import { inTerminal } from '#core/errors/advice.ts';
 import { settingsSchema } from '#agent/platform/config/settings.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { findReflashedInMesh, settingsOf } from './boards.ts';
@@ -24,7 +25,7 @@ export async function assignmentOf(
   if (['name', 'labels'].includes(name) && edit.node === undefined)
     throw invalid(
       `${key} can be set only for a single node`,
-      'Use `robonet node rename OLD NEW` or `robonet node label NODE KEY=VALUE`.',
+      inTerminal('Use `robonet node rename OLD NEW` or `robonet node label NODE KEY=VALUE`.'),
     );
   if (isUnset) return { scope, key };
   if (edit.value === null && name === 'labels') return { scope, key, value: null };
@@ -59,7 +60,9 @@ export async function restoration(
   if (former === undefined)
     throw invalid(
       `${name} is offline, or neither ${platform.members.self().name} nor a voter has seen its hardware under another identity`,
-      'Run this through a member that knew the board, or use `robonet node rename` and `robonet node label`.',
+      inTerminal(
+        'Run this through a member that knew the board, or use `robonet node rename` and `robonet node label`.',
+      ),
     );
   const scope = `node:${aid}`;
   const assignments = Object.entries(settingsOf(former, entries)).map(([key, value]) => ({ scope, key, value }));

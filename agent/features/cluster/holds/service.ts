@@ -1,7 +1,8 @@
 import { askMembers } from '#agent/platform/calls/ask-members.ts';
 import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
+import { advise } from '#core/errors/advice.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import { formatDuration } from '#core/terminal/duration.ts';

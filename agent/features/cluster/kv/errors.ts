@@ -1,3 +1,4 @@
+import { inTerminal } from '#core/errors/advice.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 import { defineErrors } from '#core/errors/fault.ts';
@@ -8,7 +9,7 @@ export const errors = defineErrors({
     title: 'the key does not exist',
     why: 'The key was never written, was deleted, or has expired. Keys are case-sensitive.',
     ...NOTHING_CHANGED,
-    next: 'Run `robonet kv list` to see the keys.',
+    ...inTerminal('Run `robonet kv list` to see the keys.'),
     retry: 'never',
     exit: EXIT.failed,
   },
@@ -17,7 +18,7 @@ export const errors = defineErrors({
     title: 'the key has another revision',
     why: 'With --if-revision, a write happens only if the key is at that revision. Revision 0 means that the key does not exist.',
     ...NOTHING_CHANGED,
-    next: 'Read the value and its revision with `robonet kv get KEY --json`, then try again.',
+    ...inTerminal('Read the value and its revision with `robonet kv get KEY --json`, then try again.'),
     retry: 'never',
     exit: EXIT.failed,
   },

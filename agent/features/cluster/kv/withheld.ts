@@ -2,6 +2,7 @@
 import type { Platform } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { borrowKey } from '#agent/platform/remote/borrowed-keys.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { PREFIX } from './values.ts';
@@ -22,7 +23,7 @@ export async function requireKey(platform: Platform, key: string, isWithheld: ()
     STORE_ERRORS.undecryptable,
     `${exists} is encrypted, so that a stolen card does not reveal it. This remote device needs a grant and a voter to decrypt it`,
     {
-      next: `Store the values that it needs under \`remote/\`. To let it read all values while it is connected, run \`robonet node label ${platform.members.self().name} read-kv=yes\`.`,
+      next: advise`Store the values that it needs under \`remote/\`. ${inTerminal(`To let it read all values while it is connected, run \`robonet node label ${platform.members.self().name} read-kv=yes\`.`)}`,
     },
   );
 }

@@ -4,6 +4,7 @@ import { ownAppsOf } from '#agent/platform/definitions/node-apps.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { onlyCopiesAmong } from '#agent/platform/workloads/holdings.ts';
+import { type Advice, adviceOf, advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { DataLoss } from '#core/errors/loss.ts';
@@ -25,7 +26,7 @@ const UNENCRYPTED: Problem = {
   severity: 'notice',
   scope: 'mesh',
   text: "remote devices can read other nodes' commands and apps, and the addresses of alert receivers",
-  next: 'Run `robonet update --everywhere`. A day after the last node is updated, and once every remote device is online, the mesh starts to encrypt what you enter.',
+  ...advise`${inTerminal('Run `robonet update --everywhere`.')} A day after the last node is updated, and once every remote device is online, the mesh starts to encrypt what you enter.`,
 };
 
 /**
@@ -42,7 +43,7 @@ export async function setRemote(
   if (isRemote(member) === remote) return null;
   if (remote && member.voter)
     throw new Fault(ERROR_CODE.membershipChangeImpossible, `${member.name} is a voter`, {
-      next: `Run \`robonet node remote ${member.name}\`, which first hands over its vote and its data.`,
+      next: inTerminal(`Run \`robonet node remote ${member.name}\`, which first hands over its vote and its data.`),
     });
   if (dryRun === true) return null;
   const writes = markWrites(member.aid, remote).map((write) => ({ ...write, key: ownKey(write.key) }));
@@ -90,20 +91,24 @@ export async function lossesOfMark(
 export function remoteProblems({ members, node: self }: Platform): readonly Problem[] {
   const devices = members.list().filter(isRemote);
   if (devices.length === 0) return [];
-  const problemOf = ({ name }: NodeView, text: string, next: string): Problem => ({
+  const problemOf = ({ name }: NodeView, text: string, next: Advice | string): Problem => ({
     code: 'REMOTE_UNRESTRICTED',
     severity: 'critical',
     scope: 'mesh',
     subject: name,
     text,
-    next,
+    ...adviceOf(next),
   });
   const voters = devices.filter(({ voter }) => voter);
   const isEncrypted = (self.ownStatus().mesh?.version ?? 1) >= ENCRYPTION_VERSION;
   return [
     ...(isEncrypted ? [] : [UNENCRYPTED]),
     ...voters.map((node) =>
-      problemOf(node, `the remote device ${node.name} is a voter`, `Run \`robonet voters remove ${node.name}\`.`),
+      problemOf(
+        node,
+        `the remote device ${node.name} is a voter`,
+        inTerminal(`Run \`robonet voters remove ${node.name}\`.`),
+      ),
     ),
   ];
 }

@@ -1,10 +1,12 @@
 /** Operations as clients and `status` see them. */
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { operationProgress } from '#agent/platform/health/common-remedies.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import { type Operation, requestOf } from '#agent/platform/operations/records.ts';
 import { isAway } from '#agent/platform/operations/runner.ts';
 import type { OperationView } from '#agent/platform/operations/view.ts';
+import { advise } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
@@ -124,7 +126,7 @@ export function problemsOf(platform: Platform, operation: Operation): Problem[] 
       },
     ];
   if (Math.abs(platform.clock.wall() - startedAt) < QUIET_MS) return [];
-  const follow = remedy('reads', `operations follow ${id}`, null, { role: 'user' });
+  const follow = operationProgress(id);
   const text = `${title} is under way: ${activity}`;
   return [{ ...common, code: 'OPERATION_RUNNING', severity: 'notice', text, ...advise`Follow it with ${follow}.` }];
 }

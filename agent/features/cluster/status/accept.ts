@@ -3,6 +3,7 @@ import * as z from 'zod';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { OverviewItem, Platform, Problem } from '#agent/platform/feature.ts';
+import { advise, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { ACCEPTED_KEYS } from './public/risks.ts';
@@ -53,6 +54,7 @@ export function acceptedOverview({ store }: Platform): readonly OverviewItem[] {
 }
 
 function refusal(cause: string, codes: readonly string[]): Fault {
-  const next = codes.length === 0 ? 'See `robonet status`.' : `Name one of ${[...new Set(codes)].join(', ')}.`;
+  const next =
+    codes.length === 0 ? advise`See ${listing('status')}.` : `Name one of ${[...new Set(codes)].join(', ')}.`;
   return new Fault(ERROR_CODE.invalidCommandLine, cause, { next });
 }

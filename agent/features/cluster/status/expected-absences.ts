@@ -5,6 +5,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { ABSENCE_KEYS, allowedAbsenceOf, isAway, mayBeAway } from '#agent/platform/peers/absence.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { HOUR, type Millis } from '#core/time/time.ts';
@@ -69,7 +70,7 @@ export class ExpectedAbsences {
     const { aid: key, name, voter } = this.#platform.members.find(node);
     if (voter && forMs > 0)
       throw new Fault(ERROR_CODE.invalidCommandLine, `${name} is a voter, so the mesh depends on it`, {
-        next: `Run \`robonet voters remove ${name}\` first.`,
+        next: inTerminal(`Run \`robonet voters remove ${name}\` first.`),
       });
     const stored = voter ? 0 : (this.#allowed.local.get(key)?.value ?? 0);
     if (dryRun || forMs === stored) return { node: name, request: null };

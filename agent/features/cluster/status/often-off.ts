@@ -1,6 +1,7 @@
 /** Notices a voter that is often off, such as a robot without a class. An agent remembers absences only while it runs. */
 import type { Problem } from '#agent/platform/health/health.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
+import { advise } from '#core/errors/advice.ts';
 import { DAY, type Millis, SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 

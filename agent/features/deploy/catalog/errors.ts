@@ -1,3 +1,4 @@
+import { inTerminal } from '#core/errors/advice.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
 import { defineErrors } from '#core/errors/fault.ts';
@@ -17,7 +18,7 @@ export const errors = defineErrors({
     title: 'no such catalogue, app or variable',
     why: 'The name is unknown, a value is invalid, or the app fits no node.',
     ...NOTHING_CHANGED,
-    next: '`robonet app search` lists the apps, and `robonet app catalog` the catalogues.',
+    ...inTerminal('`robonet app search` lists the apps, and `robonet app catalog` the catalogues.'),
     retry: 'never',
     exit: EXIT.badInput,
   },

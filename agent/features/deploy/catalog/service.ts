@@ -8,6 +8,7 @@ import { SourceTree } from '#agent/features/deploy/services/public/compose/sourc
 import { portsOf } from '#agent/features/deploy/services/public/versions.ts';
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -59,7 +60,7 @@ export async function start(platform: Platform): Promise<Service<'catalog'>> {
   const requireRoomFor = (name: string): void => {
     if (library.list().filter((each) => each.name !== name).length < LIMITS.catalogsMax) return;
     throw new Fault(errors.catalogUnreadable, `a mesh has at most ${LIMITS.catalogsMax} catalogues`, {
-      next: 'Remove one with `robonet app catalog remove NAME`.',
+      next: inTerminal('Remove one with `robonet app catalog remove NAME`.'),
     });
   };
   platform.loop(

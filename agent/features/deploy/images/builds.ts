@@ -11,6 +11,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { meetsNeeds } from '#agent/platform/peers/selection.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -140,7 +141,7 @@ export class Builds {
     const builders = chooseBuilders(members.list(), ({ aid }) => hosts.some((node) => node.aid === aid), latest);
     if (builders.size === 0)
       throw new Fault(ERROR_CODE.noNodeMeetsRequirements, 'no node of the app has Podman', {
-        next: 'Run `robonet image setup --on NODE`.',
+        next: inTerminal('Run `robonet image setup --on NODE`.'),
       });
     return Array.from(builders, ([architecture, node]) => {
       if (node !== undefined) return [architecture, node];

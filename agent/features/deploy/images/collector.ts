@@ -4,6 +4,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { requireReadable } from '#agent/platform/store/missing-keys.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Entry } from '#mesh/store/types.ts';
@@ -41,12 +42,12 @@ export class Collector {
       const found = this.#library.find(image);
       if (found === undefined)
         throw new Fault(errors.imageNotFound, `the mesh has no image ${image}`, {
-          next: 'Run `robonet image list`.',
+          next: inTerminal('Run `robonet image list`.'),
         });
       chosen = chosen.filter(({ key }) => key === found.key);
       if (chosen.length === 0)
         throw new Fault(ERROR_CODE.invalidCommandLine, `${image} is in use, or needed for a rollback`, {
-          next: 'Run `robonet image list`.',
+          next: inTerminal('Run `robonet image list`.'),
         });
     }
     return viewsOf(dryRun ? chosen : await this.#remove(by, chosen), []);

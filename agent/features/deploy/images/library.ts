@@ -11,6 +11,7 @@ import { USE_ADMIN_KEY } from '#agent/platform/policy/touches.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
 import { checkExpansion } from './public/compression.ts';
@@ -150,7 +151,7 @@ export class Library {
       return { digest: known.key, architectures: known.value.architectures };
     if (freshness.storedOnly === true)
       throw new Fault(errors.imageNotFound, `the mesh does not have ${image}, which must not be pulled`, {
-        next: 'Add it with `robonet image push`, or remove `pull_policy: never`.',
+        next: inTerminal('Add it with `robonet image push`, or remove `pull_policy: never`.'),
       });
     const { digest, architectures } = await this.inspect(image, freshness, signal);
     return { digest, architectures };
@@ -295,7 +296,7 @@ export class Library {
         errors.imageNotFound,
         `a part of an image (${digest.slice('sha256:'.length).slice(0, 12)}) is not in the mesh`,
         {
-          next: 'Fetch the image again with `robonet image pull` or `robonet image push`.',
+          next: inTerminal('Fetch the image again with `robonet image pull` or `robonet image push`.'),
         },
       );
     return objects.read({ name: objectOf(digest) }, offset);

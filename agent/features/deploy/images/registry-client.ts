@@ -2,6 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import * as z from 'zod';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { sendOutgoing } from '#core/node/outgoing.ts';
@@ -166,7 +167,9 @@ export class RegistryClient {
       cause: error,
       ...(retryAfterMs > 0 && { next: `Try again ${when}.` }),
       ...(isPlain && {
-        next: `If it has no TLS, run \`robonet config set images.insecure ${registry}\`, or set that under Configuration on the web page.`,
+        ...inTerminal(
+          `If it has no TLS, run \`robonet config set images.insecure ${registry}\`, or set that under Configuration on the web page.`,
+        ),
       }),
     });
   }
@@ -258,7 +261,7 @@ export class RegistryClient {
     if (statusCode === 404) throw new Fault(errors.imageNotFound, `the image ${name} does not exist`);
     if (statusCode === 401 || statusCode === 403)
       throw new Fault(errors.registryAccessRefused, `the image ${name} does not exist, or needs other credentials`, {
-        next: `Check the name. For a private image, ${this.#credentialsAdvice()}. For one that you built, run \`robonet image push\`.`,
+        next: advise`Check the name. For a private image, ${this.#credentialsAdvice()}. ${inTerminal('For one that you built, run `robonet image push`.')}`,
       });
     const message = `HTTP status ${String(statusCode)}`;
     if (!TRANSIENT_STATUSES.includes(statusCode)) throw new Error(message);

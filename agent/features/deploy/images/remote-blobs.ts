@@ -4,6 +4,7 @@
  */
 import { ownAppsOf } from '#agent/platform/definitions/node-apps.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -31,7 +32,9 @@ export async function* sendOwnBlob(
   const isOwn = isRemote(device) && (await ownAppsOf(platform, device)).some(({ digests }) => digests.includes(image));
   if (!isOwn || (digest !== image && !(await partsOf(library, image)).includes(digest)))
     throw new Fault(ERROR_CODE.nodeNotPermitted, `${digest} is not part of an app that is meant for ${device.name}`, {
-      next: `Name the device in the app's \`on\`, or set its labels with \`robonet node label ${device.name} KEY=VALUE\`.`,
+      next: inTerminal(
+        `Name the device in the app's \`on\`, or set its labels with \`robonet node label ${device.name} KEY=VALUE\`.`,
+      ),
     });
   yield* (await library.objects()).read({ name: objectOf(digest) }, offset);
 }

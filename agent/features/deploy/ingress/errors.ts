@@ -1,3 +1,4 @@
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
@@ -9,7 +10,7 @@ export const errors = defineErrors({
     title: 'the name, port or address cannot be used',
     why: 'Another service, program or device has it, or no node can serve it.',
     ...NOTHING_CHANGED,
-    next: 'Choose another, or free it. `robonet name list` shows what the mesh uses.',
+    ...advise`Choose another, or free it. ${inTerminal('`robonet name list` shows what the mesh uses.')}`,
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -18,7 +19,7 @@ export const errors = defineErrors({
     title: 'the name does not exist',
     why: 'No service is published under it, and it was not added.',
     ...NOTHING_CHANGED,
-    next: 'Run `robonet name list`.',
+    ...inTerminal('Run `robonet name list`.'),
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -27,7 +28,7 @@ export const errors = defineErrors({
     title: 'HTTPS does not work yet',
     why: 'The certificate authority or the DNS provider refused, port 443 is taken, or the names do not resolve.',
     effect: 'The settings are stored, and the mesh keeps trying.',
-    next: 'Remove the cause and repeat the command. `robonet https status` shows the state.',
+    ...advise`Remove the cause and repeat the command. ${inTerminal('`robonet https status` shows the state.')}`,
     retry: 'never',
     exit: EXIT.failed,
   },

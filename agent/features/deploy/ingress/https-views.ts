@@ -1,9 +1,10 @@
 /** The state of mesh-wide HTTPS, and its problems. */
 import { verifyRemedy } from '#agent/platform/health/common-remedies.ts';
-import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { TRUST_PATH } from './public/https.ts';
 import { HTTPS_PORT } from './public/publication.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import type { Dependant } from '#agent/platform/authority/dependants.ts';
 import type { Directory } from './directory.ts';
@@ -135,7 +136,7 @@ function domainProblems(directory: Directory, gateway: Gateway, now: number): Pr
       severity: share >= URGENT_SHARE ? 'critical' : 'warning',
       trustsClock: failure === undefined,
       text: `the certificate of *.${domain} ${state ?? 'was not issued'}: ${cause}`,
-      next: `It is tried again by itself. For another token or other nodes, repeat \`robonet https domain ${domain}\`.`,
+      ...advise`It is tried again by itself. ${inTerminal(`For another token or other nodes, repeat \`robonet https domain ${domain}\`.`)}`,
     });
   }
   const recordFailure = records.find((each) => each.recordFailure)?.recordFailure;

@@ -4,6 +4,7 @@ import { serveTunnel } from '#agent/platform/calls/tunnel.ts';
 import { connectForProxy } from './tunnels.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
@@ -119,7 +120,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
             ERROR_CODE.invalidCommandLine,
             `the web page at ${directory.page.name}.local needs the local certificate`,
             {
-              next: 'Run `robonet ui disable` first. To keep plain HTTP for one app, set `redirect: false` under its `publish`.',
+              next: advise`${inTerminal('Run `robonet ui disable` first.')} To keep plain HTTP for one app, set \`redirect: false\` under its \`publish\`.`,
             },
           );
         if (input.dryRun) return { request: null };
@@ -149,7 +150,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
           const service = directory.services.find((each) => each.name === name)?.service;
           if (service == null) throw new Fault(errors.nameNotFound, `there is no name ${name}.local`);
           throw new Fault(errors.ingressAddressUnusable, `${name}.local belongs to service ${service}`, {
-            next: `Run \`robonet service update ${service} --unset publish\`.`,
+            next: inTerminal(`Run \`robonet service update ${service} --unset publish\`.`),
           });
         }
         if (dryRun) return null;

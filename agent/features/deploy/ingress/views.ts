@@ -1,7 +1,8 @@
 /** Builds the list of published names and their problems. */
 import type { Platform, Problem } from '#agent/platform/feature.ts';
-import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
+import { type Advice, advise, inTerminal } from '#core/errors/advice.ts';
 import { DAY, MINUTE } from '#core/time/time.ts';
 import type { NameView } from './contract.ts';
 import type { Directory } from './directory.ts';
@@ -121,7 +122,7 @@ function uncovered({ name }: Publication, gateway: Gateway): Problem[] {
   const hosts = gateway.certificates.uncoveredHostsOf(name);
   if (hosts.length === 0) return [];
   const text = `the certificate of ${name} is not valid for ${hosts.join(', ')}`;
-  const next = `Store one that is as the secret ${certificateSecret(name)}, or add its host with --domain.`;
+  const next = inTerminal(`Store one that is as the secret ${certificateSecret(name)}, or add its host with --domain.`);
   return [
     {
       code: 'CERTIFICATE_MISMATCH',
@@ -129,7 +130,7 @@ function uncovered({ name }: Publication, gateway: Gateway): Problem[] {
       scope: 'mesh',
       subject: name,
       text,
-      next,
+      ...next,
       explains: [fact('certified', name)],
     },
   ];
@@ -199,7 +200,7 @@ function problemsOf(publication: Publication, directory: Directory, gateway: Gat
     add(
       'NAME_UNSERVED',
       `no node can hold ${address} (${reasons(address)})`,
-      'Remove the cause on one node, or choose another --address.',
+      inTerminal('Remove the cause on one node, or choose another --address.'),
     );
   else if (address !== undefined && gateway.addresses.get(address)?.lacksQuorum === true)
     add(

@@ -2,6 +2,7 @@
  * Handles `volumes.import-all` on the node that receives the request: checks it, and chooses the node that gets the
  * data.
  */
+import { inTerminal } from '#core/errors/advice.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { emptySet, swapRecord } from './sets/record-writes.ts';
@@ -61,7 +62,10 @@ function chooseHolder(parts: Parts, service: string, record: VolumeSet, preferre
   if (isNodeSet(service)) {
     if (memberOf(parts, record.holder) === undefined) return newHolderOf(parts, service, preferred);
     const name = nameOf(parts, record.holder);
-    throw refused(`${name} is offline`, `Bring it back, or run \`robonet node forget ${name}\` and replace it.`);
+    throw refused(
+      `${name} is offline`,
+      inTerminal(`Bring it back, or run \`robonet node forget ${name}\` and replace it.`),
+    );
   }
   const needsPool = volumesOfKind(record, 'replicated').length > 0;
   const isAble = (node: string): boolean =>
@@ -75,7 +79,9 @@ function chooseHolder(parts: Parts, service: string, record: VolumeSet, preferre
   if (chosen !== undefined) return chosen;
   throw refused(
     `no online node can run ${service} and hold its volumes`,
-    `If it is tied to ${nameOf(parts, record.holder)}, run \`robonet backup restore ${service}\`. Otherwise run \`robonet node prepare NODE\`.`,
+    inTerminal(
+      `If it is tied to ${nameOf(parts, record.holder)}, run \`robonet backup restore ${service}\`. Otherwise run \`robonet node prepare NODE\`.`,
+    ),
   );
 }
 
@@ -91,7 +97,9 @@ function requireAll(parts: Parts, { service, volumes }: Request, record: VolumeS
   throw refused(
     `${service} also has the volume ${absent.join(', ')}, which would ${isLost ? 'be missing' : 'be from another time'}`,
     isLost
-      ? `To go on without it, run \`robonet service stop ${service}\` and \`robonet volume remove ${service}\`, which deletes all copies, and restore again.`
+      ? inTerminal(
+          `To go on without it, run \`robonet service stop ${service}\` and \`robonet volume remove ${service}\`, which deletes all copies, and restore again.`,
+        )
       : `Choose a later backup, or name each volume, as in ${service}/${volumes[0]?.name ?? 'NAME'}.`,
   );
 }

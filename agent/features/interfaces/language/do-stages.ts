@@ -110,7 +110,7 @@ export async function runStages(
  * Rewords the error of one step for `robonet do`, which has no `--on` option. Mentions the earlier steps if any ran.
  */
 function inSentence(fault: Fault, hasActed: boolean): Fault {
-  const next = fault.next.includes('--on') ? 'Check the names in the sentence, or name other nodes.' : fault.next;
+  const next = fault.next.includes('--on') ? 'Check the names in the sentence, or name other nodes.' : fault;
   const reworded = new Fault(fault, fault.message, { next, cause: fault });
   return hasActed ? afterEarlierSteps(reworded) : reworded;
 }

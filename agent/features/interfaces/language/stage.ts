@@ -9,6 +9,7 @@ import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { type Answer, ASKER, type Period } from '#agent/platform/contract/vocabulary.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { advise, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -87,7 +88,10 @@ export async function awaitChange(
     ? 'The earlier steps of the sentence are done.'
     : 'The later steps of the sentence did not run.';
   const stopped = (why: string): Fault =>
-    new Fault(ERROR_CODE.approvedCommandFailed, `"${phrase}": ${why}`, { effect, next: 'Run `robonet status`.' });
+    new Fault(ERROR_CODE.approvedCommandFailed, `"${phrase}": ${why}`, {
+      effect,
+      next: advise`Run ${listing('status')}.`,
+    });
   for (let waitedMs = 0; progress !== undefined; waitedMs += LIMITS.stepPollMs) {
     const state = await progress(output, input, { api, signal, startedAt });
     if (state === 'done') return;

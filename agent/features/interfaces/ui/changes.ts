@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { defineChange } from '#agent/platform/changes/change.ts';
 import { nothing } from '#agent/platform/contract/inputs.ts';
+import { advise, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -38,7 +39,7 @@ export const confirmManager = defineChange({
     const device = (await api.call('ui.status', {})).devices.find((each) => each.name === name);
     if (device?.role !== 'manager')
       throw new Fault(ERROR_CODE.unknownMember, `no manager is named '${printable(name)}'`, {
-        next: '`robonet ui devices` shows them.',
+        next: advise`${listing('ui devices')} shows them.`,
       });
     return { steps: [`confirm ${name} as a manager`], warnings: [RIGHTS.manager], resolved: { key: device.key } };
   },

@@ -7,6 +7,7 @@ import type { StatusAnswer } from '#agent/features/cluster/status/public/status-
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal, Role } from '#agent/platform/contract/principal.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Order } from '#mesh/approvals/request.ts';
@@ -100,7 +101,7 @@ export class DeviceSession implements Session {
     const device = this.#devices.find(this.#key);
     if (device?.isSignedOut === false) return device;
     throw new Fault(ERROR_CODE.operatorNotPermitted, 'this device is no longer paired', {
-      next: 'Pair it with `robonet ui pair`.',
+      next: inTerminal('Pair it with `robonet ui pair`.'),
     });
   }
 

@@ -77,7 +77,7 @@ async function streamOf({ client }: Session, file: StoredFile): Promise<Omit<Str
 
 function faultOf(name: string, cause: unknown): Fault {
   const message = `the download of ${name} has failed: ${messageOf(cause)}`;
-  if (isFault(cause)) return new Fault(cause, message, { cause, next: cause.next });
+  if (isFault(cause)) return new Fault(cause, message, { cause, next: cause });
   return new Fault(errors.pageOutOfDate, message, { cause, next: 'Start it again.' });
 }
 

@@ -1,3 +1,4 @@
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
@@ -27,7 +28,7 @@ export const errors = defineErrors({
     title: 'the browser was not paired',
     why: 'The page is off, or the code has expired, was used or does not match.',
     effect: 'The browser has no access.',
-    next: 'Run `robonet ui pair` for a new code.',
+    ...inTerminal('Run `robonet ui pair` for a new code.'),
     retry: 'never',
     exit: EXIT.failed,
   },
@@ -36,7 +37,7 @@ export const errors = defineErrors({
     title: 'the page cannot be served under this name',
     why: 'Devices are paired under another name, or no node can answer for it.',
     effect: 'The page does not answer under this name.',
-    next: 'See `robonet name list` and `robonet ui devices`.',
+    ...inTerminal('See `robonet name list` and `robonet ui devices`.'),
     retry: 'never',
     exit: EXIT.failed,
   },

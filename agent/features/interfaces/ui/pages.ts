@@ -137,7 +137,7 @@ export class Pages {
     const { actions = [], link } = controlsFor(this.#session.client, remedies);
     const permitted = actions.filter(({ method }) => this.#mayCall(method));
     if (permitted.length > 0) this.#ofFailure = permitted;
-    const { next, inTerminal } = this.#advised({ tone: 'critical', text: report.message, next: report.next, remedies });
+    const { next, inTerminal } = this.#advised({ tone: 'critical', text: report.message, ...report, remedies });
     return { error: { ...report, next, inTerminal, link, actions: permitted.map(buttonOf) } };
   }
 

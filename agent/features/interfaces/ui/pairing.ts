@@ -3,6 +3,7 @@ import { createHmac, hash, randomBytes } from 'node:crypto';
 import { TRUST_PATH } from '#agent/features/deploy/ingress/public/https.ts';
 import type { ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -29,7 +30,9 @@ export function recoveryKeyOf(code: string): string {
 export async function pageAddress(api: Api): Promise<string> {
   const { url } = await api.call('ui.status', {});
   if (url === null)
-    throw new Fault(errors.browserNotPaired, 'the web page is off', { next: 'Run `robonet ui enable` first.' });
+    throw new Fault(errors.browserNotPaired, 'the web page is off', {
+      next: inTerminal('Run `robonet ui enable` first.'),
+    });
   return (await api.call('ingress.list', {})).find(({ links }) => links.includes(url))?.links[0] ?? url;
 }
 

@@ -4,6 +4,7 @@ import type { Page } from '#agent/features/deploy/ingress/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { setupOffer } from '#agent/platform/host/setup-offer.ts';
 import type { RawHandler } from '#agent/platform/http/server.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { Devices } from './devices.ts';
@@ -81,7 +82,9 @@ export function start(platform: Platform): Service<'ui'> {
         const isNewName = name !== before?.name;
         if (before !== undefined && isNewName && hasDevices())
           throw new Fault(errors.pageNameUnusable, `devices are paired with ${before.name}.local`, {
-            next: 'List them with `robonet ui devices`, and revoke each with `robonet operator revoke NAME`.',
+            next: inTerminal(
+              'List them with `robonet ui devices`, and revoke each with `robonet operator revoke NAME`.',
+            ),
           });
         if (isNewName) await checkName(platform, name);
         if (dryRun || (!isNewName && before.isOn)) return { name, request: null };
@@ -127,7 +130,7 @@ export function start(platform: Platform): Service<'ui'> {
 }
 
 async function checkName(platform: Platform, name: string): Promise<void> {
-  const next = 'Choose another name with `robonet ui enable --name NAME`.';
+  const next = inTerminal('Choose another name with `robonet ui enable --name NAME`.');
   if ((await platform.api.call('ingress.list', {})).some((each) => each.name === name))
     throw new Fault(errors.pageNameUnusable, `${name}.local is already published`, { next });
   if (platform.members.list().some((member) => member.name.toLowerCase() === name))

@@ -9,6 +9,7 @@ import { SETUP_HOST } from '#agent/features/deploy/ingress/public/page-hosts.ts'
 import type { Platform } from '#agent/platform/feature.ts';
 import { seedReport } from '#agent/platform/host/seed-report.ts';
 import { NO_SETUP_CODE, setupCodeDigest } from '#agent/platform/host/setup-offer.ts';
+import { type Advice, inTerminal } from '#core/errors/advice.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { replaceFile } from '#core/node/disk.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
@@ -34,7 +35,8 @@ export interface Claimant extends Visitor {
   readonly fingerprint: string;
 }
 
-const refusal = (message: string, next: string): Fault => new Fault(errors.cardSetupRefused, message, { next });
+const refusal = (message: string, next: Advice | string): Fault =>
+  new Fault(errors.cardSetupRefused, message, { next });
 
 const alreadyClaimed = (): Fault =>
   refusal('This machine is already claimed.', 'If that was not you, write its card again.');
@@ -155,7 +157,10 @@ export class Claims {
       const mesh = this.unfinished;
       if (mesh === undefined) throw refusal('This machine has no mesh yet.', 'Start one, or join one.');
       if (await isInUse(this.#platform))
-        throw refusal('This mesh is already in use from a terminal.', 'Run "robonet ui pair --role admin" there.');
+        throw refusal(
+          'This mesh is already in use from a terminal.',
+          inTerminal('Run "robonet ui pair --role admin" there.'),
+        );
       await endIfOwned(this.#platform, this.#pairing);
       const { code } = this.#pairing;
       if (code === undefined) throw alreadyClaimed();

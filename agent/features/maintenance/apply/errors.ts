@@ -1,3 +1,4 @@
+import { inTerminal } from '#core/errors/advice.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
@@ -7,7 +8,7 @@ export const errors = defineErrors({
     title: 'the rest of the file needs another run',
     why: "The earlier changes have altered an app's plan, so that it needs another confirmation, or the node no longer has the upload.",
     effect: 'The earlier changes were applied; this one and the later ones were not.',
-    next: 'Run `robonet apply` again.',
+    ...inTerminal('Run `robonet apply` again.'),
     retry: 'now',
     exit: EXIT.tryAgain,
   },

@@ -11,6 +11,7 @@ import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/public/support
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { findMember, membersOf, select } from '#agent/platform/peers/selection.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { PODMAN_PACKAGES } from '#core/node/install-podman.ts';
@@ -152,7 +153,7 @@ async function load(
     if (!stats.isFile() || stats.size > LIMITS.contentBytesMax)
       throw invalid(
         printable(`${source} is not a file of at most ${formatBytes(LIMITS.contentBytesMax)}`),
-        'Copy it with `robonet file put`.',
+        inTerminal('Copy it with `robonet file put`.'),
       );
     bytes = await readFile(resolve(folder, source)).catch(unusable);
     newMode = modeText(stats.mode);
@@ -168,7 +169,10 @@ function checkWanted({ name }: NodeView, { packages, files }: Wanted): void {
   if (packages.length <= LIMITS.packagesMax && files.length <= LIMITS.filesMax && bytes <= LIMITS.contentBytesMax)
     return;
   const limits = `${String(LIMITS.packagesMax)} packages, or ${String(LIMITS.filesMax)} files of ${formatBytes(LIMITS.contentBytesMax)} together`;
-  throw invalid(printable(`${name} would get more than ${limits}`), 'Split the apply file, or use `robonet file put`.');
+  throw invalid(
+    printable(`${name} would get more than ${limits}`),
+    inTerminal('Split the apply file, or use `robonet file put`.'),
+  );
 }
 
 /** Returns the nodes as they will be once the apply file's labels are set. */

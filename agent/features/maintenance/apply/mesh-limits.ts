@@ -1,4 +1,5 @@
 /** Checks the limits that the services or workflows of an apply file exceed only together. Each one's own plan checks the others. */
+import { inTerminal } from '#core/errors/advice.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import { invalid } from '#agent/features/cluster/config/public/catalog.ts';
 import { SERVICE_LIMITS } from '#agent/features/deploy/services/public/limits.ts';
@@ -16,7 +17,9 @@ export async function checkServiceCount(client: AgentClient, file: MeshFile, sig
     `a mesh has at most ${String(servicesMax)} services and apps, and with this file it would have ${String(count)}`,
     wanted.length > servicesMax
       ? 'Remove some from the file.'
-      : 'First remove some that the file does not mention, with `robonet service stop` or `robonet app down`.',
+      : inTerminal(
+          'First remove some that the file does not mention, with `robonet service stop` or `robonet app down`.',
+        ),
   );
 }
 
@@ -27,6 +30,6 @@ export function checkWorkflowCount(wanted: readonly string[], saved: readonly st
   if (count <= savedMax) return;
   throw invalid(
     `a mesh has at most ${String(savedMax)} workflows and schedules, and with this file it would have ${String(count)}`,
-    'Remove some from the file, or first remove saved ones with `robonet workflow remove`.',
+    inTerminal('Remove some from the file, or first remove saved ones with `robonet workflow remove`.'),
   );
 }

@@ -2,6 +2,7 @@
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Containers, ImagePin } from '#agent/platform/workloads/container-spec.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { RunResult } from './public/schemas.ts';
@@ -85,7 +86,10 @@ export async function updateApp(
   }
   const awaitsNodes = view.state === 'updating' && view.replicas.some(({ postponed }) => postponed !== undefined);
   if (view.state !== 'healthy' && !awaitsNodes)
-    throw stopped(`${name} was not updated, because it is not healthy`, `Run \`robonet app list ${name}\`.`);
+    throw stopped(
+      `${name} was not updated, because it is not healthy`,
+      inTerminal(`Run \`robonet app list ${name}\`.`),
+    );
 
   const pins = Object.fromEntries(
     due.map(({ container, digest, architectures }) => [container, { digest, architectures }]),
@@ -125,7 +129,7 @@ export async function updateApp(
     installed: outcome === 'updated' ? installed : undefined,
   });
   // The workflow notifies the owner of a failed run.
-  if (outcome === 'failed') throw stopped(text, `Read \`robonet app logs ${name}\`.`);
+  if (outcome === 'failed') throw stopped(text, inTerminal(`Read \`robonet app logs ${name}\`.`));
   await api.call('alerts.notify', { source: 'auto-update', summary: text, severity: 'warning', key: `${name} ${id}` });
   return { text, isUndone: outcome === 'undone' };
 }

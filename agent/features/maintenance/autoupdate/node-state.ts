@@ -2,7 +2,8 @@
 import * as z from 'zod';
 import type { Problem } from '#agent/platform/feature.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { advise } from '#core/errors/advice.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import { hasJustStopped } from '#agent/platform/peers/absence.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { baseline } from './baseline.ts';

@@ -3,7 +3,8 @@ import { ensureOperation } from '#agent/features/cluster/members/public/rollout/
 import { isOnline, listOf, nextMove, whyLeft } from '#agent/features/cluster/members/public/rollout/rule.ts';
 import { decide, type Stop } from '#agent/features/cluster/members/public/rollout/steps.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
+import { advise } from '#core/errors/advice.ts';
 import { type Fault, ignoreFault } from '#core/errors/fault.ts';
 import type { RunResult } from './public/schemas.ts';
 import { stopped } from './public/errors.ts';

@@ -3,6 +3,7 @@ import { AUTO_UPDATE_PREFIX } from '#agent/features/work/workflows/public/schedu
 import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
@@ -53,7 +54,7 @@ export class Schedules {
     }
     const [view] = await api.call('services.list', { name });
     if (view?.spec.containers === undefined)
-      throw stopped(`${name} runs no image`, 'Name an app from `robonet app list`.');
+      throw stopped(`${name} runs no image`, advise`Name an app from ${listing('app list')}.`);
     const before = (await this.#records.apps.get(name))?.value ?? UNCHECKED;
     const { cron = before.cron ?? DEFAULT_CRONS.app, minAgeMs = before.minAgeMs, timezone = systemTimeZone() } = input;
     const age = minAgeMs === 0 ? '' : `, once they are ${formatLimit(minAgeMs)} old`;
@@ -137,7 +138,7 @@ export class Schedules {
     const ask = async ({ aid, name }: NodeView): Promise<{ name: string; text: string }> => {
       const plan = await rpc.call(aid, 'autoupdate.protection', {}).catch(ignoreFault);
       if (plan?.can === false)
-        throw stopped(`${name}: ${plan.text}`, 'Free that space, or leave the node out with --on.');
+        throw stopped(`${name}: ${plan.text}`, inTerminal('Free that space, or leave the node out with --on.'));
       return { name, text: plan?.text ?? 'it did not say whether a failed update is undone' };
     };
     const covered = members.online().filter((node) => isCovered(policy, node));
@@ -248,7 +249,7 @@ export class Schedules {
       .catch((error: unknown) => {
         if (!isFault(error, ERROR_CODE.invalidWorkflow)) throw error;
         throw new Fault(ERROR_CODE.invalidCommandLine, error.message.replace('triggers.0.cron', '--cron'), {
-          next: 'Give minute, hour, day, month and weekday, as in --cron "0 4 * * *".',
+          next: inTerminal('Give minute, hour, day, month and weekday, as in --cron "0 4 * * *".'),
         });
       });
     return { workflow: name, description: description ?? '', nextAt, ...(tiedTo !== undefined && { tiedTo }) };

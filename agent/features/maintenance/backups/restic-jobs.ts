@@ -4,6 +4,7 @@ import { accountedTo } from '#agent/platform/contract/activity.ts';
 import type { ApiContext, StreamContext } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE } from '#core/time/time.ts';
@@ -92,7 +93,7 @@ async function installed(platform: Platform, mayInstall: boolean): Promise<Resti
   if (restic.isInstalled()) return restic;
   const { name } = platform.members.self();
   throw new Fault(errors.resticUnavailable, `${name} lacks restic`, {
-    next: `Run \`robonet image setup --on ${name}\`, or \`sudo apt install restic\` there.`,
+    next: inTerminal(`Run \`robonet image setup --on ${name}\`, or \`sudo apt install restic\` there.`),
   });
 }
 

@@ -1,10 +1,10 @@
 /** The handlers of restores, and what `status` reports about them. */
-import { quoteWord } from '#core/terminal/quoting.ts';
+import { endRestore, resumeRestore } from './public/restore-remedies.ts';
 import { json } from 'node:stream/consumers';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Problem, Service } from '#agent/platform/feature.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { ANY_NODE } from './model/keys.ts';
@@ -144,7 +144,7 @@ async function locate(
   const path = from ?? known[0]?.path;
   if (path === undefined)
     throw new Fault(errors.backupNotFound, 'this mesh knows no backup', {
-      next: 'Add --from TARGET, and --key-file FILE if another mesh made it.',
+      next: inTerminal('Add --from TARGET, and --key-file FILE if another mesh made it.'),
     });
   if (isRemoteAddress(path, true)) {
     const schedule = registry.schedules().find((each) => each.path === path);
@@ -172,9 +172,8 @@ export function restoreProblems({ platform, restores }: Parts): Problem[] {
   return restores.all().map((restore): Problem => {
     const { id, node, request, failure, operation } = restore;
     const app = subjectOf(request);
-    const words = app === undefined ? 'backup restore' : `backup restore ${quoteWord(app)}`;
-    const resume = remedy('discards', `${words} --resume`, null, { role: 'admin-key' });
-    const end = remedy('dismisses', `${words} --cancel`, ['backups.cancel-restore', { id }], { role: 'admin-key' });
+    const resume = resumeRestore(app);
+    const end = endRestore(id, app);
     const name = platform.members.get(node)?.name ?? 'a node that has left';
     const what = describeRestore(request);
     const common = {

@@ -1,5 +1,4 @@
 import { verifyRemedy } from '#agent/platform/health/common-remedies.ts';
-import { advise } from '#agent/platform/health/remedy.ts';
 import { hash } from 'node:crypto';
 import { json } from 'node:stream/consumers';
 import { isReservedFile } from '#agent/features/storage/objects/public/reserved-files.ts';
@@ -10,6 +9,7 @@ import { authorOf } from '#agent/features/storage/objects/public/author.ts';
 import { isAway } from '#agent/platform/operations/runner.ts';
 import { requireBackupKey } from '#agent/platform/remote/borrowed-keys.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -305,7 +305,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       'backups.schedule': async ({ node, dryRun, ...settings }, { principal }) => {
         if (node === undefined && !isRemoteAddress(settings.path, true))
           throw new Fault(ERROR_CODE.invalidCommandLine, '--every needs the node that has the disk', {
-            next: 'Add --on NODE.',
+            next: inTerminal('Add --on NODE.'),
           });
         const {
           aid: host = ANY_NODE,

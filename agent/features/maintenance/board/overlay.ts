@@ -1,4 +1,5 @@
 /** Reports a node that keeps its state and volumes only in memory. */
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import { lostByOverlay } from '#agent/lib/facts/overlay.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
@@ -10,7 +11,7 @@ export function overlayProblems(facts: FactsRoot): readonly Problem[] {
       code: 'STATE_IN_MEMORY',
       severity: 'critical',
       text: 'the root file system is an overlay in memory, so the next reboot loses all new state and data',
-      next: 'Back up the data. Then turn off Overlay File System in `sudo raspi-config`, under Performance Options, and reboot.',
+      ...advise`Back up the data. ${inTerminal('Then turn off Overlay File System in `sudo raspi-config`, under Performance Options, and reboot.')}`,
     },
   ];
 }

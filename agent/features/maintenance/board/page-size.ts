@@ -1,7 +1,8 @@
 /** Explains the crashes of apps on a kernel with memory pages above 4 KiB, such as a Raspberry Pi 5's. Many programs are built for 4 KiB. */
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
+import { advise } from '#core/errors/advice.ts';
 import { DAY, HOUR, type Millis } from '#core/time/time.ts';
 import type { BoardInterface } from './public/schemas.ts';
 

@@ -2,7 +2,8 @@
 import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { advise } from '#core/errors/advice.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import { needsReboot, STATES } from './public/change.ts';
 import { TITLES } from './public/names.ts';
 import type { BoardInterface } from './public/schemas.ts';

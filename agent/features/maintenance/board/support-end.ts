@@ -3,7 +3,7 @@ import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
-import { advise } from '#agent/platform/health/remedy.ts';
+import { advise } from '#core/errors/advice.ts';
 import { DAY, type Millis } from '#core/time/time.ts';
 
 const WARNING_MS = 183 * DAY;

@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
-import { advise } from '#agent/platform/health/remedy.ts';
+import { advise } from '#core/errors/advice.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { describeLoss } from './describe.ts';
 import { type DiskMoveLoss, loss } from './public/schemas.ts';

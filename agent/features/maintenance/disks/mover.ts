@@ -5,6 +5,7 @@ import type { Operations } from '#agent/features/cluster/operations/contract.ts'
 import type { Platform, StepContext } from '#agent/platform/feature.ts';
 import { isOpen, type OperationView } from '#agent/platform/operations/view.ts';
 import { type ChosenDisk, describeDisk, type DiskMove, type MoveRequest } from '#agent/platform/state/data-disk.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { Losses } from './losses.ts';
@@ -64,7 +65,10 @@ export class Mover {
     const { dataDisk } = this.#platform;
     if (this.progress()?.failure === null) {
       if ((dataDisk.move?.to?.path ?? null) === request.path) return;
-      throw refusal('this node is already moving its data', 'Wait. Or run `robonet store disk --cancel`.');
+      throw refusal(
+        'this node is already moving its data',
+        advise`Wait. ${inTerminal('Or run `robonet store disk --cancel`.')}`,
+      );
     }
     await this.#starts.runExclusive(async () => {
       await this.#queue.runExclusive(() => this.#store(request, device));
@@ -113,7 +117,10 @@ export class Mover {
   async cancel(): Promise<void> {
     const operations = await this.#useOperations();
     const { move } = this.#platform.dataDisk;
-    const tooLate = refusal('no move is left to cancel', 'See where the data is with `robonet store disk`.');
+    const tooLate = refusal(
+      'no move is left to cancel',
+      inTerminal('See where the data is with `robonet store disk`.'),
+    );
     if (move === null || move.vacated !== undefined) throw tooLate;
     const own = this.#operationOf(move);
     if (own !== undefined) await operations.cancel(own.id);

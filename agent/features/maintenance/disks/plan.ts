@@ -8,6 +8,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { DiskMove, MoveRequest } from '#agent/platform/state/data-disk.ts';
 import { IMAGES_FOLDER } from '#agent/platform/workloads/image-storage.ts';
 import { PODMAN_STORAGE } from '#agent/platform/workloads/service-manager.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { DISKS, type FolderCopy } from './port.ts';
 import type { Device } from './public/schemas.ts';
@@ -95,7 +96,10 @@ async function movesImages({ dataDisk, machine }: Platform): Promise<boolean> {
 async function requireVolumes(platform: Platform): Promise<void> {
   const missing = (await volumesOf(platform)).missingFolder();
   if (missing !== undefined)
-    throw refusal(`the volumes in ${missing} are missing`, 'Mount their disk. If it is gone for good, add --replace.');
+    throw refusal(
+      `the volumes in ${missing} are missing`,
+      advise`Mount their disk. ${inTerminal('If it is gone for good, add --replace.')}`,
+    );
 }
 
 function requireRoom(place: string, freeBytes: number, bytes: number): void {

@@ -4,7 +4,8 @@ import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
-import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
+import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { describeDisk } from '#agent/platform/state/data-disk.ts';
 import type { Device, Progress, UseRequest } from './public/schemas.ts';
 import { describeMove } from './describe.ts';
@@ -59,7 +60,9 @@ function missing({ dataDisk, members }: Platform, spare: Device | undefined, mov
     return {
       ...problem,
       text: 'the record of its data disk is lost',
-      next: 'Run `sudo robonet store disk` there with the disk or folder that you chose before, or with `--system --replace` if there was none.',
+      ...inTerminal(
+        'Run `sudo robonet store disk` there with the disk or folder that you chose before, or with `--system --replace` if there was none.',
+      ),
     };
   const text = `${describeDisk(dataDisk.choice)} is missing`;
   if (move?.failure === null) return { ...problem, text, next: 'Wait until the node has changed to its new disk.' };

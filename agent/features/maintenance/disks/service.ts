@@ -3,6 +3,7 @@ import type { Platform, Service } from '#agent/platform/feature.ts';
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { DATA_DISK_SKILL, describeDisk } from '#agent/platform/state/data-disk.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeDisks, UseRequest } from './public/schemas.ts';
 import { describeMove } from './describe.ts';
@@ -70,7 +71,10 @@ export function start(platform: Platform): Service<'disks'> {
     if (usable?.uuid == null) throw refusal(`${device} did not keep its new file system`, 'Use another disk.');
     const { uuid } = usable;
     if (mounts.withUuid(uuid).length > 1)
-      throw refusal(`${device} is a clone of another disk that is plugged in`, 'Unplug that one. Or add --erase.');
+      throw refusal(
+        `${device} is a clone of another disk that is plugged in`,
+        advise`Unplug that one. ${inTerminal('Or add --erase.')}`,
+      );
     const target = { path: mountPointOf(uuid), device: { uuid, name: disk.name } };
     await machine.use(DISKS).mount(target.path, usable.device);
     return target;

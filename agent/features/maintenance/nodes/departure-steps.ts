@@ -1,6 +1,5 @@
 /** The steps of `leave`: the volumes move, then the vote, and then the node leaves. */
 import { volumeDetails } from '#agent/features/deploy/volumes/public/remedies.ts';
-import { advise } from '#agent/platform/health/remedy.ts';
 import * as z from 'zod';
 import { planHandOver } from '#agent/features/cluster/voters/public/hand-over.ts';
 import { addVoteStep, isLed, removeVoteStep, settles } from '#agent/features/cluster/voters/public/vote-steps.ts';
@@ -8,6 +7,7 @@ import type { Next } from '#agent/platform/contract/operation.ts';
 import type { OperationSteps, Platform, StepContext } from '#agent/platform/feature.ts';
 import { lossOf } from '#agent/platform/workloads/holdings.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
@@ -99,7 +99,7 @@ async function move(holding: Holding, context: Context): Promise<void> {
   const loss = lossOf(holding, input.node);
   if (!acceptLosses.includes(loss.id))
     throw new Fault(errors.nodeHasOnlyCopies, `${name} did not move: ${reason}`, {
-      ...advise`See ${volumeDetails(name)}. To leave without its latest data, add --accept-loss.`,
+      ...advise`See ${volumeDetails(name)}. ${inTerminal('To leave without its latest data, add --accept-loss.')}`,
       losses: [loss],
     });
   emit({ kind: 'note', text: `${name} did not move: ${reason}.` });

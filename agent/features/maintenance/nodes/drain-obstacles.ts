@@ -1,6 +1,7 @@
 /** What a drain cannot hand over until somebody acts. Pure. */
 import type { Problem } from '#agent/platform/health/health.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import { type DrainAccount, stageOf } from './drain-account.ts';
 
 const NAMED_MAX = 3;
@@ -25,10 +26,11 @@ export function obstaclesOf(account: DrainAccount): readonly DrainObstacle[] {
 export function stuckDrainProblem(node: string, obstacles: readonly DrainObstacle[]): Problem {
   const named = obstacles.slice(0, NAMED_MAX);
   const undo = remedy('repairs', `node drain ${node} --undo`, ['drain', { node, isOver: true }]);
+  const step = named[0]?.next;
   return {
     code: 'DRAIN_STUCK',
     severity: 'warning',
     text: `its drain cannot finish: ${named.map(({ text }) => text).join('; ')}`,
-    ...advise`${named[0]?.next ?? ''} To return the node to service, run ${undo}.`,
+    ...advise`${step === undefined ? '' : inTerminal(step)} To return the node to service, run ${undo}.`,
   };
 }

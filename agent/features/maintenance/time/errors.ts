@@ -1,3 +1,4 @@
+import { advise, listing } from '#core/errors/advice.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors, Fault } from '#core/errors/fault.ts';
 
@@ -7,7 +8,7 @@ export const errors = defineErrors({
     title: 'the time was not set',
     why: 'The time is implausible, or a node has a time server, runs in a container or has restarted meanwhile.',
     effect: 'That clock may still be wrong.',
-    next: '`robonet node time` shows the clocks.',
+    ...advise`${listing('node time')} shows the clocks.`,
     retry: 'never',
     exit: EXIT.failed,
   },

@@ -1,6 +1,7 @@
 /** `update --everywhere`: installs the newest release in the mesh on every node, one at a time. */
 import * as z from 'zod';
 import { defineChange } from '#agent/platform/changes/change.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Release } from './install/release.ts';
@@ -56,7 +57,9 @@ function refusal(release: Release, outdated: readonly Skipped[]): Fault {
       effect: 'Nothing was changed.',
       changedNothing: true,
       next: isAnyOnline
-        ? 'Run `sudo robonet update --file FILE` on one node of each processor type, or upgrade over SSH with `provision --upgrade HOST`.'
+        ? inTerminal(
+            'Run `sudo robonet update --file FILE` on one node of each processor type, or upgrade over SSH with `provision --upgrade HOST`.',
+          )
         : 'Run it again when those nodes are online.',
     },
   );

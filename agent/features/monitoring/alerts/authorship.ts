@@ -2,7 +2,7 @@
  * Tracks who set the alert rules and receivers and which settings they replaced, and decides with whose rights a
  * receiver delivers.
  */
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
@@ -11,6 +11,7 @@ import { type Dependant, dependsOn, type Holder } from '#agent/platform/authorit
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { RevertReport } from '#agent/platform/contract/revert.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
@@ -32,7 +33,7 @@ const SILENCE = 'silence ';
 const SILENCES = 'trusted/silences/';
 /** `status` reports a silence of all alerts if it has more than this time left. */
 const LONG_SILENCE_MS = 7 * DAY;
-const ADOPT = advise`Read \`robonet alerts rules --source\`, then run ${remedy('repairs', 'alerts adopt', ['alerts.adopt', {}], { role: 'admin-key' })}.`;
+const ADOPT = advise`Read ${inTerminal('`robonet alerts rules --source`')}, then run ${remedy('repairs', 'alerts adopt', ['alerts.adopt', {}], { role: 'admin-key' })}.`;
 
 interface Stored {
   /** The stored value, unparsed, so that the signature check also covers fields that a newer agent wrote. */
@@ -93,7 +94,7 @@ function mayUseSecrets(platform: Platform, { revision, author, subject }: Stored
 export function actingFor(platform: Platform, receiver: Receiver): Platform {
   const stored = storedIn(platform);
   if (hasSecret(receiver) && (stored === undefined || !mayUseSecrets(platform, stored)))
-    throw new Fault(ERROR_CODE.operatorNotPermitted, 'sending its secret was not approved', { next: ADOPT.next });
+    throw new Fault(ERROR_CODE.operatorNotPermitted, 'sending its secret was not approved', ADOPT);
   return platform.as(platform.authority.ofAuthor(stored?.author, stored?.subject ?? '', 'alert receiver'));
 }
 

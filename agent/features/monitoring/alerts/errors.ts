@@ -1,3 +1,4 @@
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
@@ -7,7 +8,7 @@ export const errors = defineErrors({
     title: 'the alert rules were refused',
     why: 'The file cannot be read, or a rule or receiver in it is invalid.',
     effect: 'The previous rules stay in effect.',
-    next: 'Correct the rules or the receiver. `robonet alerts apply --help` shows its format.',
+    ...advise`Correct the rules or the receiver. ${inTerminal('`robonet alerts apply --help` shows its format.')}`,
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -17,7 +18,7 @@ export const errors = defineErrors({
     why: 'The name or id is mistyped, or it has ended.',
     effect: 'Nothing was changed.',
     changedNothing: true,
-    next: 'Run `robonet alerts` or `robonet alerts rules`.',
+    ...inTerminal('Run `robonet alerts` or `robonet alerts rules`.'),
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -27,7 +28,7 @@ export const errors = defineErrors({
     why: 'This node is in no mesh, the mesh is electing a leader, or a limit is reached.',
     effect: 'Nothing was changed or sent.',
     changedNothing: true,
-    next: 'Check `robonet status`, then try again.',
+    ...advise`Check ${listing('status')}, then try again.`,
     retry: 'later',
     exit: EXIT.unavailable,
   },

@@ -3,6 +3,7 @@ import type { Api, ApiContext, OutputOf } from '#agent/platform/contract/contrac
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { fixedName, type Principal } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { AlertStore } from './alert-store.ts';
@@ -50,7 +51,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
   };
   const heartbeatOptions = {
     graceMs: 2.5 * LIMITS.heartbeatMs,
-    next: 'Check the address, or change it with `robonet alerts apply`.',
+    ...inTerminal('Check the address, or change it with `robonet alerts apply`.'),
   };
   platform.loop('sending the heartbeat', { every: LIMITS.heartbeatMs, ...heartbeatOptions }, sendHeartbeat);
 

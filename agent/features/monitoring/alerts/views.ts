@@ -1,10 +1,11 @@
 /** What `status` and watchers see of alerts. */
 import { SETUP_PAGE } from '#agent/platform/health/common-remedies.ts';
 import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
-import { advise, type Remedy, remedy, pageRemedy } from '#agent/platform/health/remedy.ts';
+import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { advise, pageRemedy } from '#core/errors/advice.ts';
 import { SECOND } from '#core/time/time.ts';
 import { BLACKOUT_RULE } from './blackout.ts';
 import type { AlertView } from './contract.ts';

@@ -1,3 +1,4 @@
+import { inTerminal } from '#core/errors/advice.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
@@ -8,7 +9,7 @@ export const errors = defineErrors({
     why: 'The id is mistyped or ambiguous, or the nodes have dropped its steps. They keep the latest 2,000 until they restart.',
     effect: 'Nothing was changed.',
     changedNothing: true,
-    next: 'Copy the id from `robonet tasks`, `robonet audit` or `robonet federation`.',
+    ...inTerminal('Copy the id from `robonet tasks`, `robonet audit` or `robonet federation`.'),
     retry: 'never',
     exit: EXIT.badInput,
   },

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { findNode } from '#agent/cli/find-node.ts';
 import { defineChange } from '#agent/platform/changes/change.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
@@ -24,7 +25,7 @@ export const verifyNode = defineChange({
     const { aid, name, fingerprint, access } = findNode(status, input.node);
     if (!status.self.voter && status.self.access?.admission !== 'verified')
       throw new Fault(ERROR_CODE.nodeNotPermitted, `${status.self.name} is not verified itself`, {
-        next: `Run \`robonet node verify ${name}\` on a verified member or a voter.`,
+        next: inTerminal(`Run \`robonet node verify ${name}\` on a verified member or a voter.`),
       });
     if (access?.suspended != null)
       throw new Fault(ERROR_CODE.nodeNotPermitted, `${name} cannot be verified: ${access.remedy ?? access.suspended}`);
@@ -58,7 +59,7 @@ export const allowNode = defineChange({
     const { aid, name, fingerprint } = findNode(status, node);
     if (grants.length > 0 && (await api.call('policy', {})).rights === 'strict')
       throw new Fault(ERROR_CODE.nodeNotPermitted, 'the strict policy ties all rights to trust', {
-        next: 'First run `robonet policy rights admission`.',
+        next: inTerminal('First run `robonet policy rights admission`.'),
       });
     return { steps: [`request approval that ${grantText(name, grants)}`], resolved: { aid, name, fingerprint } };
   },

@@ -1,3 +1,4 @@
+import { advise, listing } from '#core/errors/advice.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
@@ -8,7 +9,7 @@ export const errors = defineErrors({
     why: 'A failure drill needs a mesh with a leader, a second node to observe, and a way to undo its fault. The drill of Sentinel also needs a node that Sentinel may restrict. Only one runs at a time.',
     effect: 'No fault was injected.',
     changedNothing: true,
-    next: 'Check `robonet status`, then try again.',
+    ...advise`Check ${listing('status')}, then try again.`,
     retry: 'later',
     exit: EXIT.unavailable,
   },
@@ -17,7 +18,7 @@ export const errors = defineErrors({
     title: 'the failure drill sent no report',
     why: 'The observing node failed, or the mesh has not regained its quorum.',
     effect: 'The fault has ended by itself.',
-    next: 'Run `robonet status` and `robonet timeline`.',
+    ...advise`Run ${listing('status')} and ${listing('timeline')}.`,
     retry: 'later',
     exit: EXIT.failed,
   },

@@ -1,3 +1,4 @@
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
@@ -9,7 +10,7 @@ export const errors = defineErrors({
     why: 'It was never set, or it has been revoked.',
     effect: 'Nothing was started or changed.',
     changedNothing: true,
-    next: 'See `robonet secret list`, or store it with `robonet secret set NAME --on NODE`.',
+    ...inTerminal('See `robonet secret list`, or store it with `robonet secret set NAME --on NODE`.'),
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -19,7 +20,7 @@ export const errors = defineErrors({
     why: 'A secret is encrypted only for the nodes chosen when it was set. A node must be named, be allowed secrets, or have reached trust level T2.',
     effect: 'Nothing was started or changed.',
     changedNothing: true,
-    next: 'Run `robonet secret set NAME` with --on for each node that needs it.',
+    ...inTerminal('Run `robonet secret set NAME` with --on for each node that needs it.'),
     retry: 'never',
     exit: EXIT.notPermitted,
   },

@@ -1,5 +1,6 @@
 /** Chooses the nodes that may read a secret, and collects their public keys. */
 import type { Platform } from '#agent/platform/feature.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -39,7 +40,7 @@ export async function collectReaders(
     throw new Fault(errors.secretNotReadable, `not trusted with secrets yet: ${refused.join(', ')}`, {
       next:
         areNamed || isStrict
-          ? `See \`robonet trust ${refused[0] ?? ''}\`.`
+          ? inTerminal(`See \`robonet trust ${refused[0] ?? ''}\`.`)
           : `Allow them this secret by name: ${nodes.map(({ name }) => `--on ${name}`).join(' ')}`,
     });
   return Promise.all(
@@ -50,7 +51,7 @@ export async function collectReaders(
         const key = known.find((reader) => reader.aid === aid)?.key;
         if (key !== undefined) return { aid, name, key };
         throw new Fault(errors.secretNotReadable, `${name} did not give its key: ${messageOf(error)}`, {
-          next: 'A node must be online for its first secret. Start it, or name the others with --on.',
+          next: advise`A node must be online for its first secret. ${inTerminal('Start it, or name the others with --on.')}`,
         });
       }
     }),

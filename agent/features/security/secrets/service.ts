@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import * as z from 'zod';
 import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { DamageError } from '#agent/platform/state/state-file.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -164,7 +165,7 @@ export function start(platform: Platform): Service<'secrets'> {
           .filter((node) => (all ? !isRemote(node) : ids.includes(node.aid)) || members.list().length === 1);
         if (nodes.length === 0)
           throw new Fault(ERROR_CODE.invalidCommandLine, `say which nodes need ${name}`, {
-            next: 'Add --on NODE for each of them, or --all.',
+            next: inTerminal('Add --on NODE for each of them, or --all.'),
           });
         return collectReaders(platform, { nodes, areNamed: !all, known });
       },

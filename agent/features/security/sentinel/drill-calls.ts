@@ -3,6 +3,7 @@ import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -28,7 +29,7 @@ export async function prepareDrill({ members, node, rpc, signal }: Platform): Pr
       throw new Fault(
         ERROR_CODE.invalidRequest,
         `the agent on ${name} is too old, and would take the drill for an attack`,
-        { next: 'Run `robonet update --everywhere`.' },
+        { next: inTerminal('Run `robonet update --everywhere`.') },
       );
     });
     observers.add(aid);

@@ -1,5 +1,6 @@
 /** What Sentinel adds to this node's health. Status lists restricted peers by itself, as suspended. */
-import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
+import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { RESTRICTED_BY_MAJORITY } from '#agent/platform/workloads/eligibility.ts';
 import type { Observer } from './observer.ts';
@@ -20,7 +21,7 @@ export function problemsOf(observer: Observer): readonly Problem[] {
       severity: 'warning',
       subject: peer.sample.name,
       text: `${describeState(peer)}; ${describeNext(peer, observer)}`,
-      next: `Run \`robonet sentinel explain ${peer.sample.name}\`.`,
+      ...inTerminal(`Run \`robonet sentinel explain ${peer.sample.name}\`.`),
     }));
   const notices = sharedNotices(peers, mesh.self).map(({ target, observers, ...notice }): Problem => ({
     code: 'SENTINEL_NOTICE',

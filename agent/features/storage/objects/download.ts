@@ -5,6 +5,7 @@ import { dirname, extname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { AgentClient } from '#agent/api/client.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { waitForLock } from '#core/node/process-lock.ts';
 import { bytesOf, ignoreUnsupported, statIfExists } from '#core/node/local-path.ts';
@@ -32,7 +33,7 @@ export function safeParts(relative: string): string[] {
   const parts = relative.split('/');
   if (parts.some((part) => ['', '.'].includes(part) || escapesFolder(part)))
     throw new Fault(errors.invalidFileStoreRequest, `"${relative}" is not a path inside the target folder`, {
-      next: 'Download it by itself, with a file name of your choice: `robonet store get NAME FILE`.',
+      next: inTerminal('Download it by itself, with a file name of your choice: `robonet store get NAME FILE`.'),
     });
   return parts;
 }

@@ -1,8 +1,9 @@
 /** The store's status, problems and metrics. */
 import { counted } from '#agent/platform/contract/answers.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
-import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import type { Problem, Sample } from '#agent/platform/feature.ts';
+import { type Advice, advise, inTerminal } from '#core/errors/advice.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { NodeStatus, StoreStatus } from './contract.ts';
 import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
@@ -175,7 +176,7 @@ export function problemsOf(
       severity: 'critical',
       text: `${counted(unavailable, 'stored version')} cannot be read`,
       dependsOn,
-      ...advise`Start the nodes that ${SHOW} shows as offline; ${SCRUB} names the objects. If the data is lost, run \`robonet backup restore --from FOLDER --missing\`; lost old versions count until they expire or are pruned.`,
+      ...advise`Start the nodes that ${SHOW} shows as offline; ${SCRUB} names the objects. ${inTerminal('If the data is lost, run `robonet backup restore --from FOLDER --missing`; lost old versions count until they expire or are pruned.')}`,
     });
   else if (degraded > 0)
     problems.push({
@@ -191,7 +192,7 @@ export function problemsOf(
       code: 'OBJECT_KEY',
       severity: 'notice',
       text: `only ${keyHolders[0]?.name} has the store's key`,
-      ...advise`Save it with ${remedy('reads', 'store key', ['objects.key', {}], { role: 'admin', node: keyHolders[0]?.name ?? null })}, and run \`robonet node verify NODE\` for the nodes that you trust.`,
+      ...advise`Save it with ${remedy('reads', 'store key', ['objects.key', {}], { role: 'admin', node: keyHolders[0]?.name ?? null })}, and run ${inTerminal('`robonet node verify NODE`')} for the nodes that you trust.`,
     });
   // Every node with the key sees the same, including the disks of nodes without it.
   return problems.map((problem) => ({ ...problem, scope: 'mesh' }));
@@ -245,7 +246,7 @@ function diskProblems(node: NodeStatus, now: number, advice: () => Advice | stri
     add(
       'notice',
       `${name} has used its daily write budget of ${formatBytes(dailyBytesMax ?? 0)} and takes no more stored data until midnight UTC`,
-      'To raise it, run `robonet config set objects.daily_writes SIZE`.',
+      inTerminal('To raise it, run `robonet config set objects.daily_writes SIZE`.'),
     );
   if (damagedAt !== null && now - damagedAt < DAMAGE_SHOWN_MS)
     problems.push({

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { isUnconfirmed } from '#agent/platform/peers/newcomers.ts';
@@ -226,7 +227,7 @@ export class Lifecycle {
     const { members, rpc, node, directory } = this.#platform;
     if (node.ownStatus().mesh === null)
       throw new Fault(ERROR_CODE.notInMesh, 'this node belongs to no mesh', {
-        next: 'Run `robonet init`; a mesh of one node is enough.',
+        next: inTerminal('Run `robonet init`; a mesh of one node is enough.'),
       });
     if (members.list().find(({ self }) => self)?.access?.rights.work !== true) throw this.#locked();
     if ((await this.#record.get('')) !== undefined) return;
@@ -292,7 +293,7 @@ export class Lifecycle {
       errors.fileStoreKeyMissing,
       `${name} does not have the store's key, and no reachable node has it`,
       {
-        next: 'Start a node that has it, or run `robonet store key --import FILE` with the recovery key.',
+        next: inTerminal('Start a node that has it, or run `robonet store key --import FILE` with the recovery key.'),
       },
     );
   }

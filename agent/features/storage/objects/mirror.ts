@@ -1,5 +1,6 @@
 /** What `--mirror` deletes, and when it refuses to. */
 import { counted } from '#agent/platform/contract/answers.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { ObjectInfo } from './public/object-info.ts';
 import { errors } from './public/errors.ts';
@@ -22,7 +23,7 @@ export function refuseIfEmptied(source: string, sourceFiles: number, targetFiles
     errors.invalidFileStoreRequest,
     `${source} ${state}, and its mirror has ${counted(targetFiles, 'file')}`,
     {
-      next: 'Check the path, and that its disk is mounted. If the files were deleted on purpose, add --force.',
+      next: advise`Check the path, and that its disk is mounted. ${inTerminal('If the files were deleted on purpose, add --force.')}`,
     },
   );
 }

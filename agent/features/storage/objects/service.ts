@@ -9,6 +9,7 @@ import { authorOf } from './public/author.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { revertReport } from '#agent/platform/contract/revert.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { adviceOf, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -404,11 +405,11 @@ export function start(platform: Platform): Service<'objects'> {
 
 function startProblem(error: unknown): Problem {
   if (isFault(error, ERROR_CODE.fileStoreDiskMissing))
-    return { code: 'OBJECT_DISK_MISSING', severity: 'critical', text: error.message, next: error.next };
+    return { code: 'OBJECT_DISK_MISSING', severity: 'critical', text: error.message, ...adviceOf(error) };
   return {
     code: 'OBJECT_DISK',
     severity: 'critical',
     text: `the file store did not start: ${messageOf(error)}`,
-    next: 'Run `robonet doctor`.',
+    ...inTerminal('Run `robonet doctor`.'),
   };
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { type Advice, advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -43,7 +44,9 @@ export class StoreLocation {
     const base = dataDisk.folder('objects');
     if (status.kind === 'unknown')
       throw new Fault(errors.fileStoreDiskMissing, "the record of this node's data disk is lost", {
-        next: 'Run `sudo robonet store disk FOLDER` with the folder that you chose before, or `sudo robonet store disk --system --replace` if there was none.',
+        next: inTerminal(
+          'Run `sudo robonet store disk FOLDER` with the folder that you chose before, or `sudo robonet store disk --system --replace` if there was none.',
+        ),
       });
     if (base === undefined)
       throw new Fault(
@@ -114,12 +117,12 @@ export class StoreLocation {
   }
 
   async #checkDisk(path: string): Promise<void> {
-    const refusal = (text: string, next: string): Fault => new Fault(errors.dataMoveRefused, text, { next });
+    const refusal = (text: string, next: Advice | string): Fault => new Fault(errors.dataMoveRefused, text, { next });
     const remote = await networkMountOnTheWay(path);
     if (remote !== undefined)
       throw refusal(
         `${path} is on a network or FUSE file system (${remote.type}), where the store's index is not safe and an outage would stop the agent`,
-        'Choose a disk that is attached to this node. To keep a copy on the share, use `robonet backup run`.',
+        advise`Choose a disk that is attached to this node. ${inTerminal('To keep a copy on the share, use `robonet backup run`.')}`,
       );
     if (!existsSync(path) || !statSync(path).isDirectory())
       throw refusal(
@@ -129,7 +132,7 @@ export class StoreLocation {
     if (this.#platform.dataDisk.isOnSystemDisk(path))
       throw refusal(
         `${path} is on the system disk; no other disk is mounted there`,
-        'Mount the disk there, or name its device from the list of `robonet store disk`.',
+        inTerminal('Mount the disk there, or name its device from the list of `robonet store disk`.'),
       );
   }
 

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { endpointStatusSchema, listenSchema } from '#agent/platform/http/settings.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 import { S3_LIMITS } from './public/limits.ts';
@@ -13,7 +14,7 @@ export const errors = defineErrors({
     why: 'Its name is taken or unknown, or the mesh has too many keys.',
     effect: 'Nothing was changed.',
     changedNothing: true,
-    next: '`robonet store s3-key list` shows the keys.',
+    ...inTerminal('`robonet store s3-key list` shows the keys.'),
     retry: 'never',
     exit: EXIT.badInput,
   },

@@ -1,7 +1,8 @@
 /** Who was shown the mesh's S3 credentials. They are refused once any of these has lost their rights, until they are rotated. */
 import * as z from 'zod';
 import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { advise } from '#core/errors/advice.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import { type Dependant, dependsOn, type Holder } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { endOfHolders, withHolder } from '#agent/platform/authority/key-holders.ts';

@@ -2,6 +2,7 @@
 import { NODE_INTERRUPTIONS } from '#agent/features/cluster/holds/public/interruptions.ts';
 import { overrideCommand } from '#agent/features/cluster/holds/public/describe-wait.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -31,7 +32,9 @@ export async function refuseHeldReboot({ use }: Platform, targets: readonly ActT
     const postponement = await holds.check(aid, { what: REBOOT, isPreview: true }).catch(ignoreFault);
     if (postponement == null) return;
     throw new Fault(ERROR_CODE.holdKept, `the reboot of ${name} would have to wait for ${postponement.text}`, {
-      next: `Run the command again when the hold has ended, or first run \`robonet ${overrideCommand(name, undefined)}\`.`,
+      next: inTerminal(
+        `Run the command again when the hold has ended, or first run \`robonet ${overrideCommand(name, undefined)}\`.`,
+      ),
     });
   };
   await Promise.all(targets.map(refuseIfHeld));

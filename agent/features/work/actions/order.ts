@@ -1,6 +1,7 @@
 /** Plans and requests an action: selects the targets, previews it on each, and orders them. */
 import { select } from '#agent/platform/peers/selection.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
@@ -47,7 +48,7 @@ export async function order(
       ERROR_CODE.commandUnsupportedByNode,
       `${String(able.length)} nodes are selected; the limit for one request is ${String(APPROVAL_LIMITS.targetsMax)}`,
       {
-        next: 'Select fewer nodes at a time, for example by label: --needs room=attic.',
+        next: inTerminal('Select fewer nodes at a time, for example by label: --needs room=attic.'),
       },
     );
   // The command `reboot` may wait for a voter to return, because its node comes back by itself.

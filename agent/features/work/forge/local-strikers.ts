@@ -4,7 +4,8 @@
  */
 import * as z from 'zod';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
+import { advise } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type StrikerConfig, strikerConfig, type StrikerReport } from './contract.ts';

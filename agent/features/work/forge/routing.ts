@@ -1,4 +1,5 @@
 /** Chooses the striker for a request. Pure. */
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -61,7 +62,7 @@ export function route({ strikers, unreachable }: StrikerList, needs: Needs): rea
     ({ striker }) => needs.needsWatts !== true || striker.watts !== null,
     () =>
       new Fault(errors.invalidModelRequest, `the power of ${nodes()} is unknown`, {
-        next: 'For an energy limit, add the striker with --watts.',
+        next: inTerminal('For an energy limit, add the striker with --watts.'),
       }),
   );
   keep(
@@ -92,7 +93,7 @@ export function remoteFault(model: string): Fault {
     errors.noPrivateStriker,
     printable(`the prompt is private, and the model ${model} runs outside the local network`),
     {
-      next: 'Choose a model that `robonet forge list` does not show as remote.',
+      next: advise`Choose a model that ${listing('forge list')} does not show as remote.`,
     },
   );
 }
@@ -171,7 +172,7 @@ function whyNone(
     );
   if (wanted === undefined && outages.length === 0 && strikers.some(({ models }) => models.some(isRemote)))
     return new Fault(errors.noStrikerAvailable, 'no local model can chat', {
-      next: 'Pull one. A remote model answers only if you name it with --model.',
+      next: advise`Pull one. ${inTerminal('A remote model answers only if you name it with --model.')}`,
     });
   const missing = wanted === undefined ? 'a suitable model (capability ai-inference)' : `the model '${wanted}'`;
   return new Fault(errors.noStrikerAvailable, printable([`no node serves ${missing}`, ...outages].join('; ')));

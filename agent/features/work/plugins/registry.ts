@@ -6,6 +6,7 @@ import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { type Advice, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatPublicKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
@@ -24,7 +25,7 @@ import { SCRIPT_SKILL } from './model/tiers.ts';
 
 type Input<Method extends keyof Api> = ParsedInputOf<Api[Method]>;
 
-const conflict = (text: string, next: string): Fault => new Fault(errors.invalidPlugin, text, { next });
+const conflict = (text: string, next: Advice | string): Fault => new Fault(errors.invalidPlugin, text, { next });
 
 export class Registry {
   readonly #platform: Platform;
@@ -109,7 +110,10 @@ export class Registry {
     const { value, revision } = await this.#current(name);
     const [, previous, ...older] = value.releases;
     if (previous === undefined)
-      throw conflict(`${name} has no previous version`, `To stop it, run \`robonet plugin remove ${name}\`.`);
+      throw conflict(
+        `${name} has no previous version`,
+        inTerminal(`To stop it, run \`robonet plugin remove ${name}\`.`),
+      );
     checkAuthor(previous, await this.#records.authors());
     await this.#commit(
       principal,
@@ -231,12 +235,12 @@ export class Registry {
     const installed = before?.value.releases[0].manifest;
     if (targets.length === 0)
       throw new Fault(ERROR_CODE.invalidCommandLine, `${name} is not installed on any node yet`, {
-        next: 'Run `robonet plugin install` with --on NODE or --all.',
+        next: inTerminal('Run `robonet plugin install` with --on NODE or --all.'),
       });
     if (installed !== undefined && compareVersions(version, installed.version) < 0)
       throw conflict(
         `version check failed: ${name} ${version} is older than the installed ${installed.version}`,
-        `Run \`robonet plugin rollback ${name}\`.`,
+        inTerminal(`Run \`robonet plugin rollback ${name}\`.`),
       );
     this.#checkNames(release.manifest);
     const grants = before === undefined ? [] : this.#records.grantsOf(before.value);
@@ -304,5 +308,8 @@ function unchanged(name: string, revision: number): Check {
 }
 
 function changedMeanwhile(name: string): Fault {
-  return conflict(`another command changed ${name}`, `Look at \`robonet plugin show ${name}\`, then try again.`);
+  return conflict(
+    `another command changed ${name}`,
+    inTerminal(`Look at \`robonet plugin show ${name}\`, then try again.`),
+  );
 }

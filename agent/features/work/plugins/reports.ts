@@ -1,8 +1,9 @@
 /** The state of plugins: on this node, gathered from all nodes, and as problems and metrics. */
-import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform, Problem, Sample } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { type Advice, advise } from '#core/errors/advice.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';

@@ -1,5 +1,6 @@
 /** Substitutes an input item into a command's arguments. No shell ever interprets the item. Pure. */
 import { posix } from 'node:path';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors } from './errors.ts';
 
@@ -71,7 +72,7 @@ export function checkReplacements(words: readonly string[]): readonly string[] {
     if (!IN_PATH.test(word) && /^\{-?\d+\}$/.test(found))
       return /[\])]\{|\\\w\{/.test(word) ? [] : `${found} is passed on as it is; GNU parallel would replace it`;
     throw new Fault(errors.poolRequestRefused, `the replacement string ${found} of GNU parallel is not supported`, {
-      next: 'Use {}, {.}, {/}, {//}, {/.} or {#}. To pass the text itself, put it in a script and send that with --file.',
+      next: advise`Use {}, {.}, {/}, {//}, {/.} or {#}. ${inTerminal('To pass the text itself, put it in a script and send that with --file.')}`,
     });
   });
 }

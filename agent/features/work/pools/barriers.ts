@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { BarrierView } from './contract.ts';
 import { errors } from './errors.ts';
@@ -41,7 +42,7 @@ export async function passBarrier(
           `barrier ${name} failed: ${String(arrived)} of ${String(parties)} parties arrived in time`,
           {
             effect: 'Every waiting party was told.',
-            next: 'Start the missing parties, or raise --timeout.',
+            next: inTerminal('Start the missing parties, or raise --timeout.'),
           },
         );
       const undecided = all.filter(({ value }) => value.arrived === undefined);

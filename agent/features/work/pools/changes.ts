@@ -1,6 +1,7 @@
 /** The changes to the workers and jobs of a pool. */
 import { type Change, methodChange } from '#agent/platform/changes/change.ts';
 import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors } from './errors.ts';
 import { countOf } from './job-text.ts';
@@ -48,7 +49,7 @@ function jobChange({ method, summary, verb, done, states }: JobChange): Change<S
   const jobsOf = (count: number, { pool, ids }: Selection): string => {
     if (count === 0 && ids !== undefined)
       throw new Fault(errors.poolNotFound, `pool ${pool} has no ${states} job ${ids.join(', ')}`, {
-        next: `Run \`robonet pool jobs ${pool}\`.`,
+        next: inTerminal(`Run \`robonet pool jobs ${pool}\`.`),
       });
     return countOf(count, 'job');
   };

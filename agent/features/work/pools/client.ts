@@ -3,6 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -189,7 +190,7 @@ function encodeJob({ id, input = null }: JobRequest): [string, string] {
     errors.poolRequestRefused,
     `the input of job ${id} is larger than ${formatBytes(LIMITS.inputBytesMax)}`,
     {
-      next: 'Put large data into `robonet store` and pass its name.',
+      next: inTerminal('Put large data into `robonet store` and pass its name.'),
     },
   );
 }

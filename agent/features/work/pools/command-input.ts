@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { variablesOf } from '#agent/cli/workload-options.ts';
 import { filesAt } from '#agent/features/work/tasks/public/task-input.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -34,7 +35,7 @@ export async function deploymentOf(
       errors.poolRequestRefused,
       `the files have ${formatBytes(bytes)}, and at most ${formatBytes(LIMITS.filesBytesMax)} go with a worker`,
       {
-        next: 'Copy larger files to the nodes with `robonet file put`.',
+        next: inTerminal('Copy larger files to the nodes with `robonet file put`.'),
       },
     );
   return {

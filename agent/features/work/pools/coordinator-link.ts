@@ -3,6 +3,7 @@ import { setMaxListeners } from 'node:events';
 import type { InputOf, OutputOf, Rpc } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -51,7 +52,7 @@ export class CoordinatorLink {
       retry: 'never',
       effect: 'Nothing was changed.',
       changedNothing: true,
-      next: 'Run `robonet init` or `robonet join`.',
+      next: inTerminal('Run `robonet init` or `robonet join`.'),
     });
   }
 

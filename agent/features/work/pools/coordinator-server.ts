@@ -1,6 +1,7 @@
 /** Takes part in the election of the coordinator, and serves other members while this node has that role. */
 import { once } from 'node:events';
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { batchesOf, Channel } from './channel.ts';
 import { Coordinator, type Subscriber } from './coordinator.ts';
@@ -58,7 +59,7 @@ export function serveCoordinator(platform: Platform): CoordinatorServer {
         const node = members.find(from);
         if (node.access?.rights.host === false)
           throw new Fault(errors.poolRequestRefused, `${node.name} may not run work`, {
-            next: `See \`robonet node ${node.name}\`.`,
+            next: inTerminal(`See \`robonet node ${node.name}\`.`),
           });
         const events = new Channel<WorkerEvent>((event) =>
           typeof event === 'object' && 'input' in event ? event.input.length + 2 * event.id.length : 0,

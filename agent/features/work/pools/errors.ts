@@ -1,3 +1,4 @@
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors, Fault } from '#core/errors/fault.ts';
@@ -9,7 +10,7 @@ export const errors = defineErrors({
     why: 'The name is misspelled, or the result was deleted by the retention limits.',
     effect: 'Nothing was changed.',
     changedNothing: true,
-    next: 'Run `robonet pool status`.',
+    ...advise`Run ${listing('pool status')}.`,
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -18,7 +19,7 @@ export const errors = defineErrors({
     title: 'the request was refused',
     why: 'A job, a command or a file is invalid or exceeds a limit.',
     effect: 'It was not started.',
-    next: 'Correct it and try again; `--help` states the limits.',
+    ...inTerminal('Correct it and try again; `--help` states the limits.'),
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -27,7 +28,7 @@ export const errors = defineErrors({
     title: 'the pools have no coordinator',
     why: 'Pools need a majority of the voters, and a member that may start work.',
     effect: 'Accepted jobs are kept. This request may or may not have applied.',
-    next: 'Check `robonet status`, then repeat it. Submitting a job id again is safe.',
+    ...advise`Check ${listing('status')}, then repeat it. Submitting a job id again is safe.`,
     retry: 'later',
     exit: EXIT.tryAgain,
   },
@@ -36,7 +37,7 @@ export const errors = defineErrors({
     title: 'the pools are full',
     why: 'Unfinished jobs are kept in the replicated store, whose size is limited.',
     effect: 'Earlier jobs are kept.',
-    next: 'Start more workers, cancel jobs, or use `robonet pool submit --wait`, which waits for room.',
+    ...inTerminal('Start more workers, cancel jobs, or use `robonet pool submit --wait`, which waits for room.'),
     retry: 'later',
     exit: EXIT.tryAgain,
   },
@@ -46,7 +47,7 @@ export const errors = defineErrors({
     why: 'Each selected node is offline, lacks the program or what is needed, or does not run tasks.',
     effect: 'Nothing was started.',
     changedNothing: true,
-    next: 'Install the program, change --on or --needs, or see `robonet status`. Give each argument as a separate word.',
+    ...advise`${inTerminal('Install the program, change --on or --needs, or see `robonet status`.')} Give each argument as a separate word.`,
     retry: 'later',
     exit: EXIT.unavailable,
   },
@@ -55,7 +56,7 @@ export const errors = defineErrors({
     title: 'the wait failed',
     why: 'No slot became free or too few parties arrived in time, or this node lost its lease.',
     effect: 'A command that held a slot was killed.',
-    next: 'Check `robonet status` and `robonet semaphore list`, then try again.',
+    ...inTerminal('Check `robonet status` and `robonet semaphore list`, then try again.'),
     retry: 'later',
     exit: EXIT.tryAgain,
   },

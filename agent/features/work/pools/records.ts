@@ -1,9 +1,10 @@
 /** What pools keep in the store besides the journal. */
 import { createHash, hash } from 'node:crypto';
 import * as z from 'zod';
-import { remedySchema } from '#agent/platform/health/remedy-schema.ts';
+import { remedySchema, terminalPassages } from '#agent/platform/health/remedy-schema.ts';
 import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import { leaderKey } from '#agent/platform/store/leader.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
@@ -22,6 +23,7 @@ const problems = z.array(
     severity: z.enum(['notice', 'warning']),
     text: z.string(),
     next: z.string(),
+    inTerminal: terminalPassages.catch(undefined),
     remedies: z.array(remedySchema).optional().catch(undefined),
   }),
 );
@@ -82,7 +84,7 @@ export function problemsOf(pools: readonly PoolView[]): readonly Problem[] {
         code: 'POOL_NO_WORKERS',
         severity: 'notice',
         text: `pool ${name} has waiting jobs and no workers`,
-        next: `robonet worker start ${name} -- COMMAND`,
+        ...inTerminal(`robonet worker start ${name} -- COMMAND`),
       });
     for (const worker of workers.filter(({ state }) => state === 'probation'))
       found.push({

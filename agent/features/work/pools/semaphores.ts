@@ -5,6 +5,7 @@ import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { fixedName } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { SemaphoreView } from './contract.ts';
@@ -49,7 +50,7 @@ export async function* acquire(
           errors.poolRequestRefused,
           `semaphore ${name} is in use with a limit of ${String(other.value.limit)}`,
           {
-            next: 'Give the same --limit everywhere.',
+            next: inTerminal('Give the same --limit everywhere.'),
           },
         );
       isHeld = ahead.length < limit;

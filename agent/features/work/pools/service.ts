@@ -6,6 +6,7 @@ import { fixedName } from '#agent/platform/contract/principal.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { jsonOf } from '#core/bytes/json.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { listBarriers, passBarrier } from './barriers.ts';
@@ -135,7 +136,7 @@ export function start(platform: Platform): Service<'pools'> {
             errors.poolNotFound,
             `pool ${pool} has no workers that were started with --all, --on or --needs`,
             {
-              next: `Use \`robonet pool drain ${pool}\` for other workers.`,
+              next: inTerminal(`Use \`robonet pool drain ${pool}\` for other workers.`),
             },
           );
         if (dryRun) return null;

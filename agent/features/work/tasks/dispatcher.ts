@@ -279,7 +279,7 @@ export class Dispatcher {
         throw new Fault(
           ERROR_CODE.noNodeAcceptsTask,
           refusals.map(({ message }) => message).join('; '),
-          refusals[0] && { next: refusals[0].next },
+          refusals[0] && { next: refusals[0] },
         );
       this.#step({ kind: 'no-room', id });
       await this.#file.confirmed();

@@ -6,6 +6,7 @@ import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { findAccount, unwritableFolder } from '#agent/platform/sandbox/accounts.ts';
 import type { SandboxCommand } from '#agent/platform/sandbox/sandbox.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type RunIdentity, identifyRun, QUOTING_VERSION } from './public/run-identity.ts';
@@ -121,7 +122,7 @@ export class Grants {
     if (granted === undefined) return undefined;
     if (!isDeepStrictEqual(granted.command, this.#commandOf(name)))
       throw new Fault(ERROR_CODE.invalidTask, `the command of skill ${name} has changed since its grant`, {
-        next: `Run \`robonet task grant ${name}\` again, or revoke it.`,
+        next: inTerminal(`Run \`robonet task grant ${name}\` again, or revoke it.`),
       });
     // Each of these options would let a caller use the privileges for something other than the skill.
     if (

@@ -2,6 +2,7 @@
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { withoutNewcomers } from '#agent/platform/peers/newcomers.ts';
 import { select } from '#agent/platform/peers/selection.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Party } from './public/task.ts';
@@ -16,7 +17,7 @@ export async function onlineNodes(api: ApiCaller, needs: string, on: readonly st
   );
   if (online.length === 0)
     throw new Fault(ERROR_CODE.noNodeAcceptsTask, `${namesOf(selected)}: offline`, {
-      next: 'Bring the node online, or name another with --on.',
+      next: inTerminal('Bring the node online, or name another with --on.'),
     });
   return online.map(({ aid, name }) => ({ aid, name }));
 }

@@ -1,6 +1,7 @@
 /** Places a command: ranks the nodes with the routing engine, then asks the best ones for their load. */
 import { findMember, membersOf, nobodyFits, termsOf } from '#agent/platform/peers/selection.ts';
 import { factsFor } from '#agent/platform/workloads/eligibility.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type Choice, choose, chooseSet, DECIDED_BY_PREFERENCE, missesOf, type Request } from '#mesh/routing/choose.ts';
@@ -159,15 +160,15 @@ function chosenByPerson(members: readonly NodeView[], on: string, request: Reque
       ERROR_CODE.noNodeMeetsRequirements,
       `${node.name} cannot run it: Sentinel has restricted it, and it is not connected`,
       {
-        next: `Run \`robonet sentinel explain ${node.name}\`.`,
+        next: inTerminal(`Run \`robonet sentinel explain ${node.name}\`.`),
       },
     );
   const misses = missesOf({ ...node, trusted: true, troubles: [] }, request.needs);
   if (misses.length > 0)
     throw new Fault(ERROR_CODE.noNodeMeetsRequirements, `${node.name} cannot run it: ${misses.join(', ')}`, {
       next: node.online
-        ? 'Name another node with --on, or omit --on to let the mesh choose.'
-        : 'Bring it online, or name another node with --on.',
+        ? inTerminal('Name another node with --on, or omit --on to let the mesh choose.')
+        : inTerminal('Bring it online, or name another node with --on.'),
     });
   const { ranked } = choose([{ ...node, trusted: true, troubles: [] }], request);
   return { ranked, fitting: 1, deciding: 'selected by name', misses: [] };

@@ -9,6 +9,7 @@ import type { TaskEnd } from './public/task-states.ts';
 import { HEAD_BYTES } from './public/transcript.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -219,7 +220,7 @@ export class SiteClient {
     const result = await this.#federation.call(site.aid, encodeMessage(call));
     if (result === 'unreachable')
       throw new Fault(ERROR_CODE.noLinkToPeer, `the mesh ${site.name} is unreachable`, {
-        next: '`robonet federation` shows the state of its link.',
+        next: inTerminal('`robonet federation` shows the state of its link.'),
       });
     if (typeof result === 'string') throw refused(site, result);
     return decodeMessage(SITE_RESPONSES[call.kind], result) as SiteResponse<Call['kind']>;
@@ -246,7 +247,7 @@ function siteOrderOf(order: TaskOrder): SiteTaskOrder {
       ERROR_CODE.invalidTask,
       'secrets, grants, skills, images and the store are not available on another mesh',
       {
-        next: 'Send what the command needs with --file or on standard input.',
+        next: inTerminal('Send what the command needs with --file or on standard input.'),
       },
     );
   const sent = {
@@ -262,7 +263,7 @@ function siteOrderOf(order: TaskOrder): SiteTaskOrder {
     throw new Fault(
       ERROR_CODE.invalidTask,
       `the command and its variables are too long for another mesh, which takes ${formatBytes(bytesMax)}`,
-      { next: 'Use --script or --file.' },
+      { next: inTerminal('Use --script or --file.') },
     );
   return sent;
 }

@@ -2,6 +2,7 @@
  * Resolves a skill to its command. The submitter of a task names the skill, and each node's owner configures its
  * program. Pure.
  */
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { TaskOrder } from './public/task.ts';
@@ -22,7 +23,7 @@ export function commandFor(
       ERROR_CODE.noNodeAcceptsTask,
       `this node has no skill '${name}' (\`skills\` in its configuration)`,
       {
-        next: `Register it with \`robonet config set skills.${name} PROGRAM --node NODE\`.`,
+        next: inTerminal(`Register it with \`robonet config set skills.${name} PROGRAM --node NODE\`.`),
       },
     );
   return [...registered, ...words];

@@ -1,6 +1,7 @@
 /** Handles other members' requests about tasks. */
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
@@ -223,7 +224,7 @@ export class TaskServer {
         ERROR_CODE.noNodeAcceptsTask,
         'this node does not run tasks for others (`tasks: false` in its configuration)',
         {
-          next: 'Name another node with --on, or set `tasks` to true on that node.',
+          next: inTerminal('Name another node with --on, or set `tasks` to true on that node.'),
         },
       );
   }
@@ -234,7 +235,7 @@ export class TaskServer {
         ERROR_CODE.noNodeAcceptsTask,
         'this node is out of service (`robonet node drain NODE --undo` returns it to service)',
         {
-          next: 'Name another node with --on.',
+          next: inTerminal('Name another node with --on.'),
         },
       );
   }

@@ -1,6 +1,7 @@
 /** Refuses the standard input of `run --repeatable`, because a task that starts again could not read it twice. */
 import { fstatSync } from 'node:fs';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -33,7 +34,7 @@ export async function refuseInput(stdin: Stdin, output: VerbContext['output']): 
 function refusal(effect?: string): Fault {
   return new Fault(ERROR_CODE.invalidTask, 'a --repeatable task cannot read standard input', {
     ...(effect !== undefined && { effect }),
-    next: 'Leave out --repeatable, or add --no-input if the command needs no input.',
+    next: inTerminal('Leave out --repeatable, or add --no-input if the command needs no input.'),
   });
 }
 

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { defineChange, methodChange, type Outcome, type Plan } from '#agent/platform/changes/change.ts';
 import type { Api, ApiCaller, OutputOf } from '#agent/platform/contract/contract.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { ApprovalView, RunView } from './contract.ts';
@@ -108,7 +109,7 @@ export async function findSchedule(
 ): Promise<OutputOf<Api['schedule']>> {
   if (isScheduledSentence(name))
     throw new Fault(ERROR_CODE.invalidCommandLine, `${name} is a workflow`, {
-      next: `Use \`robonet workflow show ${name}\` or \`robonet workflow remove ${name}\`.`,
+      next: inTerminal(`Use \`robonet workflow show ${name}\` or \`robonet workflow remove ${name}\`.`),
     });
   return api.call('schedule', { schedule: name }, options);
 }

@@ -2,6 +2,7 @@
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { USE_ADMIN_KEY } from '#agent/platform/policy/touches.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import type { Authorizations, Permit } from './authorizations.ts';
@@ -159,7 +160,9 @@ export class Registry {
     const previous = this.#history.previous(name);
     if (previous === undefined)
       throw new Fault(errors.workflowNotFound, `this node has no earlier version of '${name}'`, {
-        next: 'Check the name in `robonet timeline`, or run the command on a node that was a member when it was saved.',
+        next: inTerminal(
+          'Check the name in `robonet timeline`, or run the command on a node that was a member when it was saved.',
+        ),
       });
     await this.requireRole(previous.workflow, caller);
     return this.#save(previous.workflow, previous.record, caller, dryRun);
@@ -233,7 +236,7 @@ export class Registry {
       errors.workflowNotFound,
       `there is no saved workflow '${name}'${suggest(name, this.#repository.saved.keys())}`,
       {
-        next: 'Give the path of a file, or save one with `robonet workflow apply FILE`.',
+        next: inTerminal('Give the path of a file, or save one with `robonet workflow apply FILE`.'),
       },
     );
   }

@@ -4,6 +4,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import type * as z from 'zod';
 import { type Author, authorSchema } from '#agent/platform/authority/author.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Check, Entry, Write } from '#mesh/store/types.ts';
@@ -165,7 +166,7 @@ export class Repository {
     const workflow = this.#cache.get(version) ?? this.definitions.get(version);
     if (workflow === undefined)
       throw new Fault(errors.workflowNotFound, `this agent cannot read version ${version} of the workflow`, {
-        next: 'Run `robonet update --everywhere`.',
+        next: inTerminal('Run `robonet update --everywhere`.'),
       });
     if (this.#cache.size >= CACHED_DEFINITIONS_MAX) this.#cache.clear();
     this.#cache.set(version, workflow);

@@ -1,6 +1,7 @@
 /** Approves, denies or cancels a waiting request as the user. The commands, the page and voice share it. */
 import type { AgentClient } from '#agent/api/client.ts';
 import type { ClientContext } from '#agent/platform/contract/work-context.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -105,7 +106,7 @@ export async function planCancellation(
   const view = await client.call('request', { request }, { signal });
   if (!isPending(view))
     throw new Fault(ERROR_CODE.nodeCannotApprove, `request ${shortId(view)} has already ended`, {
-      next: `See \`robonet audit ${shortId(view)}\`.`,
+      next: inTerminal(`See \`robonet audit ${shortId(view)}\`.`),
     });
   const admin = await currentAdmin(client, context);
   if (admin === null && (await client.call('status', {}, { signal })).self.aid !== view.by.aid)

@@ -1,12 +1,13 @@
 /** Asks a person at the terminal to confirm. */
 import { createInterface } from 'node:readline/promises';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 
 export async function confirm(signal: AbortSignal): Promise<void> {
   if (!process.stdin.isTTY)
     throw new Fault(ERROR_CODE.invalidCommandLine, 'this command needs confirmation, and there is no terminal to ask', {
-      next: 'Add --yes.',
+      next: inTerminal('Add --yes.'),
     });
   if (!(await agrees('Continue?', signal))) throw notConfirmed();
 }

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { settingsSchema } from '#agent/platform/config/settings.ts';
 import { isMap } from '#agent/platform/config/values.ts';
 import type { Feature } from '#agent/platform/feature.ts';
+import type { Advice } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { readSettings } from '#core/node/user-files/read-settings.ts';
 import { foldKey, Shape } from '#core/node/user-files/shape.ts';
@@ -20,7 +21,7 @@ export interface Setting {
   readonly entrySchema: z.ZodType | null;
 }
 
-export function invalid(text: string, next?: string): Fault {
+export function invalid(text: string, next?: Advice | string): Fault {
   return new Fault(errors.invalidSetting, printable(text), next === undefined ? {} : { next });
 }
 

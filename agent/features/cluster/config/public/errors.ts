@@ -1,3 +1,4 @@
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
@@ -9,7 +10,7 @@ export const errors = defineErrors({
     why: 'A key is unknown, a value has the wrong form, or the setting cannot be made in that layer.',
     effect: 'No node was changed.',
     changedNothing: true,
-    next: '`robonet config get` lists all keys, and `robonet config explain KEY` describes one.',
+    ...inTerminal('`robonet config get` lists all keys, and `robonet config explain KEY` describes one.'),
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -19,7 +20,7 @@ export const errors = defineErrors({
     why: 'A rollout is still running, or the configuration changed while this change waited for approval.',
     effect: 'No node was changed.',
     changedNothing: true,
-    next: 'Check `robonet config history`, then run the command again.',
+    ...advise`Check ${listing('config history')}, then run the command again.`,
     retry: 'later',
     exit: EXIT.tryAgain,
   },

@@ -1,6 +1,7 @@
 /** The problems of the file systems that hold data. Pure. */
 import { type Filesystem, percentUsed } from '#agent/lib/facts/filesystems.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
+import { type Advice, adviceOf, inTerminal } from '#core/errors/advice.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 
 const FULL_PERCENT = 95;
@@ -11,8 +12,8 @@ const CRITICAL_PERCENT = 99;
  * left out, because they are reported as conditions of the node.
  */
 export function diskProblems({ mount, holdsState, turnedReadOnly, usage }: Filesystem): readonly Problem[] {
-  const problem = (code: string, severity: Problem['severity'], text: string, next: string): Problem[] => [
-    { code, severity, subject: mount, text, next },
+  const problem = (code: string, severity: Problem['severity'], text: string, next: Advice | string): Problem[] => [
+    { code, severity, subject: mount, text, ...adviceOf(next) },
   ];
   if (turnedReadOnly && !holdsState)
     return problem(
@@ -23,8 +24,9 @@ export function diskProblems({ mount, holdsState, turnedReadOnly, usage }: Files
     );
   if (usage === 'pending') return [];
   if (usage === 'denied') {
-    const next =
-      'Mount it under /mnt or /srv, or let others pass through the folders above it with `sudo chmod o+x FOLDER`.';
+    const next = inTerminal(
+      'Mount it under /mnt or /srv, or let others pass through the folders above it with `sudo chmod o+x FOLDER`.',
+    );
     return problem(
       'DISK_UNWATCHED',
       'notice',
@@ -38,7 +40,7 @@ export function diskProblems({ mount, holdsState, turnedReadOnly, usage }: Files
       'DISK_UNAVAILABLE',
       'warning',
       text,
-      'Check its server or cable, or detach it with `sudo umount -l`.',
+      inTerminal('Check its server or cable, or detach it with `sudo umount -l`.'),
     );
   }
   const { space, inodes } = percentUsed(usage);
@@ -55,6 +57,6 @@ export function diskProblems({ mount, holdsState, turnedReadOnly, usage }: Files
     'DISK_FULL',
     holdsState && inodes >= CRITICAL_PERCENT ? 'critical' : 'warning',
     text,
-    'Delete small files; `sudo du --inodes -x` finds them.',
+    inTerminal('Delete small files; `sudo du --inodes -x` finds them.'),
   );
 }

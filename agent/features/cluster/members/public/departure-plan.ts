@@ -3,6 +3,7 @@ import { dependantWarnings } from '#agent/features/cluster/changes/public/node-p
 import type { Plan } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { describeOnlyCopies } from '#agent/platform/workloads/holdings.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { errors } from './errors.ts';
@@ -37,7 +38,7 @@ export async function planDeparture(
   const lossAdvice = `If the node still works, first run \`robonet node drain ${node.name}\`, and back up what cannot move.`;
   if (ifCopied && losses.length > 0)
     throw new Fault(errors.nodeHasOnlyCopies, lossText, {
-      next: `${lossAdvice} To go on without the data, run the command without --if-copied.`,
+      next: inTerminal(`${lossAdvice} To go on without the data, run the command without --if-copied.`),
       losses,
     });
   const nodes = [{ node: node.aid, change: isBan ? 'ban' : 'remove' } as const];

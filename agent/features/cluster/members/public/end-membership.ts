@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import type { RunContext } from '#agent/platform/changes/change.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { advise, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { ClosedView, NodeView } from '#mesh/node/state/views.ts';
@@ -38,7 +39,7 @@ async function closedView(node: NodeView, { api, signal }: RunContext<unknown>):
   } while (systemClock.mono() < deadline);
   throw new Fault(ERROR_CODE.noLinkToPeer, `${node.name} was removed, but this node does not list it as closed`, {
     effect: 'It is no longer a member.',
-    next: 'Check `robonet nodes`.',
+    next: advise`Check ${listing('nodes')}.`,
   });
 }
 

@@ -1,3 +1,4 @@
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
@@ -9,7 +10,7 @@ export const errors = defineErrors({
     why: 'No other node is known to have a complete copy of the volumes or files that the message names.',
     effect: 'Nothing was changed.',
     changedNothing: true,
-    next: 'Move the data with `robonet node drain NODE`, or save it with `robonet backup run`. To go on without it, a program repeats the call with the ids of `losses` in `acceptLosses`.',
+    ...advise`Drain the node to move the data, or back it up. ${inTerminal('The commands are `robonet node drain NODE` and `robonet backup run`. To go on without it, a program repeats the call with the ids of `losses` in `acceptLosses`.')}`,
     retry: 'never',
     exit: EXIT.failed,
   },

@@ -7,6 +7,7 @@ import type { Problem } from '#agent/platform/health/health.ts';
 import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { COLONIZE } from '#agent/platform/peers/colonize-skill.ts';
 import { type RootUnit, startRootUnit } from '#agent/platform/workloads/root-unit.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
@@ -47,7 +48,7 @@ const FETCH_RETRY_MS = 60 * SECOND;
 
 const keyMissing = (): Fault =>
   new Fault(ERROR_CODE.colonizeRoleRefused, 'no reachable node has the SSH key of the colonize role', {
-    next: 'Start a voter, or make a new key with `robonet colonize on --new-key`.',
+    next: inTerminal('Start a voter, or make a new key with `robonet colonize on --new-key`.'),
   });
 
 export class MeshRole {
@@ -176,7 +177,7 @@ export class MeshRole {
     const role = this.#role();
     if (role !== undefined && confirmsProven(role)) return role;
     throw new Fault(ERROR_CODE.colonizeRoleRefused, 'no node is set up to confirm new machines', {
-      next: 'Run `robonet colonize on -- --policy prepared --user USER --ask-sudo-password`.',
+      next: inTerminal('Run `robonet colonize on -- --policy prepared --user USER --ask-sudo-password`.'),
     });
   }
 

@@ -2,7 +2,8 @@
 import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
-import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { advise } from '#core/errors/advice.ts';
+import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { isUnconfirmed, NEWCOMER_QUESTION } from '#agent/platform/peers/newcomers.ts';
 import { QUESTIONS_MAX } from '../public/limits.ts';
 

@@ -2,6 +2,7 @@
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { remedy } from '#agent/platform/health/remedy.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { type Newcomer, questionsAbout } from './newcomers.ts';
 import type { Machine } from './watch-log.ts';
@@ -13,17 +14,17 @@ export function machineProblems(platform: Platform, machines: readonly Machine[]
 function failureOf({ name, address, state, text, errorCode, isProven, leftovers = [] }: Machine): readonly Problem[] {
   const common = { code: 'COLONIZE_FAILED', scope: 'mesh', subject: address } as const;
   if (leftovers.length > 0) {
-    const next = 'Replace the key line. To do that, run `robonet colonize on --new-key`.';
-    return [{ ...common, severity: 'warning', text: `the new node ${name} ${leftovers.join(', and ')}`, next }];
+    const next = advise`Replace the key line. ${inTerminal('To do that, run `robonet colonize on --new-key`.')}`;
+    return [{ ...common, severity: 'warning', text: `the new node ${name} ${leftovers.join(', and ')}`, ...next }];
   }
   if (state !== 'failed') return [];
   const next =
     errorCode === ERROR_CODE.sudoPasswordRefused
-      ? 'Give roboNet the password that you set in Imager. To do that, run `robonet colonize on` again, and add --ask-sudo-password to its options.'
-      : 'Fix the cause on that machine. It is tried again by itself. `robonet colonize` shows the attempts.';
+      ? advise`Give roboNet the password that you set in Imager. ${inTerminal('To do that, run `robonet colonize on` again, and add --ask-sudo-password to its options.')}`
+      : advise`Fix the cause on that machine. It is tried again by itself. ${inTerminal('`robonet colonize` shows the attempts.')}`;
   // Any machine on the LAN can fail on purpose, so only the owner's own raises a warning.
   const severity = isProven === true ? 'warning' : 'notice';
-  return [{ ...common, severity, text: `the new machine ${name} has not joined: ${text}`, next }];
+  return [{ ...common, severity, text: `the new machine ${name} has not joined: ${text}`, ...next }];
 }
 
 function listedOf({ id, name, address, state, hostKey }: Machine): readonly Newcomer[] {

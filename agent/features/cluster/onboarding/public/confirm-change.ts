@@ -1,6 +1,7 @@
 /** The change that confirms a machine which the colonize role has only listed. */
 import * as z from 'zod';
 import { defineChange } from '#agent/platform/changes/change.ts';
+import { advise, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { hostKeyFingerprint, ROLE_REQUEST } from './assignment.ts';
@@ -15,7 +16,7 @@ export const confirmMachine = defineChange({
     const machine = machines.find((each) => each.state === 'listed' && each.hostKey === hostKey);
     if (machine === undefined)
       throw new Fault(ERROR_CODE.unknownNode, `no listed machine has the host key ${hostKey}`, {
-        next: '`robonet status` shows the machines that wait for a confirmation.',
+        next: advise`${listing('status')} shows the machines that wait for a confirmation.`,
       });
     const { name, address } = machine;
     const steps = [

@@ -1,6 +1,7 @@
 /** Confirms a PC that has started from the network. */
 import * as z from 'zod';
 import { defineChange } from '#agent/platform/changes/change.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -23,7 +24,7 @@ export const installPc = defineChange({
         ERROR_CODE.noMachineWithFingerprint,
         `no PC with the MAC address ${printable(mac)} has started from the network`,
         {
-          next: '`robonet requests` lists them, once `robonet colonize on --netboot` has been run.',
+          next: inTerminal('`robonet requests` lists them, once `robonet colonize on --netboot` has been run.'),
         },
       );
     const disk = cancel ? undefined : chosenDisk(pc, erase);

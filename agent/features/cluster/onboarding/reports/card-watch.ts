@@ -1,8 +1,9 @@
 /** Reports provisioned cards that stay silent: one event per agent run, and a problem in the status until the card appears. */
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import type { PendingBoard } from '#agent/features/cluster/discovery/public/pending-board.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import { systemClock, type Timer } from '#agent/platform/time/clock.ts';
+import { advise } from '#core/errors/advice.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { printable } from '#core/terminal/table.ts';

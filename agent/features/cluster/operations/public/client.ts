@@ -1,4 +1,5 @@
 /** Starts and follows an operation, for commands and for the page. */
+import { cancelOperation, operationProgress } from '#agent/platform/health/common-remedies.ts';
 import type { ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type {
@@ -13,6 +14,7 @@ import { isTransient } from '#agent/platform/operations/rules.ts';
 import { signOperation } from '#agent/platform/operations/signature.ts';
 import type { OperationView } from '#agent/platform/operations/view.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { advise } from '#core/errors/advice.ts';
 import { afterEarlierSteps, Fault, faultFromReport } from '#core/errors/fault.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { Signer } from '#mesh/driver/operator/signer.ts';
@@ -87,7 +89,7 @@ export function resultOf(
   if (state === 'cancelled') throw new Fault(errors.operationCancelled, `${title} was cancelled`);
   if (state === 'running')
     throw new Fault(errors.operationUnfinished, `${title} has not finished: ${activity}`, {
-      next: `Follow it with \`robonet operations follow ${id}\`, or end it with \`robonet operations cancel ${id}\`.`,
+      next: advise`Follow it with ${operationProgress(id)}, or end it with ${cancelOperation(id)}.`,
     });
   const fault = faultFromReport(error);
   throw fault.changedNothing && steps > 0 ? afterEarlierSteps(fault) : fault;

@@ -2,6 +2,7 @@
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import type { Remedy } from '#agent/platform/health/remedy.ts';
+import { mentionOf } from '#core/errors/remedy.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 import { isGone } from './problems.ts';
 
@@ -46,7 +47,8 @@ export function withPossibleRemedies(problem: Problem, status: Mesh): Problem {
   if (condition === undefined) return problem;
   const hasOtherStep = possible.some(({ effect }) => effect !== 'reads');
   const next = `${problem.next} ${hasOtherStep ? 'Some of that' : 'That'} works only once ${condition}.`;
-  return { ...problem, next, remedies: possible };
+  const blocked = remedies.filter((remedy) => !possible.includes(remedy)).map(mentionOf);
+  return { ...problem, next, remedies: possible, inTerminal: [...(problem.inTerminal ?? []), ...blocked] };
 }
 
 /** Returns what a remedy waits for, as text that follows "once", or undefined if it can work now. */

@@ -1,4 +1,5 @@
 /** Finds the problems that follow from others. Pure. */
+import { advise } from '#core/errors/advice.ts';
 import type { Located } from '#agent/features/cluster/status/public/verdict.ts';
 import { fact as factOf } from '#agent/platform/health/obligation.ts';
 import type { Consequence } from '#agent/platform/health/consequence.ts';
@@ -82,9 +83,8 @@ function withKnownStep(down: Located['problem'], problems: readonly Located[]): 
   }
   const offer = effects.find(({ code }) => code === 'BOARD_REFLASHED');
   if (offer === undefined) return down;
-  const remedies = [...(offer.remedies ?? []), ...(down.remedies ?? [])];
   const plain = { step: 'It seems to be back with a new system. If you wrote its card again, restore it.' };
-  return { ...down, plain, next: `${offer.text}. ${offer.next} Otherwise: ${down.next}`, remedies };
+  return { ...down, plain, ...advise`${offer.text}. ${offer} Otherwise: ${down}` };
 }
 
 /**

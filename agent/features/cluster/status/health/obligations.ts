@@ -7,7 +7,8 @@ import {
 } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact, type Obligation } from '#agent/platform/health/obligation.ts';
-import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
+import { type Advice, advise, inTerminal } from '#core/errors/advice.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
@@ -82,7 +83,9 @@ export function unwitnessed(
   const awaited = assessed.filter((each) => each.witness === node.aid && witnessed?.[factOf(each)] === undefined);
   if (witnessed === undefined && awaited.length > 0) {
     const text = 'it does not confirm that its services work: it has too little trust to send a full report';
-    return [{ code: 'HEALTH_UNKNOWN', severity: 'notice', text, next: `Run \`robonet status\` on ${node.name}.` }];
+    return [
+      { code: 'HEALTH_UNKNOWN', severity: 'notice', text, ...inTerminal(`Run \`robonet status\` on ${node.name}.`) },
+    ];
   }
   return awaited
     .filter(({ unmetMs }) => Math.min(unmetMs, uptimeMs) - (check.ageMs ?? 0) >= QUIET_MS)
@@ -130,7 +133,8 @@ function problemOf(obligation: Obligation, state: keyof typeof CODES): Problem {
 }
 
 function adviceFor({ kind, service }: Obligation, state: State): Advice {
-  if (state === 'unknown') return { next: 'Run `robonet doctor`. If it finds nothing, reboot the node.' };
+  if (state === 'unknown')
+    return { ...advise`${inTerminal('Run `robonet doctor`.')} If it finds nothing, reboot the node.` };
   // The node that reports a reason works, and may only be a witness.
   if (service === undefined) return { next: 'Remove that cause.' };
   const show =

@@ -8,10 +8,11 @@ import { isRemote } from '#agent/platform/peers/remote.ts';
 import { isTooOld, OLDEST_SUPPORTED } from '#agent/platform/peers/supported-releases.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
-import { type Advice, advise, type Remedy, remedy, pageRemedy } from '#agent/platform/health/remedy.ts';
+import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { followRemedy } from '#agent/features/cluster/status/public/follow-remedy.ts';
 import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import type { RepairAdvice } from '#mesh/node/state/repair-views.ts';
+import { type Advice, adviceOf, advise, inTerminal, listing, pageRemedy } from '#core/errors/advice.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { PortAnswer } from '#mesh/driver/port-probe.ts';
@@ -103,7 +104,7 @@ function stateProblems(
         'UPGRADE_REQUIRED',
         'critical',
         `upgrade required: ${status.mesh.upgradeRequired}`,
-        'Run `sudo robonet update` on this node.',
+        inTerminal('Run `sudo robonet update` on this node.'),
       ),
     );
   for (const flag of status.degraded)
@@ -112,7 +113,7 @@ function stateProblems(
         'STATE_DEGRADED',
         'critical',
         `stored state is degraded: ${flag}`,
-        advise`The node fetches what it can from its peers. Check its disk, then run ${rebootOf(status.self.name)} to clear this. On that node, \`sudo systemctl restart robonet\` also clears it.`,
+        advise`The node fetches what it can from its peers. Check its disk, then run ${rebootOf(status.self.name)} to clear this. ${inTerminal('On that node, `sudo systemctl restart robonet` also clears it.')}`,
       ),
     );
   if (status.startReason === 'restore' && status.state === 'member')
@@ -132,7 +133,7 @@ function stateProblems(
           'UNJOINED',
           'notice',
           reason ?? 'this node belongs to no mesh',
-          'Create one with `robonet init NAME`, or join one with `robonet join`.',
+          inTerminal('Create one with `robonet init NAME`, or join one with `robonet join`.'),
         ),
       );
       break;
@@ -142,7 +143,7 @@ function stateProblems(
           'JOINING',
           'notice',
           reason ?? 'this node is joining',
-          'Wait a moment. If nothing happens, run `robonet doctor`.',
+          advise`Wait a moment. ${inTerminal('If nothing happens, run `robonet doctor`.')}`,
         ),
       );
       break;
@@ -152,7 +153,7 @@ function stateProblems(
           'WAITING_FOR_APPROVAL',
           'notice',
           reason ?? 'this node is waiting for approval',
-          `On a member, check that \`robonet requests\` shows the fingerprint ${status.self.fingerprint}, then approve it there.`,
+          advise`On a member, check that ${listing('requests')} shows the fingerprint ${status.self.fingerprint}, then approve it there.`,
         ),
       );
       break;
@@ -166,7 +167,7 @@ function stateProblems(
           'critical',
           status.self.contest?.text ?? reason ?? 'another machine is running with this identity',
           status.self.contest === null
-            ? 'Run `robonet identity rotate` on the machine you want to keep. Every other machine with this identity is then refused.'
+            ? advise`${inTerminal('Run `robonet identity rotate` on the machine you want to keep.')} Every other machine with this identity is then refused.`
             : settleAdvice(status.self, 'On a voter (on the machine you want to keep, if that is a voter), run '),
         ),
       );
@@ -228,7 +229,11 @@ function quorumProblems(status: StatusView, absences: ReadonlyMap<string, Absenc
     const text = `${mesh.quorum + margin} of ${counted(mesh.voters, 'voter')} can be reached, and a change needs ${mesh.quorum}: the mesh is read-only`;
     const wait = 'Bring a voter back online; until then no service can move or change.';
     const next =
-      offered?.next ?? (heir === undefined ? wait : advise`${wait} If the voters are permanently lost, run ${repair}.`);
+      offered !== undefined
+        ? inTerminal(offered.next)
+        : heir === undefined
+          ? wait
+          : advise`${wait} If the voters are permanently lost, run ${repair}.`;
     problems.push({ ...problem('QUORUM_UNREACHABLE', 'critical', text, next), ...links });
   }
   for (const each of mesh.repairs) {
@@ -237,20 +242,22 @@ function quorumProblems(status: StatusView, absences: ReadonlyMap<string, Absenc
     const found = problem(REPAIR_PROBLEMS[kind], kind === 'unfollowed' ? 'warning' : 'critical', text, next);
     problems.push(
       kind === 'stalled'
-        ? { ...found, ...links, remedies: [repair] }
+        ? { ...found, ...links, remedies: [repair], inTerminal: [`\`${repair.command}\``] }
         : { ...found, ...followAdvice(each, status.self.name) },
     );
   }
-  if (mesh.parting !== null) problems.push(problem('LEDGER_FORKED', 'critical', mesh.parting.text, mesh.parting.next));
+  if (mesh.parting !== null)
+    problems.push(problem('LEDGER_FORKED', 'critical', mesh.parting.text, inTerminal(mesh.parting.next)));
   return [...problems, ...isolation(status, absences)];
 }
 
 function followAdvice({ kind, nodes, next }: RepairAdvice, self: string): Advice {
   const [first = ''] = nodes;
   if (kind === 'offered')
-    return advise`If you ran the repair, run ${followRemedy(first, self)}. If not, the reporting node is compromised: ban it with \`robonet node bar\`.`;
+    return advise`If you ran the repair, run ${followRemedy(first, self)}. ${inTerminal('If not, the reporting node is compromised: ban it with `robonet node bar`.')}`;
   const remedies = nodes.map((node) => followRemedy(self, node));
-  if (kind === 'forked') return { next, remedies: remedies.map((each) => ({ ...each, effect: 'discards' })) };
+  if (kind === 'forked')
+    return { ...inTerminal(next), remedies: remedies.map((each) => ({ ...each, effect: 'discards' })) };
   const others = nodes.length > 1 ? ', and the same for each of the others' : '';
   return { ...advise`Run ${followRemedy(self, first)}${others}.`, remedies };
 }
@@ -275,7 +282,12 @@ function isolation({ nodes }: StatusView, absences: ReadonlyMap<string, Absence>
   const links = isConnected ? { dependsOn: [fact('online', first.aid)] } : { explains: [fact('connected')] };
   return [
     {
-      ...problem('ISOLATED', 'critical', text, "Check their power and this node's network, then run `robonet doctor`."),
+      ...problem(
+        'ISOLATED',
+        'critical',
+        text,
+        inTerminal("Check their power and this node's network, then run `robonet doctor`."),
+      ),
       ...links,
     },
   ];
@@ -295,7 +307,7 @@ export function awayProblem(
     'ISOLATED',
     'critical',
     "this computer reaches no other node: it seems to be away from home, so the mesh's health is unknown",
-    "Connect to the mesh's network. If you are on it, check the power of the nodes, and see `robonet explain ISOLATED`.",
+    advise`Connect to the mesh's network. ${inTerminal('If you are on it, check the power of the nodes, and see `robonet explain ISOLATED`.')}`,
   );
 }
 
@@ -349,7 +361,7 @@ export function memberProblems(
         'AGENT_TOO_OLD',
         'warning',
         `${node.name} runs roboNet ${version}, and this release works only beside ${OLDEST_SUPPORTED} or newer; apps and data on it may not work`,
-        advise`Update it with ${remedy('repairs', 'update start', ['update.start', {}], { role: 'admin-key' })}. If that skips it, run \`sudo robonet update --file FILE\` on ${node.name}.`,
+        advise`Update it with ${remedy('repairs', 'update start', ['update.start', {}], { role: 'admin-key' })}. If that skips it, run ${inTerminal('`sudo robonet update --file FILE`')} on ${node.name}.`,
       ),
     );
   if (node.trust?.standing === 'frozen')
@@ -376,7 +388,7 @@ export function memberProblems(
         'EQUIVOCATION',
         'critical',
         `${node.name} signed two conflicting statements; its identity is permanently untrusted`,
-        'It was cloned while running, or its key was stolen. Run `robonet leave` on that machine to give it a new identity.',
+        advise`It was cloned while running, or its key was stolen. ${inTerminal('Run `robonet leave` on that machine to give it a new identity.')}`,
       ),
     );
   if (!node.self && node.liveness === 'suspect' && !isAsleep(node))
@@ -468,7 +480,7 @@ function offlineProblem(
   removal: Advice | string,
   hasRebooted: boolean,
 ): Problem {
-  const down = (text: string, next: string): Problem =>
+  const down = (text: string, next: Advice | string): Problem =>
     problem('NODE_DOWN', 'warning', `${name} is offline${text}`, advise`${next}${removal}`);
   if (port === 'disk-full') return down(': its state disk is full', 'Free space on it; it then resumes by itself.');
   if (port === 'disk-read-only')
@@ -479,18 +491,18 @@ function offlineProblem(
   if (hasRebooted)
     return down(': it has not come back from its reboot', 'Check its power and network, and its screen if it has one.');
   if (liveness === 'stopped')
-    return down(': its agent was stopped', 'Power it on, or run `sudo robonet agent start` on it.');
+    return down(': its agent was stopped', inTerminal('Power it on, or run `sudo robonet agent start` on it.'));
   const since =
     lastSeen === null ? ', not seen since this node started' : `, last seen ${formatRelative(lastSeen, now)}`;
   if (port === 'closed')
     return down(
       `${since}: its address answers, but no agent runs there`,
-      'Run `sudo robonet agent start` on it, which shows why it stopped.',
+      inTerminal('Run `sudo robonet agent start` on it, which shows why it stopped.'),
     );
   if (port === 'open')
     return down(
       `${since}: its port is open, but its agent does not answer`,
-      'Run `sudo systemctl restart robonet` on it.',
+      inTerminal('Run `sudo systemctl restart robonet` on it.'),
     );
   return down(since, 'Check its power and network.');
 }
@@ -517,7 +529,7 @@ function cutOffProblem({ name }: NodeView, relay: LostRelay): Problem {
 function drainProblem(node: NodeView, stage: DrainStage): Problem {
   const { name } = node;
   const undo = remedy('repairs', `node drain ${name} --undo`, ['drain', { node: name, isOver: true }]);
-  const next = advise`To return it to service: ${undo}. To replace it: \`robonet approve FINGERPRINT --replaces ${name}\`. To remove it: ${forgetRemedy(name, [])}.`;
+  const next = advise`To return it to service: ${undo}. To replace it: ${inTerminal(`\`robonet approve FINGERPRINT --replaces ${name}\``)}. To remove it: ${forgetRemedy(name, [])}.`;
   const look = pageRemedy(`node drain ${name}`, pageOfNode(name));
   if (stage === 'done')
     return problem(
@@ -625,5 +637,5 @@ function strangers(status: OwnStatusView): readonly Problem[] {
 }
 
 function problem(code: string, severity: Problem['severity'], text: string, next: Advice | string): Problem {
-  return { code, severity, text, ...(typeof next === 'string' ? { next } : next) };
+  return { code, severity, text, ...adviceOf(next) };
 }

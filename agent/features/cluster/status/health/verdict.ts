@@ -1,6 +1,7 @@
 /** The one list of problems behind `status`, `doctor`, alerts, the web page and sentences. Pure. */
 import { withPlainWords } from '../plain/explain.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import {
@@ -144,7 +145,18 @@ export function verdictOf(
   const keys = [...alike.keys()];
   const problems = [...alike.values()].flatMap(([first, ...others]): ListedProblem[] => {
     if (first === undefined) return [];
-    const { code, severity, text, next, service, summary, remedies, isOutage, isUnreachable } = first.problem;
+    const {
+      code,
+      severity,
+      text,
+      next,
+      service,
+      summary,
+      remedies,
+      inTerminal: passages,
+      isOutage,
+      isUnreachable,
+    } = first.problem;
     const root = first.causes?.at(-1);
     const nodes = [...new Set([first, ...others].flatMap(({ node }) => node?.name ?? []))];
     const needsName = first.isNamed !== true && nodes.length > 0 && members.length > 1;
@@ -161,6 +173,7 @@ export function verdictOf(
         service,
         summary,
         remedies,
+        ...(passages !== undefined && { inTerminal: passages }),
         isOutage,
         isUnreachable,
         plain: first.plain,
@@ -208,14 +221,16 @@ function unknownHealth(node: NodeView, check: Check | undefined): readonly Probl
   if (check.failure === 'silent' && node.capabilities?.sleeps === true) return [];
   const next =
     check.failure === 'refused'
-      ? `Run \`robonet status\` on ${node.name}.`
-      : `Run \`robonet doctor\` here and on ${node.name}. If its agent is frozen, run \`sudo systemctl restart robonet\` there.`;
+      ? inTerminal(`Run \`robonet status\` on ${node.name}.`)
+      : inTerminal(
+          `Run \`robonet doctor\` here and on ${node.name}. If its agent is frozen, run \`sudo systemctl restart robonet\` there.`,
+        );
   return [
     {
       code,
       severity: 'warning',
       text: `its health is unknown: ${check.detail}`,
-      next,
+      ...next,
       dependsOn: [fact('online', node.aid)],
     },
   ];
@@ -238,6 +253,6 @@ function omission(count: number): Problem {
     code: 'PROBLEMS_OMITTED',
     severity: 'notice',
     text: `${String(count)} more problems are not shown`,
-    next: 'Run `robonet status`.',
+    ...advise`Run ${listing('status')}.`,
   };
 }

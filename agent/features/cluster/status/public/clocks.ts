@@ -1,5 +1,6 @@
 /** Judges each node's wall clock against those of its peers. Pure. */
 import type { Problem } from '#agent/platform/health/health.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { EARLIEST_WALL, majorityClocks, majorityWall, type WallClock } from '#core/time/majority.ts';
 import { HOUR, type Millis, MINUTE } from '#core/time/time.ts';
@@ -7,8 +8,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 
 const TOLERANCE_MS = 2 * MINUTE;
 const CRITICAL_MS = HOUR;
-const NEXT =
-  'Set the time under Time on the web page. Or run `robonet node time set` on a computer whose clock is right.';
+const NEXT = advise`Set the time under Time on the web page. ${inTerminal('Or run `robonet node time set` on a computer whose clock is right.')}`;
 
 /** One node's wall-clock time. Readings that are compared must be of the same instant. */
 export interface ClockReading {
@@ -27,7 +27,7 @@ export function clockProblems(readings: readonly ClockReading[]): readonly (read
   const isTied = Math.max(...walls) - Math.min(...walls) > 2 * TOLERANCE_MS;
   return readings.flatMap((reading) => {
     const problem = (severity: Problem['severity'], text: string): (readonly [NodeView, Problem])[] => [
-      [reading.node, { code: 'CLOCK_WRONG', severity, text, next: NEXT }],
+      [reading.node, { code: 'CLOCK_WRONG', severity, text, ...NEXT }],
     ];
     if (reading.wall < EARLIEST_WALL)
       return problem('critical', `the clock is not set: it reads the year ${new Date(reading.wall).getUTCFullYear()}`);

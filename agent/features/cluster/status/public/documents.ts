@@ -1,5 +1,5 @@
 /** What the status commands print with `--json`, and what the API returns. */
-import { remedySchema } from '#agent/platform/health/remedy-schema.ts';
+import { remedySchema, terminalPassages } from '#agent/platform/health/remedy-schema.ts';
 import { plainSchema } from './plain-schema.ts';
 import * as z from 'zod';
 import { barred, closed, mesh } from '#agent/platform/documents/mesh.ts';
@@ -52,6 +52,7 @@ const problem = z.strictObject({
     .readonly()
     .optional()
     .describe('the commands in `next`, those that keep the most data first'),
+  inTerminal: terminalPassages,
 });
 
 const obligation = z.strictObject({

@@ -44,6 +44,7 @@ const problem = z.object({
   spare: spare.optional().catch(undefined),
   title: sentence.catch(undefined),
   plain: z.object({ headline: sentence, data: sentence, step: sentence }).optional().catch(undefined),
+  inTerminal: words.optional().catch(undefined),
   remedies: z.array(remedySchema).readonly().optional().catch(undefined),
 });
 

@@ -29,7 +29,16 @@ export interface Unchecked {
 
 export interface ListedProblem extends Pick<
   Problem,
-  'code' | 'severity' | 'text' | 'next' | 'service' | 'summary' | 'remedies' | 'isOutage' | 'isUnreachable'
+  | 'code'
+  | 'severity'
+  | 'text'
+  | 'next'
+  | 'service'
+  | 'summary'
+  | 'remedies'
+  | 'inTerminal'
+  | 'isOutage'
+  | 'isUnreachable'
 > {
   /** The problem in plain words. For a cause, it also covers the consequences. */
   readonly plain?: Plain | undefined;

@@ -3,6 +3,7 @@ import type { RunContext } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { classOf } from '#agent/platform/peers/node-class.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { ClientContext } from '#agent/platform/contract/work-context.ts';
@@ -24,7 +25,9 @@ export function planHandOver({ state, self, nodes }: StatusView): { readonly suc
       ERROR_CODE.membershipChangeImpossible,
       `this node has a vote, and the mesh would be read-only without it (offline: ${offline.join(', ')})`,
       {
-        next: 'Bring those voters online, or remove them with `robonet node forget NODE`. If the quorum is lost for good, use `robonet leave --voters-lost`.',
+        next: inTerminal(
+          'Bring those voters online, or remove them with `robonet node forget NODE`. If the quorum is lost for good, use `robonet leave --voters-lost`.',
+        ),
       },
     );
   }
@@ -36,7 +39,9 @@ export function planHandOver({ state, self, nodes }: StatusView): { readonly suc
     ERROR_CODE.membershipChangeImpossible,
     'this node is the only voter, and no verified member is online to take over',
     {
-      next: 'Choose a successor with `robonet voters add NODE`, or remove the other members first with `robonet node forget NODE`.',
+      next: inTerminal(
+        'Choose a successor with `robonet voters add NODE`, or remove the other members first with `robonet node forget NODE`.',
+      ),
     },
   );
 }
@@ -90,7 +95,7 @@ async function until(
     if (systemClock.mono() > deadline)
       throw new Fault(ERROR_CODE.membershipChangeImpossible, failure, {
         effect,
-        next: 'Check `robonet voters`, then try again.',
+        next: inTerminal('Check `robonet voters`, then try again.'),
       });
     await systemClock.sleep(POLL_MS);
     if (signal.aborted) throw new Fault(ERROR_CODE.interrupted, 'interrupted', { effect });

@@ -4,6 +4,7 @@ import type { ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { USE_ADMIN_KEY } from '#agent/platform/policy/touches.ts';
 import { concat, hex, utf8 } from '#core/bytes/bytes.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Signer } from '#mesh/driver/operator/signer.ts';
@@ -86,6 +87,6 @@ export async function rejoin(
   if (failures.length === 0) return;
   throw new Fault(ERROR_CODE.cannotAdoptLog, failures.join('; '), {
     effect: 'Any other node in the plan has followed.',
-    next: 'Try again, or run `robonet voters follow` on the node itself.',
+    next: inTerminal('Try again, or run `robonet voters follow` on the node itself.'),
   });
 }

@@ -1,4 +1,5 @@
 /** Validates the definition of a global service, and explains why the service is missing on a node. */
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { isNodeSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -18,16 +19,22 @@ export function checkMode({ platform, volumes }: Parts, name: string, spec: Serv
   const unknown = canariesOf(spec).find((selector) => !hosts.some((node) => selects(selector, node)));
   // A canary that is gone must not block a restore or a rollback. The plan names it.
   if (unknown !== undefined && before !== undefined && before.canary !== spec.canary)
-    throw refused(`the canary ${unknown} is not a node of ${name}`, 'Name a node or a label from `robonet nodes`.');
+    throw refused(
+      `the canary ${unknown} is not a node of ${name}`,
+      advise`Name a node or a label from ${listing('nodes')}.`,
+    );
   if (volumes.setsOf(name).some((set) => isNodeSet(set) !== isGlobal(spec)))
     throw refused(
       `${name} has volumes from another mode, which this one cannot use`,
-      `Choose another name. Or export what you need, and run \`robonet service stop ${name}\` and \`robonet volume remove ${name}\`.`,
+      advise`Choose another name. ${inTerminal(`Or export what you need, and run \`robonet service stop ${name}\` and \`robonet volume remove ${name}\`.`)}`,
     );
   if (before !== undefined && isGlobal(before) !== isGlobal(spec))
-    throw refused(`the mode of ${name} cannot change`, `Run \`robonet service stop ${name}\` first.`);
+    throw refused(`the mode of ${name} cannot change`, inTerminal(`Run \`robonet service stop ${name}\` first.`));
   if (!isGlobal(spec) && spec.nodeEnv !== undefined)
-    throw refused('only a global service has variables by node', 'Add `deploy.mode: global`, or --mode global.');
+    throw refused(
+      'only a global service has variables by node',
+      inTerminal('Add `deploy.mode: global`, or --mode global.'),
+    );
   if (isGlobal(spec) && (spec.replicas > 1 || Object.values(spec.volumes ?? {}).some(({ copies = 1 }) => copies > 1)))
     throw refused(
       'a global service has one replica and its own volumes on each node',

@@ -2,6 +2,7 @@
  * Reports the published services and the health of their replicas to the ingress feature. Starts that feature only if a
  * service is published.
  */
+import { inTerminal } from '#core/errors/advice.ts';
 import type { Ingress } from '#agent/features/deploy/ingress/contract.ts';
 import {
   type Backend,
@@ -111,7 +112,7 @@ export class Publisher {
     if (spec.publish === undefined) return;
     const wanted = publicationFor(name, spec);
     if (!usesHostNetwork(spec) && !wanted.hasHttp && wanted.ports.length === 0 && portsOf(spec).length === 0)
-      throw refused(`${name} has no port to publish`, 'Add --port with the port that it listens on.');
+      throw refused(`${name} has no port to publish`, inTerminal('Add --port with the port that it listens on.'));
     for (const other of this.#records.all()) {
       const port = wanted.ports.find(
         (each) =>

@@ -1,4 +1,5 @@
 /** Refuses a definition that an agent of the previous release cannot read. That agent would stop the service. */
+import { inTerminal } from '#core/errors/advice.ts';
 import { refused } from '../public/errors.ts';
 import { newOptionOf } from '../public/new-options.ts';
 import { type ServiceSpec, SPEC_FORMAT } from '../public/spec.ts';
@@ -20,6 +21,6 @@ export async function requireReadable(
   if (older.length === 0) return;
   throw refused(
     `${name} has ${option}, for which the agent on ${older.map((node) => node.name).join(', ')} is too old`,
-    'Finish the upgrade with `provision --upgrade HOST` or `robonet update --everywhere`, and try again.',
+    inTerminal('Finish the upgrade with `provision --upgrade HOST` or `robonet update --everywhere`, and try again.'),
   );
 }

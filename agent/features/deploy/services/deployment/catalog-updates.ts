@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import type { CatalogUpdate } from '../public/catalog-update.ts';
 import type { Containers } from '#agent/platform/workloads/container-spec.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { coversImage } from '../records/delegations.ts';
 import type { Draft } from './draft.ts';
@@ -32,7 +33,7 @@ export async function catalogUpdateOf(parts: Parts, name: string): Promise<Catal
   const compose = await followingFile(parts, name);
   if (compose === undefined) return undefined;
   if (parts.catalogUpdates === undefined)
-    throw refused(`${name} follows a catalogue, but none is loaded`, 'See `robonet app catalog`.');
+    throw refused(`${name} follows a catalogue, but none is loaded`, inTerminal('See `robonet app catalog`.'));
   return parts.catalogUpdates(name, compose);
 }
 

@@ -20,6 +20,7 @@ import type { AppSource } from '../public/source.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import type { ContainerMount, Containers } from '#agent/platform/workloads/container-spec.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { isConfirmedByOwner } from '../preparation/confirmations.ts';
 import { withAvailableName, withLoopbackPort, withoutBoundPage } from './published-name.ts';
@@ -156,7 +157,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const { name, current } = draft;
   if (current !== undefined && current.containers === undefined)
     throw new Fault(errors.invalidComposeFile, `${name} is the name of a service that is not an app`, {
-      next: 'Choose another name. In a terminal, use --name.',
+      next: advise`Choose another name. ${inTerminal('In a terminal, use --name.')}`,
     });
   const volumes = await volumesOf(draft);
   const translation = translatePrivately(draft, source, volumes);

@@ -7,6 +7,7 @@ import {
   ulimitGrants,
 } from '#agent/platform/workloads/container-spec.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -33,7 +34,7 @@ export function completeContainers(
   if (spec.containers === undefined && devicesOf(spec).some(isUsbId))
     throw refused(
       'only a container can name a device by its USB identity',
-      'Use another of its paths from `robonet node NAME`.',
+      inTerminal('Use another of its paths from `robonet node NAME`.'),
     );
   const stray = Object.entries(spec.schedules ?? {}).find(
     ([, each]) => !Object.hasOwn(spec.containers ?? {}, each.container),
@@ -91,7 +92,7 @@ export async function checkPushers(
     if (!platform.authority.actsAsAdmin(by)) return true;
     throw refused(
       `${name} is protected, and ${text}`,
-      `Push it yourself, or fetch it with \`robonet image pull ${image}\`. To trust that image, name it as ${image}@${pin?.digest ?? ''}.`,
+      advise`${inTerminal(`Push it yourself, or fetch it with \`robonet image pull ${image}\`.`)} To trust that image, name it as ${image}@${pin?.digest ?? ''}.`,
     );
   }
   return false;

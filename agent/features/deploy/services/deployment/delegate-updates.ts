@@ -5,6 +5,7 @@ import type { ServiceSpec } from '../public/spec.ts';
 import { isPrivileged } from '../public/versions.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { catalogUpdateOf, followingFile } from './catalog-updates.ts';
 import type { Delegation } from '../records/delegations.ts';
@@ -81,7 +82,7 @@ export async function confirmUpdate(parts: Parts, name: string, spec: ServiceSpe
   }
   throw refused(
     `no other voter confirms the new images of ${name} (${refusals.join('; ')})`,
-    `Give another voter access to the registry, or run \`robonet auto-update app ${name}\` again.`,
+    inTerminal(`Give another voter access to the registry, or run \`robonet auto-update app ${name}\` again.`),
   );
 }
 

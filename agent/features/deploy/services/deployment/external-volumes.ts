@@ -1,5 +1,6 @@
 /** Refuses an `external` volume that does not exist, as Docker does. Its owner expects data in it. */
 import { errors } from '../public/compose/errors.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { existingVolumes } from './data-effects.ts';
 import type { Draft } from './draft.ts';
@@ -13,7 +14,7 @@ export async function requireExternalVolumes(draft: Draft, { app }: Translation)
     const isDeployed = current?.volumes?.[volume] !== undefined;
     if (existing.has(volume) || isDeployed || imports.some((each) => each.volume === volume)) continue;
     throw new Fault(errors.invalidComposeFile, `the external volume ${externalName} does not exist in ${name}`, {
-      next: `Bring Docker's data with \`--from-docker\`, or create the volume with \`robonet volume import ${name}/${volume} FOLDER\`. To start with an empty volume, remove \`external\`. Two apps cannot share a volume; mount a folder of a node in both instead.`,
+      next: advise`${inTerminal(`Bring Docker's data with \`--from-docker\`, or create the volume with \`robonet volume import ${name}/${volume} FOLDER\`.`)} To start with an empty volume, remove \`external\`. Two apps cannot share a volume; mount a folder of a node in both instead.`,
     });
   }
 }

@@ -1,4 +1,5 @@
 /** Plans what happens to the writable single files of a Compose project. Each is kept in a volume of its own. */
+import { inTerminal } from '#core/errors/advice.ts';
 import { dirname } from 'node:path/posix';
 import { listingOfFile } from '../data/owner-files.ts';
 import { conversionsOf, fileMountsOf, type VolumeMount } from '../public/implied-volumes.ts';
@@ -52,7 +53,9 @@ export async function planFiles(
       effects.push({ kind: 'file-kept', level: 'notice', subject: path, text });
     } else if (mayCompareFiles(draft)) {
       const listing = listingOfFile(mount.subpath, tree.bundle(file));
-      const next = `To keep the app's version, copy it over yours with \`robonet app cp ${name} CONTAINER:${mount.target} ${path}\`, or undo your edit. To replace it with yours, run \`robonet volume import ${name}/${volume} ${path}\`. Then run \`robonet app up\`.`;
+      const next = inTerminal(
+        `To keep the app's version, copy it over yours with \`robonet app cp ${name} CONTAINER:${mount.target} ${path}\`, or undo your edit. To replace it with yours, run \`robonet volume import ${name}/${volume} ${path}\`. Then run \`robonet app up\`.`,
+      );
       const folder = { volume, path: dirname(path), listing, next };
       const earlier = current && fileMountsOf(current).get(volume);
       const isEdited = mount.files !== earlier?.files || mount.ownerFiles !== earlier?.ownerFiles;

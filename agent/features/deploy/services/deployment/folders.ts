@@ -3,6 +3,7 @@ import { errors } from '../public/compose/errors.ts';
 import { ownerFilesOf } from '../public/containers.ts';
 import { volumeTitle } from '../public/volume-names.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
+import { type Advice, inTerminal } from '#core/errors/advice.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { FileComparison, FolderListing } from '../public/schemas.ts';
@@ -25,7 +26,7 @@ interface Folder {
   readonly path: string;
   readonly listing: FolderListing;
   /** How to settle a conflict, if not with `app cp`. */
-  readonly next?: string;
+  readonly next?: Advice;
 }
 
 export const asTyped = ({ tree }: Translation, path: string): string =>
@@ -130,8 +131,8 @@ export async function reportUndelivered(draft: Draft, folder: Folder, holder: st
   });
   if (result?.hasManifest !== true) return;
   for (const subject of result.conflicts.map(({ path }) => `${folder.path}/${path}`)) {
-    const { next = 'Fetch its version, or send yours, with `robonet app cp`.' } = folder;
-    const text = `Your edit of ${subject} has not arrived, because ${name} changed the file too. ${next}`;
+    const step = folder.next?.next ?? 'Fetch its version, or send yours, with `robonet app cp`.';
+    const text = `Your edit of ${subject} has not arrived, because ${name} changed the file too. ${step}`;
     effects.push({ kind: 'file-conflict', level: 'notice', subject, text });
   }
 }
@@ -201,7 +202,9 @@ function conflictFault(
   return new Fault(errors.invalidComposeFile, lines.join('\n'), {
     next:
       folder.next ??
-      `Make both the same with \`robonet app cp ${name} CONTAINER:PATH FILE\`, or the reverse. Then run \`robonet app up\`.`,
+      inTerminal(
+        `Make both the same with \`robonet app cp ${name} CONTAINER:PATH FILE\`, or the reverse. Then run \`robonet app up\`.`,
+      ),
   });
 }
 

@@ -1,5 +1,6 @@
 /** The checks of an app that moves in from Docker (docs/internals/deployments.md#moving-in). */
 import { isRemote } from '#agent/platform/peers/remote.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import type { Fault } from '#core/errors/fault.ts';
 import { usesWebPort } from '../cluster/endpoints.ts';
 import { isSelected } from '../cluster/nodes.ts';
@@ -31,7 +32,7 @@ export function checkMoveIn(draft: Draft, spec: ServiceSpec, stored: Definition 
   const { name, moveIn, parts, newSecret } = draft;
   if (moveIn === undefined) return;
   if (stored !== undefined && stored.movingIn === undefined)
-    throw refused(`${name} is in the mesh already`, 'To update it, leave out --from-docker.');
+    throw refused(`${name} is in the mesh already`, inTerminal('To update it, leave out --from-docker.'));
   const isPrepared = stored !== undefined && versionOf(stored.spec) === versionOf(spec);
   const isApproved = isPrepared && (usesWebPort(name, stored.spec) || !usesWebPort(name, spec));
   if (moveIn.isPreparation !== true && !isApproved)
@@ -44,6 +45,6 @@ export function checkMoveIn(draft: Draft, spec: ServiceSpec, stored: Definition 
   if (obstacles.length > 0)
     throw refused(
       `clients reach ${name} at the address of ${node.name}, which cannot run it: ${obstacles.join(', ')}`,
-      'Remove that cause, or choose another node with --on and tell the clients.',
+      inTerminal('Remove that cause, or choose another node with --on and tell the clients.'),
     );
 }

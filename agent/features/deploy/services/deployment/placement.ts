@@ -6,6 +6,7 @@ import { dataPathsOf } from '../public/host-data.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { isBoundToNode, nodePathsOf } from '#agent/platform/workloads/container-spec.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -24,7 +25,7 @@ export function hostsFor({ acting, name }: Draft, on: readonly string[], isGloba
     .filter((node) => (on.length === 0 ? isGlobal || !isRemote(node) : isNamed(node)));
   if (chosen.length === 0)
     throw new Fault(errors.invalidComposeFile, `no node is called ${on.join(' or ')}`, {
-      next: 'Run `robonet nodes`.',
+      next: advise`Run ${listing('nodes')}.`,
     });
   const hosts = chosen.filter(
     ({ capabilities, access }) => capabilities?.skills.includes(CONTAINERS_SKILL) === true && mayRunOwn({ access }),
@@ -33,7 +34,7 @@ export function hostsFor({ acting, name }: Draft, on: readonly string[], isGloba
   const names = chosen.map((node) => node.name).join(', ');
   const lack = on.length === 0 ? 'no node that may run work has' : `${names} may run no work or lacks`;
   throw new Fault(ERROR_CODE.noNodeMeetsRequirements, `no node can run ${name}: ${lack} Podman`, {
-    next: 'Run `robonet image setup --on NODE` for each node that should run apps.',
+    next: inTerminal('Run `robonet image setup --on NODE` for each node that should run apps.'),
   });
 }
 
@@ -92,7 +93,9 @@ export async function nodesFor(
   const where = isTied ? 'the nodes that were asked' : best.name;
   if (draft.fromDocker !== undefined && dataPathsOf(spec).some((path) => missing.includes(path)))
     throw new Fault(errors.invalidComposeFile, `${name} would start without ${missing.join(', ')} on ${where}`, {
-      next: 'Run `robonet image setup --on NODE` for the machine that has these files, or copy them to a node.',
+      next: inTerminal(
+        'Run `robonet image setup --on NODE` for the machine that has these files, or copy them to a node.',
+      ),
     });
   if (missing.length > 0)
     notice(`Not found on ${where}: ${missing.join(', ')}. A missing folder is created empty, as in Docker.`);
@@ -135,7 +138,7 @@ function refuseMoveByFormerName({ acting, current, name }: Draft, on: readonly s
       errors.invalidComposeFile,
       `${given} is a former name of ${node.name}, where ${name} does not run`,
       {
-        next: "Write the node's present name under `on`. `robonet nodes` lists the names.",
+        next: advise`Write the node's present name under \`on\`. ${listing('nodes')} lists the names.`,
       },
     );
   }

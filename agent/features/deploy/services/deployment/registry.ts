@@ -9,6 +9,7 @@ import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
@@ -79,7 +80,7 @@ const putDefinition = (name: string, definition: Definition): Write<unknown> => 
 });
 
 export const conflict = (name: string): Fault =>
-  refused(`${name} was changed by another command`, 'Check `robonet service list` and try again.');
+  refused(`${name} was changed by another command`, advise`Check ${listing('service list')} and try again.`);
 
 export class Registry {
   readonly #parts: Parts;
@@ -157,13 +158,16 @@ export class Registry {
       (delegated === undefined && exceedsCaller);
     if (ifRevision !== undefined && ifRevision !== revision)
       throw ifRevision === 0
-        ? refused(`${name} already exists with another definition`, `Use \`robonet service update ${name}\`.`)
+        ? refused(
+            `${name} already exists with another definition`,
+            inTerminal(`Use \`robonet service update ${name}\`.`),
+          )
         : conflict(name);
     checkMode(this.#parts, name, spec, before);
     if (hasVolumes(spec) && spec.replicas > 1)
       throw refused(
         'a volume has one writer, so its service has one replica',
-        'Leave out --replicas; standbys keep the copies.',
+        inTerminal('Leave out --replicas; standbys keep the copies.'),
       );
     if (isNewVersion) this.#check(name, spec);
     platform.policy.check(by, this.#parts.publisher.touchesOf(name, spec, isMovingIn));
@@ -304,7 +308,7 @@ export class Registry {
         errors.serviceProtected,
         `${name} is protected, so stopping it needs an admin's key or an approval`,
         {
-          next: `Run \`robonet service stop ${name}\`, which requests the approval.`,
+          next: inTerminal(`Run \`robonet service stop ${name}\`, which requests the approval.`),
         },
       );
     if (!dryRun && !(await platform.store.transact(removal)).succeeded) throw conflict(name);
@@ -465,19 +469,21 @@ export class Registry {
 
   #check(name: string, spec: ServiceSpec): void {
     if (spec.command.length === 0 && spec.containers === undefined)
-      throw refused('a service needs a command or an image', 'Give a command after --, or --image.');
+      throw refused('a service needs a command or an image', inTerminal('Give a command after --, or --image.'));
     if (spec.health !== undefined && spec.port === undefined)
-      throw refused('a health path needs a port', 'Add --port with the port that the service listens on.');
+      throw refused('a health path needs a port', inTerminal('Add --port with the port that the service listens on.'));
     const tooLarge = sizeProblemOf(spec);
     if (tooLarge !== undefined)
       throw refused(
         tooLarge,
-        'Mount one folder instead of many files, or copy long scripts to the nodes with `robonet file put`.',
+        inTerminal(
+          'Mount one folder instead of many files, or copy long scripts to the nodes with `robonet file put`.',
+        ),
       );
     if (this.#parts.records.all().filter(({ key }) => key !== name).length >= LIMITS.servicesMax)
       throw refused(
         `a mesh has at most ${String(LIMITS.servicesMax)} services`,
-        'Remove one with `robonet service stop`.',
+        inTerminal('Remove one with `robonet service stop`.'),
       );
     const terms = parseTerms(spec.needs);
     if (terms.kind === 'problem') throw new Fault(ERROR_CODE.invalidTask, terms.problem);
@@ -488,7 +494,7 @@ export class Registry {
     const members = platform.members.list();
     termsOf(spec.needs, members.map(factsOf));
     const why = spec.replicas === 0 ? null : await nodes.whyNone(members, name, spec, nodes.reports(0, name));
-    const next = 'Remove the cause on one of these nodes, or change --on, --needs or --port.';
+    const next = inTerminal('Remove the cause on one of these nodes, or change --on, --needs or --port.');
     if (why !== null) throw new Fault(ERROR_CODE.noNodeMeetsRequirements, `no node can run ${name}. ${why}`, { next });
   }
 }

@@ -2,6 +2,7 @@
  * Renames an app. A step stops it, and one transaction then creates it under the new name, hands it the volumes and the
  * history, and deletes the earlier name. An interrupted renaming so leaves a stopped app with everything that it had.
  */
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
 import { isReserved, PROTECTED_KEYS } from '#agent/platform/definitions/protected-services.ts';
 import type { Transaction, Write } from '#mesh/store/types.ts';
@@ -27,7 +28,7 @@ export async function renamedSpec(draft: Draft, from: string): Promise<ServiceSp
   platform.policy.check(by, [{ kind: 'admin', action: `rename ${from}` }]);
   const entry = await records.definitions.get(from);
   const earlier = entry?.value.spec ?? lastSpecOf({ ...draft, name: from });
-  if (earlier?.containers === undefined) throw refused(`no app is called ${from}`, 'Run `robonet app list`.');
+  if (earlier?.containers === undefined) throw refused(`no app is called ${from}`, advise`Run ${listing('app list')}.`);
   await checkRenaming(draft, from, earlier);
 
   const rename = await planSecret(draft, from, earlier);
@@ -62,7 +63,9 @@ async function checkRenaming({ name, current, parts }: Draft, from: string, spec
   if ((hasFolder && !hasImageVolume(spec)) || (hasWritableCopy(spec) && spec.replicas <= 1))
     throw refused(
       `${from} keeps data on its node that is in no volume, and would start without it`,
-      `Run \`robonet app up --name ${from}\` in its folder first, which moves the data of an app with one replica into volumes.`,
+      inTerminal(
+        `Run \`robonet app up --name ${from}\` in its folder first, which moves the data of an app with one replica into volumes.`,
+      ),
     );
   await publisher.checkDefaultName(name, spec);
   await volumes.connect(spec);

@@ -1,5 +1,6 @@
 /** Refuses to replace a file that the app has changed by the owner's older copy, as when that is moved or gets `:ro`. */
 import type { ContainerMount } from '#agent/platform/workloads/container-spec.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { listingOfFile } from '../data/owner-files.ts';
 import { errors } from '../public/compose/errors.ts';
@@ -37,8 +38,10 @@ export async function refuseStaleFiles(
     const path = asTyped(translation, file);
     const next =
       successor?.type === 'volume'
-        ? `To keep the app's version, add \`renamed: {${successor.source}: ${volume}}\` under x-robonet. To start from yours, run \`robonet volume import ${name}/${successor.source} ${path}\` first.`
-        : `To keep the app's version, copy it over yours with \`robonet app cp ${name} ${container}:${target} ${path}\`. To replace it with yours, run \`robonet volume import ${name}/${volume} ${path}\`. Then run \`robonet app up\`.`;
+        ? advise`To keep the app's version, add \`renamed: {${successor.source}: ${volume}}\` under x-robonet. ${inTerminal(`To start from yours, run \`robonet volume import ${name}/${successor.source} ${path}\` first.`)}`
+        : inTerminal(
+            `To keep the app's version, copy it over yours with \`robonet app cp ${name} ${container}:${target} ${path}\`. To replace it with yours, run \`robonet volume import ${name}/${volume} ${path}\`. Then run \`robonet app up\`.`,
+          );
     throw new Fault(errors.invalidComposeFile, `${name} has changed ${target}, and ${path} lacks those changes`, {
       next,
     });

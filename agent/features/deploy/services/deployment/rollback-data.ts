@@ -1,9 +1,9 @@
 /** Plans what a rollback does with the volumes. */
 import { startApp, appHistory } from '../public/remedies.ts';
-import { advise } from '#agent/platform/health/remedy.ts';
 import { refused } from '../public/errors.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { versionOf, isGlobal } from '../public/versions.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { snapshotOf, snapshotsOf } from '../status/version-history.ts';
 import { hasVolumes } from '../data/volume-link.ts';
@@ -64,12 +64,12 @@ export async function planRestoredData(draft: Draft, earlier: string, wanted: Se
   if (snapshot === undefined)
     throw refused(
       `no reachable node has a snapshot of the data of that version (${earlier.slice(0, 7)})`,
-      advise`Choose a version from ${appHistory(name)}. Or leave out --with-data.`,
+      advise`Choose a version from ${appHistory(name)}. ${inTerminal('Or leave out --with-data.')}`,
     );
   if (wanted.replicas === 0)
     throw refused(
       `${name} is stopped`,
-      advise`Run ${startApp(name)} first. To return only its data, run \`robonet volume restore ${name} --snapshot ${snapshot.id}\`.`,
+      advise`Run ${startApp(name)} first. To return only its data, run ${inTerminal(`\`robonet volume restore ${name} --snapshot ${snapshot.id}\``)}.`,
     );
   const { committed, onTrial } = (await acting.use('volumes')).versionsOf(name) ?? {};
   const running = onTrial ?? committed ?? parts.records.placementOf(name).proven[0] ?? '';
@@ -107,7 +107,7 @@ async function planRestoredOnNodes(draft: Draft, earlier: string, wanted: Servic
   if (sets.length === 0 || wanted.replicas === 0)
     throw refused(
       `no node runs a later version of ${name} and has a snapshot of that version (${earlier.slice(0, 7)})`,
-      `Choose a snapshot for each node from \`robonet volume snapshots ${name}@NODE\`.`,
+      inTerminal(`Choose a snapshot for each node from \`robonet volume snapshots ${name}@NODE\`.`),
     );
   draft.restore = earlier;
   const text = `Everything written to ${sets.join(', ')} since that version (${earlier.slice(0, 7)}) ran there will be set aside as a snapshot. Other nodes keep their data.`;

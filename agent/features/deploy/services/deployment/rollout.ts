@@ -1,12 +1,13 @@
 /** Words the status of a committed deployment: its progress, and its error with the next step. Pure. */
 import { describeWait } from '#agent/features/cluster/holds/public/describe-wait.ts';
+import { type Advice, advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import { MAIN_CONTAINER } from '../public/containers.ts';
 import type { DeploymentView } from '../public/deployment.ts';
 import { errors } from '../public/errors.ts';
 import { appLog, choiceOfData, goBack, keepVersion } from '../public/remedies.ts';
-import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import { STATUS, serviceDetails } from '#agent/platform/health/common-remedies.ts';
 import type { ServiceView } from '../public/schemas.ts';
 import type { RolloutStatus } from '../records/rollout-status.ts';
@@ -28,7 +29,7 @@ export const stoppedMeanwhile = (name: string): Rollout =>
   failed(
     new Fault(errors.serviceDefinitionRefused, `another command stopped ${name}`, {
       effect: 'This version is stored, but does not run, and is not known to be healthy.',
-      next: `Run \`robonet service history ${name}\` to see who stopped it.`,
+      next: inTerminal(`Run \`robonet service history ${name}\` to see who stopped it.`),
     }),
   );
 
@@ -127,5 +128,5 @@ function adviceFor(
     exitCode === 0
       ? 'A service must stay in the foreground; for a command that ends, use `robonet run`.'
       : advise`Read ${log}.`;
-  return advise`${hint} Correct it with \`robonet service update ${name}\`.${otherwise}`;
+  return advise`${hint} Correct it with ${inTerminal(`\`robonet service update ${name}\``)}.${otherwise}`;
 }

@@ -3,7 +3,6 @@
  * with a source.
  */
 import { appLog, startApp, appHistory } from '../public/remedies.ts';
-import { advise } from '#agent/platform/health/remedy.ts';
 import { editSource } from '../public/compose/edit-source.ts';
 import { bundlesOf, imagesOf } from '../public/containers.ts';
 import type { Target } from '../public/deployment.ts';
@@ -13,6 +12,7 @@ import type { AppSource } from '../public/source.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { afterStart, afterStop, stoppedContainers, withReplicas } from '../public/stopped-containers.ts';
 import { rolledBack, versionOf } from '../public/versions.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { CATALOG_FILE, catalogUpdateOf, withCatalogImages } from './catalog-updates.ts';
@@ -101,7 +101,8 @@ async function specOf(draft: Draft, target: Target): Promise<ServiceSpec> {
 
 function known({ name }: Draft, { containers = {} }: ServiceSpec, names: readonly string[]): readonly string[] {
   const unknown = names.find((each) => !Object.hasOwn(containers, each));
-  if (unknown !== undefined) throw refused(`${name} has no container ${unknown}`, `See \`robonet app ps ${name}\`.`);
+  if (unknown !== undefined)
+    throw refused(`${name} has no container ${unknown}`, inTerminal(`See \`robonet app ps ${name}\`.`));
   return names;
 }
 
@@ -111,7 +112,7 @@ export async function sourceOf(draft: Draft, target: Target): Promise<AppSource>
   if (target.kind !== 'edit') throw refused(`the target ${target.kind} has no files`, 'Use the kind compose or edit.');
   const reference = parts.records.sourceOf(name);
   if (reference === undefined)
-    throw refused(`the mesh has no Compose file of ${name}`, 'Run `robonet app up` in its folder.');
+    throw refused(`the mesh has no Compose file of ${name}`, inTerminal('Run `robonet app up` in its folder.'));
   const stored = await loadSource(parts.platform, reference.digest);
   if (isLost(parts.platform, stored)) return retypedSource(draft, stored, target);
   const editedFiles = Object.keys(target.files ?? {});
@@ -136,7 +137,10 @@ async function retypedSource(draft: Draft, stored: StoredSource, edit: Target & 
   parts.platform.policy.check(by, [privateFilesOf(parts.platform, name, by)]);
   const loss = `the private files of ${name} were lost with their node`;
   if (stored.variables.length === 0 || stored.withheld.some((path) => path !== '.env' && !path.startsWith('$')))
-    throw refused(loss, 'Run `robonet app up` in its folder, or stop, remove and paste it again. Its volumes stay.');
+    throw refused(
+      loss,
+      advise`${inTerminal('Run `robonet app up` in its folder, or stop, remove and paste it again.')} Its volumes stay.`,
+    );
   if (stored.variables.some((variable) => edit.variables?.[variable] == null))
     throw refused(loss, `Enter all of its variables again: ${stored.variables.join(', ')}.`);
   effects.push({ kind: 'source', level: 'confirm', subject: name, text: `Its .env gets only these values: ${loss}.` });
@@ -155,7 +159,10 @@ async function catalogVersion(draft: Draft, spec: ServiceSpec, isUnattended: boo
   if (!update.changesSettings) return { ...spec, containers: withCatalogImages(draft, spec.containers ?? {}, update) };
   // A standing approval covers only images.
   if (isUnattended)
-    throw refused(`the catalogue changes more than the images of ${name}`, `Run \`robonet app update ${name}\`.`);
+    throw refused(
+      `the catalogue changes more than the images of ${name}`,
+      inTerminal(`Run \`robonet app update ${name}\`.`),
+    );
   const edited = await specOf(draft, {
     kind: 'edit',
     files: { [CATALOG_FILE]: update.compose },
@@ -175,7 +182,8 @@ async function updated(
 ): Promise<ServiceSpec> {
   const { name, parts, acting, effects } = draft;
   const spec = withCatalog ? await catalogVersion(draft, present, pins !== undefined) : present;
-  if (spec.containers === undefined) throw refused(`${name} has no images`, `Use \`robonet service update ${name}\`.`);
+  if (spec.containers === undefined)
+    throw refused(`${name} has no images`, inTerminal(`Use \`robonet service update ${name}\`.`));
   const refreshed = known(draft, spec, only ?? Object.keys(pins ?? spec.containers));
   const containers = await planImages(draft, spec.containers, refreshed);
   for (const [container, { digest }] of Object.entries(pins ?? {}))
@@ -198,7 +206,7 @@ async function updated(
     throw new Fault(errors.serviceUnhealthy, `${name} has no newer images than those of the version that failed`, {
       effect: 'Nothing was changed.',
       changedNothing: true,
-      ...advise`Read ${appLog(name)}. Then run \`robonet app up\` to correct or retry it.`,
+      ...advise`Read ${appLog(name)}. ${inTerminal('Then run `robonet app up` to correct or retry it.')}`,
     });
   const pushed = (await acting.api.call('images.list', {})).filter(({ isPushed, tags }) => isPushed && tags.length > 0);
   for (const [image, pin] of new Map(Object.values(spec.containers).map((each) => [each.image, each.pin]))) {
@@ -242,7 +250,7 @@ async function earlierSpec(draft: Draft, version: string | undefined): Promise<S
   const { name, acting } = draft;
   const { records } = draft.parts;
   const entry = records.find(name);
-  const next = `See \`robonet service history ${name}\`.`;
+  const next = inTerminal(`See \`robonet service history ${name}\`.`);
   const known = [
     entry.value.spec,
     entry.value.previous,

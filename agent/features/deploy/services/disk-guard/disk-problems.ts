@@ -1,7 +1,8 @@
 /** The problems of an app that was stopped for filling a disk, and of a disk that will be full soon. */
 import type { Problem } from '#agent/platform/health/health.ts';
-import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { quoted } from '#agent/platform/workloads/container-arguments.ts';
+import { type Advice, advise } from '#core/errors/advice.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { DiskForecast } from './disk-guard.ts';
 import { floorOf } from './disk-rules.ts';

@@ -5,6 +5,7 @@ import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
 import type { GuestWorkload } from '#agent/platform/workloads/workloads.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { checkPushers } from '../deployment/container-definition.ts';
@@ -43,7 +44,7 @@ export class Guests {
     const present = this.#local.running().find(({ assignment }) => assignment.name === name)?.assignment;
     const containers = present?.spec.containers;
     if (present === undefined || containers === undefined)
-      throw refused(`${name} has no containers on this node`, `See \`robonet app ps ${name}\`.`);
+      throw refused(`${name} has no containers on this node`, inTerminal(`See \`robonet app ps ${name}\`.`));
     if (Object.hasOwn(containers, guest.name))
       throw refused(`${name} has a container ${guest.name} already`, 'Try again.');
     const twin = twinOf(present, guest);
@@ -70,7 +71,7 @@ export class Guests {
     if (this.#parts.platform.clock.mono() > expiry)
       throw refused(
         `${guest.name} is not approved to run with ${needed.grants.join(', ')}`,
-        'Run it with `robonet app run`.',
+        inTerminal('Run it with `robonet app run`.'),
       );
   }
 
@@ -84,7 +85,7 @@ export class Guests {
     if (own.length === 0)
       throw refused(
         `${guest.name} needs the volume ${further.join(', ')}, and ${name} has no volumes`,
-        'Mount it in one of the running services too, and run `robonet app up`.',
+        inTerminal('Mount it in one of the running services too, and run `robonet app up`.'),
       );
     // A local volume would tie a replicated app to its node.
     const settings = own.find(({ copies }) => copies !== 1) ?? { copies: 1 };

@@ -11,6 +11,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { hasSystemd } from '#agent/service/service.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -92,7 +93,7 @@ export class Confirmations {
     const invitation = (await this.#parts.platform.node.invitations()).find(({ tokenId }) => tokenId === id);
     if (invitation?.standing !== 'open')
       throw new Fault(ERROR_CODE.unknownMember, `no open invitation has the id ${id}`, {
-        next: '`robonet invite list` shows them.',
+        next: inTerminal('`robonet invite list` shows them.'),
       });
     return this.#request(id, invitation.label ?? id, by);
   }

@@ -1,6 +1,6 @@
 /** What a node lacks to take over the existing services, and the approved operation that supplies it. */
 import { secretTitles } from '#mesh/approvals/secret-titles.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import { AUTHORITY_SECRET } from '#agent/features/deploy/ingress/public/https.ts';
 import { certificateSecret } from '#agent/features/deploy/ingress/public/publication.ts';
@@ -8,6 +8,7 @@ import { PRIVATE_VALUES } from '../public/containers.ts';
 import { NO_RESTIC_SKILL, REPLICATION_SKILL } from '#agent/features/deploy/volumes/public/support.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
+import { advise } from '#core/errors/advice.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';

@@ -1,5 +1,5 @@
 /** The input, plan and progress of a deployment (docs/internals/deployments.md). */
-import { errorRemedies } from '#agent/platform/health/remedy-schema.ts';
+import { errorRemedies, terminalPassages } from '#agent/platform/health/remedy-schema.ts';
 import * as z from 'zod';
 import type { Immutable } from '#agent/platform/contract/contract.ts';
 import { approvalReason } from '#agent/platform/contract/inputs.ts';
@@ -172,6 +172,7 @@ export const deploymentView = z.object({
       changedNothing: z.boolean(),
       next: z.string(),
       remedies: errorRemedies,
+      inTerminal: terminalPassages,
       retry: z.string(),
       exit: z.int(),
     })

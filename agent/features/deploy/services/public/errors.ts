@@ -1,4 +1,4 @@
-import type { Advice } from '#agent/platform/health/remedy.ts';
+import { type Advice, advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
@@ -10,7 +10,7 @@ export const errors = defineErrors({
     title: 'the service does not exist',
     why: 'No service has this name, or it was stopped.',
     ...NOTHING_CHANGED,
-    next: 'Run `robonet service list`.',
+    ...advise`Run ${listing('service list')}.`,
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -19,7 +19,7 @@ export const errors = defineErrors({
     title: 'the service definition was refused',
     why: 'It is invalid, exceeds a limit, or conflicts with an existing service.',
     ...NOTHING_CHANGED,
-    next: 'See `robonet service run --help`.',
+    ...inTerminal('See `robonet service run --help`.'),
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -29,7 +29,7 @@ export const errors = defineErrors({
     why: 'A replica cannot start, has exited, or fails its health check.',
     effect:
       'The definition is stored and the node keeps trying. An update does not continue to other replicas, and one that keeps failing gives way to the last healthy version.',
-    next: 'Read `robonet service logs NAME`, then use `robonet service update` or `robonet service stop`.',
+    ...inTerminal('Read `robonet service logs NAME`, then use `robonet service update` or `robonet service stop`.'),
     retry: 'never',
     exit: EXIT.failed,
   },
@@ -38,11 +38,11 @@ export const errors = defineErrors({
     title: 'the service is protected',
     why: "It has had a grant, a secret or an admin's volume, so stopping it needs an admin's key or an approval.",
     ...NOTHING_CHANGED,
-    next: 'Run `robonet service stop NAME`, which requests the approval.',
+    ...inTerminal('Run `robonet service stop NAME`, which requests the approval.'),
     retry: 'never',
     exit: EXIT.notPermitted,
   },
 });
 
 export const refused = (text: string, next?: Advice | string): Fault =>
-  new Fault(errors.serviceDefinitionRefused, text, typeof next === 'string' ? { next } : next);
+  new Fault(errors.serviceDefinitionRefused, text, { next });

@@ -4,6 +4,7 @@ import type { ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Reporter } from '#agent/platform/contract/work-context.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { assert } from '#core/errors/assert.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, faultFromReport, ignoreFault } from '#core/errors/fault.ts';
@@ -133,7 +134,7 @@ async function viewIfSettled(
   }
   if (idleMs <= patienceFor(view)) return undefined;
   throw new Fault(errors.serviceUnhealthy, `${name} makes no progress`, {
-    next: `Run \`robonet service list ${name}\` and \`robonet status\`.`,
+    next: inTerminal(`Run \`robonet service list ${name}\` and \`robonet status\`.`),
   });
 }
 

@@ -1,5 +1,6 @@
 /** The remedies that the problems of an app share with the errors of its deployments. */
-import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { type Advice, advise } from '#core/errors/advice.ts';
+import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 
 export const appLog = (name: string): Remedy =>
   remedy('reads', `app logs ${name}`, ['services.logs', { name }], { role: 'user' });

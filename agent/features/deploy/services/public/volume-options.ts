@@ -1,6 +1,7 @@
 /** Parses `--volume`, and reports where a deployed service's volumes are. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { describeCopies } from '#agent/features/deploy/volumes/public/describe-copies.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -24,7 +25,7 @@ export function parseVolume(text: string): VolumeOption {
   const window = windowText === undefined ? undefined : parseDuration(windowText);
   if (name === undefined || window?.kind === 'problem')
     throw new Fault(ERROR_CODE.invalidCommandLine, printable(`'${text}' is not a volume`), {
-      next: 'Write NAME, or NAME:/path for a container, and optionally ,copies=1 to 3 and ,window=10s. For a folder of the node, use --write.',
+      next: advise`Write NAME, or NAME:/path for a container, and optionally ,copies=1 to 3 and ,window=10s. ${inTerminal('For a folder of the node, use --write.')}`,
     });
   return { name, target, copies: copies === undefined ? undefined : Number(copies), windowMs: window?.value };
 }

@@ -5,6 +5,7 @@ import { authorSchema } from '#agent/platform/authority/author.ts';
 import { undoPoint } from '#agent/platform/definitions/undo-points.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { digestSchema, containerValue } from '#agent/platform/workloads/container-spec.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { didYouMean } from '#core/terminal/suggest.ts';
 import type { Entry, Write } from '#mesh/store/types.ts';
@@ -230,7 +231,7 @@ export class Records {
     if (entry !== undefined) return entry;
     if (this.historyOf(name).length > 0)
       throw new Fault(errors.serviceNotFound, `there is no service '${name}'; it was stopped`, {
-        next: `Run \`robonet service restore ${name}\`.`,
+        next: inTerminal(`Run \`robonet service restore ${name}\`.`),
       });
     const hint = didYouMean(
       name,

@@ -1,4 +1,5 @@
 /** Reports the data that a move of a service leaves, or has left, behind. A service's folder stays on its node. */
+import { inTerminal } from '#core/errors/advice.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { DataFolder } from '../public/schemas.ts';
 import { writtenPathsOf } from '../public/host-data.ts';
@@ -6,15 +7,6 @@ import { refused } from '../public/errors.ts';
 import type { Parts } from '../cluster/parts.ts';
 import type { Item } from '#agent/platform/inventory/item.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-
-/**
- * Returns the advice for data that a service left on a node. `isExcluded` is true if --on rules that node out, as after
- * the owner has moved the service back from it.
- */
-export function nextStepFor(name: string, node: string, isExcluded: boolean): string {
-  if (isExcluded) return `Copy what you need, then run \`robonet service dismiss ${name} --on ${node}\`.`;
-  return `Move it back with \`robonet service update ${name} --on ${node}\`. Or copy what you need and run \`robonet service dismiss ${name} --on ${node}\`.`;
-}
 
 /** The folders with data on members where the service does not run, while it runs elsewhere. */
 export function leftBehind(
@@ -82,7 +74,7 @@ export async function dismiss(
       path === undefined ||
       stored.value.replicas.some((replica) => replica.node === node.aid)
     )
-      throw refused(`${name} has left no data on ${node.name}`, `See \`robonet service list ${name}\`.`);
+      throw refused(`${name} has left no data on ${node.name}`, inTerminal(`See \`robonet service list ${name}\`.`));
     const value = { ...stored.value, dismissed: [...new Set([...stored.value.dismissed, node.aid])] };
     const checks = [{ kind: 'revision', key: name, equals: stored.revision }] as const;
     const writes = [{ kind: 'put', key: name, value }] as const;

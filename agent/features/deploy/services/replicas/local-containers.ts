@@ -4,6 +4,7 @@ import type { ContainerGroup, ExecOptions } from '#agent/platform/workloads/cont
 import type { GuestWorkload } from '#agent/platform/workloads/workloads.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { driveTerminal, readTerminalInput } from '#agent/platform/workloads/terminal.ts';
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { bundlesOf, effectiveContainers, imagesOf } from '../public/containers.ts';
@@ -86,14 +87,16 @@ interface Restarter {
 
 const refused = (name: string, error: unknown): Fault =>
   new Fault(errors.serviceDefinitionRefused, messageOf(error), {
-    next: `See \`robonet app list\` and \`robonet app logs ${name}\`. \`robonet app run\` also works while a container is down.`,
+    next: inTerminal(
+      `See \`robonet app list\` and \`robonet app logs ${name}\`. \`robonet app run\` also works while a container is down.`,
+    ),
   });
 
 export async function restartContainer(local: Restarter, { name, container }: Target): Promise<null> {
   await local.restartContainer(name, container).catch((error: unknown) => {
     throw new Fault(errors.serviceDefinitionRefused, messageOf(error), {
       effect: 'The container may be down.',
-      next: 'Run `robonet app list`.',
+      next: advise`Run ${listing('app list')}.`,
     });
   });
   return null;

@@ -1,6 +1,7 @@
 /** Reports the processes that the kernel or the memory guard has killed for lack of memory, with their container or service. */
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { DAY, MINUTE } from '#core/time/time.ts';
 import { type Kill, MEMORY_WATCH, type MemoryWatch } from '#agent/platform/workloads/memory-watch.ts';
 
@@ -64,8 +65,8 @@ export class MemoryKills {
         isAtLimit !== false
           ? `${subject} ran out of memory, and the kernel killed a process in it`
           : `the node ran out of memory, and ${isByGuard === true ? 'roboNet' : 'the kernel'} killed ${subject}`;
-      const next = `${isAtLimit === true ? 'Raise its limit' : 'Check which apps use the memory, and adjust their limits'} with \`mem_limit\`. For a service, use --memory. This is listed for a day.`;
-      return [{ code: 'OUT_OF_MEMORY', severity: 'warning', subject, text, next }];
+      const next = advise`${isAtLimit === true ? 'Raise its limit' : 'Check which apps use the memory, and adjust their limits'} with \`mem_limit\`. ${inTerminal('For a service, use --memory.')} This is listed for a day.`;
+      return [{ code: 'OUT_OF_MEMORY', severity: 'warning', subject, text, ...next }];
     });
   }
 }

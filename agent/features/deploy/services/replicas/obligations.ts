@@ -5,10 +5,11 @@
 import type { Filesystem } from '#agent/lib/facts/filesystems.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { type Evidence, fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { STAND_INS } from '#agent/platform/workloads/container-mounts.ts';
 import { nodePathsOf } from '#agent/platform/workloads/container-spec.ts';
+import { advise } from '#core/errors/advice.ts';
 import { HOUR } from '#core/time/time.ts';
 import type { NodeReport, ReplicaStatus } from '../public/schemas.ts';
 import { devicesOf } from '../placement/devices.ts';

@@ -9,6 +9,7 @@ import { Tunnel } from '#agent/platform/calls/tunnel.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import { RELAY_SOURCE, type RelayAddress } from '#agent/platform/workloads/containers.ts';
 import { listenersPort } from '#agent/platform/workloads/ports.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { errors } from '../public/errors.ts';
@@ -163,7 +164,7 @@ export class Relay {
       severity: 'warning',
       subject: client,
       text: `${client} cannot connect to ${name} on ${nodes.nameOf(node)}: ${cause}`,
-      next: `Update both nodes if they run different releases. Otherwise run both apps on one node with \`robonet app up --on NODE\`, or publish the port of ${name}.`,
+      ...advise`Update both nodes if they run different releases. ${inTerminal(`Otherwise run both apps on one node with \`robonet app up --on NODE\`, or publish the port of ${name}.`)}`,
     };
     this.#failures.set(keyOf(request), { at: platform.clock.mono(), problem });
   }

@@ -1,7 +1,8 @@
 /** The problems of a scheduled command. Pure. */
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
+import { advise } from '#core/errors/advice.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { ScheduleStatus } from '../public/schemas.ts';
 

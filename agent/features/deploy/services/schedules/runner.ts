@@ -4,6 +4,7 @@ import { nextCronTime, whatIsDue } from '#agent/platform/time/cron.ts';
 import { resolverOf } from '#agent/platform/workloads/container-arguments.ts';
 import type { JobState } from '#agent/platform/workloads/containers.ts';
 import { KeyedLock } from '#agent/platform/control/concurrency.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
@@ -107,7 +108,7 @@ export class ScheduleRunner {
   #find(app: string, name: string): Scheduled {
     const scheduled = this.#scheduled().find((each) => each.assignment.name === app && each.name === name);
     if (scheduled !== undefined) return scheduled;
-    throw refused(`${app} has no scheduled command ${name} on this node`, `See \`robonet app ps ${app}\`.`);
+    throw refused(`${app} has no scheduled command ${name} on this node`, inTerminal(`See \`robonet app ps ${app}\`.`));
   }
 
   /** Of several replicas, only the first that is online runs the commands. Each node of a global app does. */

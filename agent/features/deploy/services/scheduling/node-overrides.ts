@@ -3,7 +3,7 @@
  * the service.
  */
 import { serviceDetails } from '#agent/platform/health/common-remedies.ts';
-import { advise } from '#agent/platform/health/remedy.ts';
+import { advise } from '#core/errors/advice.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';

@@ -1,9 +1,10 @@
 /** Makes the moves that even out the nodes' memory, one app at a time. */
 import { startApp, SPREAD_APPS } from '../public/remedies.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import { interruptionByMove } from '#agent/features/cluster/holds/public/interruptions.ts';
 import { resultOf } from '#agent/features/cluster/operations/public/client.ts';
 import type { Api, ApiContext, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import { advise } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { awaitHealth } from '../status/await-health.ts';
 import { needsCopy, spread } from '../placement/capacity.ts';

@@ -1,7 +1,8 @@
 /** The problems of apps that come from Docker. */
 import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { advise } from '#core/errors/advice.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import { isSelected } from '../cluster/nodes.ts';
 import type { Parts } from '../cluster/parts.ts';

@@ -6,13 +6,14 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { isUneven } from '../placement/capacity.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
-import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { type Advice, advise, inTerminal } from '#core/errors/advice.ts';
+import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import type { Obligations } from '../replicas/obligations.ts';
 import { unapprovedUlimits } from '#agent/platform/workloads/container-spec.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { NodeReport } from '../public/schemas.ts';
 import { localData } from './local-data.ts';
-import { leftBehind, nextStepFor } from '../replicas/left-data.ts';
+import { leftBehind } from '../replicas/left-data.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import type { Parts } from '../cluster/parts.ts';
 import type { Definition } from '../records/records.ts';
@@ -336,22 +337,25 @@ export class Problems {
       const node = this.#parts.nodes.nameOf(id);
       const text = `service ${name} runs without the data that it left in ${path} on ${node}`;
       const isExcluded = spec.on.length > 0 && !spec.on.includes(id);
-      const next = nextStepFor(name, node, isExcluded);
       const role = roleFor(this.#parts, name);
       const place = { name, target: { kind: 'place', node } } as const;
-      const remedies = [
-        ...(isExcluded
-          ? []
-          : [remedy('repairs', `service update ${name} --on ${node}`, ['services.deploy', place], { role })]),
-        remedy('dismisses', `service dismiss ${name} --on ${node}`, ['services.dismiss', { name, node }], { role }),
-      ];
+      const back = remedy('repairs', `service update ${name} --on ${node}`, ['services.deploy', place], { role });
+      const dismiss = remedy(
+        'dismisses',
+        `service dismiss ${name} --on ${node}`,
+        ['services.dismiss', { name, node }],
+        { role },
+      );
+      // --on rules that node out after the owner has moved the service back from it.
+      const advice = isExcluded
+        ? advise`Copy what you need, then run ${dismiss}.`
+        : advise`Move it back with ${back}. Or copy what you need and run ${dismiss}.`;
       return {
         code: 'SERVICE_DATA_LEFT',
         severity: 'critical',
         subject: `${name} on ${node}`,
         text,
-        next,
-        remedies,
+        ...advice,
         dependsOn: [fact('online', id)],
       };
     });
@@ -362,8 +366,8 @@ function ulimits({ key: name, value: { spec } }: Entry<Definition>): readonly Pr
   const limits = [...new Set(Object.values(spec.containers ?? {}).flatMap(unapprovedUlimits))];
   if (limits.length === 0) return [];
   const text = `service ${name} starts without its raised ulimits (${limits.join(', ')}) until they are approved`;
-  const next = 'Run `robonet app up` in its folder. Without a Compose file, set `hasGrantedUlimits` in its containers.';
-  return [{ code: 'SERVICE_ULIMITS_UNAPPROVED', severity: 'warning', subject: name, text, next }];
+  const next = advise`${inTerminal('Run `robonet app up` in its folder.')} Without a Compose file, set \`hasGrantedUlimits\` in its containers.`;
+  return [{ code: 'SERVICE_ULIMITS_UNAPPROVED', severity: 'warning', subject: name, text, ...next }];
 }
 
 function failing(

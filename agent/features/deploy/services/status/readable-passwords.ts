@@ -2,6 +2,7 @@
  * Finds passwords that are written in a definition. A stolen remote device reveals those of its own apps, and of
  * definitions that were stored before mesh version 3. Pure.
  */
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { findPasswords } from '#agent/lib/secrets/passwords.ts';
 import type { Dependant } from '#agent/platform/authority/dependants.ts';
 import type { Problem } from '#agent/platform/feature.ts';
@@ -34,8 +35,8 @@ export function plainPasswords(name: string, spec: ServiceSpec): readonly Proble
   const places = placesOfPasswords(spec);
   if (places.length === 0) return [];
   const text = `every node can read ${places.join(', ')} of ${name}`;
-  const next = `Run \`robonet app up\` in its folder, or apply its Compose file on the web page. That encrypts the passwords; also change them, because the history keeps the old ones.`;
-  return [{ code: 'SERVICE_PASSWORD_READABLE', severity: 'notice', subject: name, text, next }];
+  const next = advise`${inTerminal('Run `robonet app up` in its folder, or apply its Compose file on the web page.')} That encrypts the passwords; also change them, because the history keeps the old ones.`;
+  return [{ code: 'SERVICE_PASSWORD_READABLE', severity: 'notice', subject: name, text, ...next }];
 }
 
 /** Returns the passwords in a definition that the owner should change when a remote device leaves the mesh. */

@@ -2,6 +2,7 @@
  * Runs the holder's or the standby's side of each service's volumes on this node, and deletes the copies of removed
  * volumes.
  */
+import { inTerminal } from '#core/errors/advice.ts';
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import { join } from 'node:path';
@@ -173,7 +174,9 @@ export class LocalVolumes {
     if (earlier !== undefined)
       throw refused(
         `${earlier} is from volumes of ${service} that this mesh does not know`,
-        `Rename the folder ${service}.ID in that path, and bring the data in with \`robonet volume import\`.`,
+        inTerminal(
+          `Rename the folder ${service}.ID in that path, and bring the data in with \`robonet volume import\`.`,
+        ),
       );
     await swapRecord(this.#parts, service, { revision: stored?.revision ?? 0, value: emptySet(holder) });
     await sets.get(service);

@@ -1,6 +1,7 @@
 /** Offers the volumes that an earlier installation has left on a disk, and copies them into the mesh. */
 import { Mutex } from 'async-mutex';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import * as z from 'zod';
 import { lossesOf } from '../model/describe.ts';
 import { notFound, refused } from '../public/errors.ts';
@@ -53,7 +54,7 @@ export class Recovery {
       severity: 'warning',
       subject: folder,
       text: describeOldFolder(this.#parts.platform, folder),
-      ...advise`Run ${recover}. With --dry-run, it only lists them.`,
+      ...advise`Run ${recover}. ${inTerminal('With --dry-run, it only lists them.')}`,
     }));
   }
 
@@ -78,7 +79,7 @@ export class Recovery {
     if (folders.length === 0 || (named !== undefined && found.length === 0))
       throw notFound(
         `${platform.members.self().name} has no volumes of ${named ?? 'an earlier installation'} to recover`,
-        'Mount the old data disk, and name its node with --on.',
+        inTerminal('Mount the old data disk, and name its node with --on.'),
       );
     if (!dryRun && named === undefined) this.#recovered.writeJson(folders);
     await this.scan();
@@ -145,13 +146,13 @@ export class Recovery {
     if (!isOnline(parts, record.holder))
       throw refused(
         `${holder} holds the volumes of ${service}, and is offline`,
-        `Bring it back. If it is the earlier installation, run \`robonet node forget ${holder}\`.`,
+        advise`Bring it back. ${inTerminal(`If it is the earlier installation, run \`robonet node forget ${holder}\`.`)}`,
       );
     if (!isNamed) return `${holder} holds volumes of that service; ${replace}`;
     if (record.holder === self.aid) return null;
     throw refused(
       `the volumes of ${service} are on ${holder}`,
-      `Run \`robonet volume move ${service} --to ${self.name}\` first.`,
+      inTerminal(`Run \`robonet volume move ${service} --to ${self.name}\` first.`),
     );
   }
 

@@ -1,4 +1,4 @@
-import { type Advice } from '#agent/platform/health/remedy.ts';
+import { type Advice, advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors, Fault } from '#core/errors/fault.ts';
@@ -10,7 +10,7 @@ export const errors = defineErrors({
     why: 'No volume has this name, or no snapshot matches.',
     effect: 'Nothing was changed.',
     changedNothing: true,
-    next: 'Run `robonet volume list`.',
+    ...advise`Run ${listing('volume list')}.`,
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -19,7 +19,7 @@ export const errors = defineErrors({
     title: 'the change to the volume was refused',
     why: 'It would lose data, allow two writers, or needs a node or a mechanism that is not available.',
     effect: 'The data is unchanged.',
-    next: 'Run `robonet volume list` and `robonet status`.',
+    ...advise`Run ${listing('volume list')} and ${listing('status')}.`,
     retry: 'never',
     exit: EXIT.failed,
   },
@@ -38,20 +38,21 @@ export const errors = defineErrors({
     title: 'the data of the volume is not available on its holder',
     why: 'Its disk is missing, full or damaged, or has older data than a standby.',
     effect: 'The service does not start there. The copies on other nodes are unchanged.',
-    next: 'Repair the disk. Or use another copy with `robonet volume move SERVICE --to NODE --accept-loss`.',
+    ...advise`Repair the disk. ${inTerminal('Or use another copy with `robonet volume move SERVICE --to NODE --accept-loss`.')}`,
     retry: 'never',
     exit: EXIT.failed,
   },
 });
 
-export const unavailable = (text: string, next: string): Fault =>
+export const unavailable = (text: string, next: Advice | string): Fault =>
   new Fault(errors.volumeDataUnavailable, text, { next });
 export const refused = (text: string, next?: Advice | string): Fault =>
-  new Fault(errors.volumeChangeRefused, text, typeof next === 'string' ? { next } : next);
+  new Fault(errors.volumeChangeRefused, text, { next });
 export const notFound = (text: string, next?: Advice | string): Fault =>
-  new Fault(errors.volumeNotFound, text, typeof next === 'string' ? { next } : next);
+  new Fault(errors.volumeNotFound, text, { next });
 
 /** The next step for volumes whose holder has left the mesh. */
-export function nextForOrphaned(service: string): string {
-  return `\`robonet status\` names any copy that can take over. To use a backup instead, run \`robonet backup restore ${service} --from TARGET\`.`;
+export function nextForOrphaned(service: string): Advice {
+  const restore = inTerminal(`To use a backup instead, run \`robonet backup restore ${service} --from TARGET\`.`);
+  return advise`${listing('status')} names any copy that can take over. ${restore}`;
 }

@@ -7,6 +7,7 @@ import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.
 import { listOf } from '#agent/platform/contract/answers.ts';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -97,7 +98,10 @@ export async function fetchFiles(
   const removes = invocation.flag('removeSourceFiles');
   // A repeated fetch finds nothing once it has removed the files.
   if (entries.length === 0 && !removes)
-    throw notFound(printable(`nothing in ${volume} matches ${path}`), `See \`robonet volume files ${volume}\`.`);
+    throw notFound(
+      printable(`nothing in ${volume} matches ${path}`),
+      inTerminal(`See \`robonet volume files ${volume}\`.`),
+    );
   if (isPattern(path) && statSync(target, { throwIfNoEntry: false })?.isDirectory() === false)
     throw refused(printable(`${target} is not a folder`), 'Name a folder for the files that match.');
   const base = isPattern(path) ? baseOf(path) : path;

@@ -2,7 +2,7 @@
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Span } from '#agent/platform/definitions/undo-points.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
-import type { Advice } from '#agent/platform/health/remedy.ts';
+import type { Advice } from '#core/errors/advice.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import type { Transaction } from '#mesh/store/types.ts';
 import type { VolumeSet, KeptUpdate, Mark } from './records.ts';

@@ -1,4 +1,5 @@
 /** Plans `node take-over`, including any repair of the quorum. */
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { findNode } from '#agent/cli/find-node.ts';
@@ -37,7 +38,10 @@ export async function planTakeover(api: ApiCaller, lost: string): Promise<Plan> 
     : undefined;
   const newest = repair?.survivors[0]?.name ?? repair?.heir;
   if (newest !== repair?.heir)
-    throw refused(`${newest} has a newer log than this node`, `Run \`robonet node take-over ${name}\` on ${newest}.`);
+    throw refused(
+      `${newest} has a newer log than this node`,
+      inTerminal(`Run \`robonet node take-over ${name}\` on ${newest}.`),
+    );
   return { ...plan, name, repair, steps: stepsOf(plan, repair), input: { node, name, repair: repair?.id ?? null } };
 }
 

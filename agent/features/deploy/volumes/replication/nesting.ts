@@ -1,6 +1,7 @@
 /** Finds the subvolumes that an app has made in its volumes. Automatic snapshots, and thus the standbys, lack their contents. */
 import type { Problem } from '#agent/platform/health/health.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { advise } from '#core/errors/advice.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { describePaths } from '../public/describe-paths.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';

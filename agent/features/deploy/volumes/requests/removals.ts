@@ -1,9 +1,9 @@
 /** Everything that deletes data or shortens its history. Each request needs approval; the nodes then carry it out. */
 import { snapshotsOf } from '../public/remedies.ts';
 import { STATUS } from '#agent/platform/health/common-remedies.ts';
-import { advise } from '#agent/platform/health/remedy.ts';
 import * as z from 'zod';
 import { notFound, refused } from '../public/errors.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { pathOf } from '../sets/contents.ts';
 import { describeRetention } from '../model/describe.ts';
@@ -83,7 +83,7 @@ export class Removals {
     if (tenMinutely + hourly + daily + weekly > LIMITS.retainedSnapshotsMax)
       throw refused(
         `the counts add up to more than ${String(LIMITS.retainedSnapshotsMax)}`,
-        'Use --weekly or backups for a longer history.',
+        inTerminal('Use --weekly or backups for a longer history.'),
       );
     const retention = { tenMinutely, hourly, daily, weekly };
     const writes = [{ kind: 'put', key: KEYS.retention + folderNameOf(service, record), value: retention }] as const;
@@ -145,7 +145,10 @@ export class Removals {
 
   #removalOfAll({ service, record, names }: Found): Transaction['writes'] {
     if (this.#usedBy(service).length > 0)
-      throw refused(`service ${service} uses them`, `Run \`robonet service stop ${serviceOfSet(service)}\` first.`);
+      throw refused(
+        `service ${service} uses them`,
+        inTerminal(`Run \`robonet service stop ${serviceOfSet(service)}\` first.`),
+      );
     const { holder, formerNames } = record;
     return [
       {

@@ -1,11 +1,11 @@
 /** The commands that change or export volumes. Each checks the request, and passes it to the node that has the data. */
 import { snapshotsOf, useCopyOn } from '../public/remedies.ts';
 import { serviceDetails } from '#agent/platform/health/common-remedies.ts';
-import { advise } from '#agent/platform/health/remedy.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { FileEntry } from '../public/schemas.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
+import { advise } from '#core/errors/advice.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { HOUR, MINUTE } from '#core/time/time.ts';
 import { nextForOrphaned, notFound, refused } from '../public/errors.ts';

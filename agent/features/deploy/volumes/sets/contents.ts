@@ -1,5 +1,6 @@
 /** The folders of a service's volumes on their holder. Call these functions on the disk queue. */
 import { join } from 'node:path';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { VolumePlan } from '../public/interfaces.ts';
 import { refused, unavailable } from '../public/errors.ts';
@@ -166,6 +167,6 @@ export function asidePathOf({ parts }: LocalSet, path: string, at = parts.platfo
 export function missing(service: string, what: string): Error {
   return unavailable(
     `${service} cannot run, because its holder has lost ${what}`,
-    `Connect the data disk. Or use another copy with \`robonet volume move ${service} --to NODE --accept-loss\`, or run \`robonet volume import\`.`,
+    advise`Connect the data disk. ${inTerminal(`Or use another copy with \`robonet volume move ${service} --to NODE --accept-loss\`, or run \`robonet volume import\`.`)}`,
   );
 }

@@ -1,4 +1,5 @@
 /** Which node holds which volumes of a global service. A node holds at most one set of it, and none has a standby. */
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { memberOf, nameOf, type Parts } from './parts.ts';
 import { refused } from '../public/errors.ts';
@@ -31,7 +32,7 @@ export function requireOnlySet(parts: Parts, set: string, node: string): void {
   if (rival !== undefined)
     throw refused(
       `${service} already has the volumes ${rival.key} on ${nameOf(parts, rival.value.holder)}`,
-      `Name those instead of ${set}. \`robonet backup get\` copies files out of a backup.`,
+      advise`Name those instead of ${set}. ${inTerminal('`robonet backup get` copies files out of a backup.')}`,
     );
 }
 
@@ -61,7 +62,7 @@ export function newHolderOf(parts: Parts, set: string, chosen: string | undefine
   const namesake = namesakeOf(parts, set);
   const node = chosen ?? (isNodeSet(set) ? namesake : members.self())?.aid;
   if (node === undefined)
-    throw refused(`the node of ${set} is not an online member`, 'Add it, or choose another with --on.');
+    throw refused(`the node of ${set} is not an online member`, inTerminal('Add it, or choose another with --on.'));
   // A replacement may have begun a set of its own before it got the name of the lost node.
   if (node !== namesake?.aid || parts.sets.local.get(set) === undefined) requireOnlySet(parts, set, node);
   return node;

@@ -1,7 +1,7 @@
 /** Gives a service's volumes to a new name. Only their records change, so every copy and snapshot follows. */
 import { removalOf } from '../public/remedies.ts';
 import { STATUS } from '#agent/platform/health/common-remedies.ts';
-import { advise } from '#agent/platform/health/remedy.ts';
+import { advise } from '#core/errors/advice.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { Transaction } from '#mesh/store/types.ts';
 import { refused } from '../public/errors.ts';

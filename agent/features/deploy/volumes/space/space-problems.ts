@@ -1,6 +1,7 @@
 /** The problems of a nearly full disk, and of a volume near its limit. */
 import type { Problem } from '#agent/platform/health/health.ts';
-import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
+import { type Advice, advise } from '#core/errors/advice.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LocalSet } from '../sets/local-set.ts';

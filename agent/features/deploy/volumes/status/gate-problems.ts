@@ -1,6 +1,7 @@
 /** The problems of this node's sync gate: saves that wait, apps that lack the filter, and containers that were kept. */
 import type { Problem } from '#agent/platform/health/health.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import type { Holder } from '../holder/holder.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LocalSet } from '../sets/local-set.ts';
@@ -61,7 +62,7 @@ function keptContainers({ parts, service, workload }: LocalSet): readonly Proble
       subject: service,
       service,
       text: `${service} lacks files that it had saved beside a mounted file; they are in the container ${names.join(' and ')}`,
-      next: `On ${node}, copy them with \`podman cp\`, and then run \`podman rm --depend --filter name=robonet_kept.${service}.\`. Removing the volumes of ${service} deletes them too.`,
+      ...advise`${inTerminal(`On ${node}, copy them with \`podman cp\`, and then run \`podman rm --depend --filter name=robonet_kept.${service}.\`.`)} Removing the volumes of ${service} deletes them too.`,
     },
   ];
 }

@@ -1,7 +1,7 @@
 /** The question whether an app should follow its devices away from a node that cannot be reached. */
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
-import { advise } from '#agent/platform/health/remedy.ts';
+import { advise } from '#core/errors/advice.ts';
 import type { VolumeSet } from '../public/records.ts';
 import { nameOf, type Parts } from '../sets/parts.ts';
 import { rescue } from './advice.ts';

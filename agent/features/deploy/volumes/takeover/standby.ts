@@ -3,9 +3,9 @@
  * lost.
  */
 import { forgetRemedy } from '#agent/platform/health/common-remedies.ts';
-import { advise } from '#agent/platform/health/remedy.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { advise } from '#core/errors/advice.ts';
 import { assert } from '#core/errors/assert.ts';
 import { isRecent, type StandbyCopy } from '../lease/choices.ts';
 import { acceptsLoss, COMPLETE_LAG_MS_MAX, completeStandbysOf } from '../lease/completeness.ts';

@@ -1,6 +1,6 @@
 /** Continues the services of a node that its owner has declared switched off. */
 import { forgetRemedy, pageOfNode } from '#agent/platform/health/common-remedies.ts';
-import { advise, pageRemedy } from '#agent/platform/health/remedy.ts';
+import { advise, inTerminal, pageRemedy } from '#core/errors/advice.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { refused } from '../public/errors.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -65,6 +65,6 @@ export async function requireOff(parts: Parts, { aid, name, address }: NodeView)
   if (address !== null && (await parts.platform.node.probePort(address)) !== 'unreachable')
     throw refused(
       `a machine still answers at ${address}, so the services of ${name} may be running`,
-      advise`Switch it off, or start its agent. If it was reinstalled, run ${forgetRemedy(name)}. If the mesh is read-only, that needs \`robonet voters repair\` first.`,
+      advise`Switch it off, or start its agent. If it was reinstalled, run ${forgetRemedy(name)}. ${inTerminal('If the mesh is read-only, that needs `robonet voters repair` first.')}`,
     );
 }

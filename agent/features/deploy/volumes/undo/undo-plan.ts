@@ -16,10 +16,10 @@ export function snapshotBefore(
   if (first === undefined) return undefined;
   const { snapshot, at, replacedBy } = first;
   if (snapshot === null) return { whyKept: 'its volumes had no snapshot; if their data was changed, restore a backup' };
-  const next = `run \`robonet volume restore ${service} --snapshot ${snapshot}\``;
+  const restore = `run \`robonet volume restore ${service} --snapshot ${snapshot}\``;
   if (replacedBy !== undefined)
-    return { whyKept: `${replacedBy} replaced its data afterwards; to discard that, ${next}` };
+    return { whyKept: `${replacedBy} replaced its data afterwards; to discard that, ${restore}` };
   if (at < span.since)
-    return { whyKept: `the node began to change its data earlier; use a longer --since, or ${next}` };
+    return { whyKept: `the node began to change its data earlier; use a longer --since, or ${restore}` };
   return { snapshot, at };
 }

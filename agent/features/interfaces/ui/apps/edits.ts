@@ -6,6 +6,7 @@ import { stepSentences } from '#agent/features/cluster/changes/public/wording.ts
 import { deployService } from '#agent/features/deploy/services/public/deploy-change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Field, Values } from '#agent/platform/contract/panel.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { checkFiles } from './changes.ts';
@@ -96,7 +97,7 @@ async function readEditable(api: ApiCaller, name: string): Promise<Editable> {
   const view = await api.call('services.source', { name });
   if (view === null)
     throw new Fault(ERROR_CODE.invalidCommandLine, `The mesh has no Compose file of ${name}.`, {
-      next: 'Run `robonet app up` in its folder once.',
+      next: inTerminal('Run `robonet app up` in its folder once.'),
     });
   const { files, composeFiles } = view.source;
   const composed = Object.entries(files).filter(([path, file]) => {

@@ -7,7 +7,7 @@ export function NoticeView({
   tone,
   text,
   next,
-  inTerminal,
+  inTerminal = [],
   children,
 }: Message & { children?: ComponentChildren }): JSX.Element {
   return (
@@ -19,11 +19,11 @@ export function NoticeView({
         <Prose text={next} />
       </p>
       {children}
-      {inTerminal && (
+      {inTerminal.length > 0 && (
         <details class="consequences">
           <summary>In a terminal</summary>
           <p>
-            <Prose text={inTerminal} />
+            <Prose text={inTerminal.join(' ')} />
           </p>
         </details>
       )}

@@ -2,7 +2,8 @@ import { globSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { features } from '#agent/features.ts';
 import { appLog, choiceOfData, goBack } from '#agent/features/deploy/services/public/remedies.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault, faultFromReport } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import { Pages } from '../pages.ts';
@@ -25,15 +26,24 @@ describe('the advice of a problem', () => {
   });
 
   test('moves a sentence that needs a terminal whole, with its condition', () => {
-    expect(shown(advise`Run ${restart}. If that fails, run ${renew}, or add --force.`)).toMatchObject({
+    expect(shown(advise`Run ${restart}. If that fails, run ${renew}.`)).toMatchObject({
       next: 'Choose “Restart”.',
-      inTerminal: 'If that fails, run `robonet https local --renew`, or add --force.',
+      inTerminal: ['If that fails, run `robonet https local --renew`.'],
     });
+    expect(shown(advise`Free space. If you must, add ${inTerminal('--force')}. Then wait.`)).toMatchObject({
+      next: 'Free space. Then wait.',
+      inTerminal: ['If you must, add --force.'],
+    });
+  });
+
+  test('keeps a sentence that only looks like advice for a terminal', () => {
+    const next = 'Remove the option --colour from the command of the app.';
+    expect(shown({ next })).toMatchObject({ next, inTerminal: undefined });
   });
 
   test('gets no button or link for a command that only its text names', () => {
     const next = 'Run `robonet app rollback a --with-data`.';
-    expect(shown({ next })).toMatchObject({ next: '', inTerminal: next, actions: [], link: undefined });
+    expect(shown(inTerminal(next))).toMatchObject({ next: '', inTerminal: [next], actions: [], link: undefined });
   });
 
   test('leaves out a remedy that the role may not use', () => {
@@ -97,6 +107,14 @@ describe('a failed change', () => {
     expect((await find(pages, actions[1])).input).toEqual({ name: 'a', target: { kind: 'rollback', withData: true } });
     pages.withdrawFailure();
     await expect(find(pages, actions[1])).rejects.toThrow('this has changed');
+  });
+
+  test('keeps the advice for a terminal apart after it has crossed a connection', async () => {
+    const fault = new Fault('RN-AGENT-008', 'it failed', { next: advise`Wait. ${inTerminal('Or add --force.')}` });
+    const { error } = (await pagesOf('admin')).failureOf(
+      faultFromReport(JSON.parse(JSON.stringify(errorReport(fault)))),
+    );
+    expect(error).toMatchObject({ next: 'Wait.', inTerminal: ['Or add --force.'] });
   });
 
   test('gives a viewer no button', async () => {

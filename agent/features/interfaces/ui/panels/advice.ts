@@ -1,6 +1,6 @@
 /**
- * Presents a next step on the page. Its buttons and links come only from its remedies, never from its text. A sentence
- * is shown whole or not at all.
+ * Presents a next step on the page. Its buttons and links, and what needs a terminal, come only from its data, never from
+ * its words. A sentence is shown whole or not at all.
  */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { LabelledLink, Notice } from '#agent/platform/contract/panel.ts';
@@ -21,9 +21,6 @@ interface Offer {
   readonly isPermitted: boolean;
 }
 
-const COMMAND_MARKS = ['robonet', 'sudo', 'provision'].map((program) => `\`${program} `);
-/** A sentence that contains one of these is about a command, a flag or an environment variable. */
-const TERMINAL_MARKS = [...COMMAND_MARKS, ' --', '(--', '`--', 'ROBONET_', 'In a terminal'];
 const NOT_PERMITTED = 'Your role may not do that. Ask an admin.';
 
 /** Returns the buttons of the remedies, and a link to the page of the first remedy that has a page instead. */
@@ -39,19 +36,21 @@ export function controlsFor(api: ApiCaller, remedies: readonly Remedy[] = []): P
 
 /**
  * Returns a notice as a role reads it on the page. A sentence about a button that the role lacks is left out, and one
- * that needs a terminal moves to `inTerminal`.
+ * with a passage of `inTerminal`, or with a remedy that has neither button nor page, moves to `inTerminal`.
  */
 export function withPageAdvice(api: ApiCaller, { remedies = [], ...notice }: Notice, mayCall: MayCall): Notice {
   const offers = remedies.flatMap((remedy) => offerOf(api, remedy, mayCall) ?? []);
-  const { next, inTerminal } = adviceOf(notice.next, offers);
+  const unoffered = remedies.map(mentionOf).filter((mention) => !offers.some((offer) => offer.mention === mention));
+  const passages = [...(notice.inTerminal ?? []).flatMap(sentencesOf), ...unoffered];
+  const { next, inTerminal } = split(notice.next, offers, passages);
   const hasNoButton = offers.every(({ verb, isPermitted }) => verb !== 'choose' || !isPermitted);
   const isForOthers = hasNoButton && offers.some(({ isPermitted }) => !isPermitted);
   return {
     ...notice,
     next: isForOthers ? `${next} ${NOT_PERMITTED}`.trim() : next,
-    ...(inTerminal !== '' && { inTerminal }),
+    inTerminal: inTerminal.length === 0 ? undefined : inTerminal,
     ...(notice.consequences && {
-      consequences: notice.consequences.map((line) => ({ ...line, next: adviceOf(line.next, offers).next })),
+      consequences: notice.consequences.map((line) => ({ ...line, next: split(line.next, offers, passages).next })),
     }),
   };
 }
@@ -65,17 +64,20 @@ function offerOf(api: ApiCaller, remedy: Remedy, mayCall: MayCall): Offer | unde
   return page && { mention, name: `“${page.title}”`, verb: 'open', isPermitted: true };
 }
 
-function adviceOf(text: string, offers: readonly Offer[]): { next: string; inTerminal: string } {
+function split(
+  text: string,
+  offers: readonly Offer[],
+  passages: readonly string[],
+): { next: string; inTerminal: readonly string[] } {
   const onPage: string[] = [];
   const inTerminal: string[] = [];
   for (const sentence of sentencesOf(text)) {
     const mentioned = offers.filter(({ mention }) => sentence.includes(mention));
     if (mentioned.some(({ isPermitted }) => !isPermitted)) continue;
-    const named = mentioned.reduce(withName, sentence);
-    if (TERMINAL_MARKS.some((mark) => ` ${named}`.includes(mark))) inTerminal.push(sentence);
-    else onPage.push(named);
+    if (passages.some((passage) => sentence.includes(passage))) inTerminal.push(sentence);
+    else onPage.push(mentioned.reduce(withName, sentence));
   }
-  return { next: onPage.join(' '), inTerminal: inTerminal.join(' ') };
+  return { next: onPage.join(' '), inTerminal };
 }
 
 /** Calls a remedy by its name on the page. A command is run, but a button is chosen and a page is opened. */

@@ -50,6 +50,7 @@ export function problemNotices(
         link: notice.link ?? linkOf(entry),
         consequences: [...(notice.consequences ?? []), ...consequences.map(({ text, next }) => ({ text, next }))],
         actions: [notice, ...consequences].flatMap(({ actions = [] }) => actions),
+        inTerminal: [notice, ...consequences].flatMap(({ inTerminal = [] }) => inTerminal),
         remedies: [notice, ...consequences].flatMap(({ remedies = [] }) => remedies),
       };
     });
@@ -77,8 +78,8 @@ export function noticeOf(api: ApiCaller, problem: ListedProblem): Notice {
   };
 }
 
-function inFull(api: ApiCaller, { severity, text, next, remedies }: ListedProblem): Notice {
-  return { tone: SEVERITY_TONES[severity], text, next, remedies, ...controlsFor(api, remedies) };
+function inFull(api: ApiCaller, { severity, text, next, remedies, inTerminal }: ListedProblem): Notice {
+  return { tone: SEVERITY_TONES[severity], text, next, remedies, inTerminal, ...controlsFor(api, remedies) };
 }
 
 function linkOf({ code, service, node }: ListedProblem): LabelledLink | undefined {

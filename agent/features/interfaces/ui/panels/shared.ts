@@ -3,6 +3,7 @@ import type { AlertView } from '#agent/features/monitoring/alerts/contract.ts';
 import type { NodeMetrics } from '#agent/features/monitoring/metrics/contract.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { Action, Cell, Figures, Notices, Panel, PanelRequest, Tone } from '#agent/platform/contract/panel.ts';
+import { adviceOf } from '#core/errors/advice.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { PageBlock } from './protocol.ts';
@@ -42,8 +43,8 @@ export const SEVERITY_TONES = {
 } as const satisfies Record<string, Tone>;
 
 export function failureBlock(error: unknown): Notices {
-  const { message, next, remedies } = errorReport(error);
-  return { kind: 'notices', notices: [{ tone: 'critical', text: message, next, remedies }] };
+  const report = errorReport(error);
+  return { kind: 'notices', notices: [{ tone: 'critical', text: report.message, ...adviceOf(report) }] };
 }
 
 export function time(value: number | null): Cell {

@@ -1,4 +1,5 @@
 /** Trust scores and Sentinel's findings, as the node that serves the page sees them. */
+import { inTerminal } from '#core/errors/advice.ts';
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { releaseNode } from '#agent/features/security/sentinel/public/release-changes.ts';
 import { trustWords } from '#agent/cli/node-text.ts';
@@ -29,7 +30,7 @@ export const trustPanel: CorePanel = {
       }));
     const observing = {
       text: 'Sentinel only observes: it raises alerts but quarantines nobody.',
-      next: 'Run `robonet sentinel mode enforce`.',
+      ...inTerminal('Run `robonet sentinel mode enforce`.'),
     };
     const notices = [
       ...(mode === 'observe' ? [observing] : []),

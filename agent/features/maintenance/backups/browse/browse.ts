@@ -1,4 +1,5 @@
 /** Lists and reads single files of the volumes and host paths in a backup. */
+import { type Advice, inTerminal } from '#core/errors/advice.ts';
 import { quoteWord } from '#core/terminal/quoting.ts';
 import { posix } from 'node:path';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
@@ -37,14 +38,16 @@ interface Root {
 const READS_AT_ONCE = 4;
 /** A copy that was made without restic is listed as this one file. */
 const ARCHIVE = 'archive.tar';
-const LARGE_ADVICE = 'For large copies that were made without restic, run `robonet backup ls --from TARGET`.';
+const LARGE_ADVICE = inTerminal(
+  'For large copies that were made without restic, run `robonet backup ls --from TARGET`.',
+);
 const TYPES: Partial<Record<TreeNode['type'], FileListing['type']>> = { file: 'file', dir: 'folder', symlink: 'link' };
 
 /** Normalizes a path and drops a trailing slash. A `..` remains only at the start, where it matches nothing. */
 export const normalPath = (path: string): string => posix.normalize(path).replace(/^\.?\/?$|\/$/, '');
 const isWithin = (path: string, folder: string): boolean => folder === '' || `${path}/`.startsWith(`${folder}/`);
 const isArchive = ({ entries }: Root): boolean => !entries.some(snapshotOf);
-const notFound = (text: string, next = 'List the folder above it, or choose another date.'): Fault =>
+const notFound = (text: string, next: Advice | string = 'List the folder above it, or choose another date.'): Fault =>
   new Fault(errors.storedFileNotFound, printable(text), { next });
 
 export async function listFiles(backup: BackupFolder, selection: Selection): Promise<FileListing> {
@@ -114,7 +117,7 @@ async function rootsOf(
 ): Promise<{ roots: Root[]; times: number[] }> {
   const roots = new Map<string, Root>();
   const times = new Set<number>();
-  let advice: string | undefined;
+  let advice: Advice | undefined;
   const add = (folder: BackupFolder, generation: Generation, pathOf: (name: string) => string | undefined): void => {
     for (const [name, entries] of Map.groupBy(generation.entries, (entry) => entry.name)) {
       const root = pathOf(name);
@@ -159,13 +162,15 @@ async function findNode(root: Root, path: string): Promise<TreeNode> {
   if (isArchive(root))
     throw notFound(
       `that copy of ${root.path} is one archive, because it was made without restic`,
-      printable(`Get it with \`robonet backup get ${quoteWord(`${root.path}/${ARCHIVE}`)}\` and the same options.`),
+      inTerminal(
+        printable(`Get it with \`robonet backup get ${quoteWord(`${root.path}/${ARCHIVE}`)}\` and the same options.`),
+      ),
     );
   const node = await nodeIn(root, path);
   if (node !== undefined) return node;
   let earlier = root.previous;
   while (earlier !== undefined && (await nodeIn(earlier, path)) === undefined) earlier = earlier.previous;
-  const next = earlier && `An earlier backup has it; add --as-of ${new Date(earlier.time).toISOString()}`;
+  const next = earlier && inTerminal(`An earlier backup has it; add --as-of ${new Date(earlier.time).toISOString()}`);
   throw notFound(`the backup has no ${path} from that time`, next);
 }
 

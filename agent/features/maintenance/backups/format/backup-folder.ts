@@ -6,6 +6,7 @@ import * as z from 'zod';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
 import type { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
 import { jsonOf } from '#core/bytes/json.ts';
+import { type Advice, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { DataFiles, NONCE_BYTES } from './data-files.ts';
 import {
@@ -48,7 +49,7 @@ const LITTER =
 type Cursor = 'verified' | 'verified-packs';
 
 const marker = z.object({ format: z.int(), key: z.string() });
-const unusable = (text: string, next?: string): Fault =>
+const unusable = (text: string, next?: Advice | string): Fault =>
   new Fault(objectErrors.fileStoreBackupUnusable, text, next === undefined ? {} : { next });
 
 export class BackupFolder {
@@ -110,7 +111,7 @@ export class BackupFolder {
     const numbers = await this.numbers();
     const found = marker.safeParse(jsonOf((await this.#get('backup.json'))?.toString())).data;
     if (found !== undefined && found.format > FORMAT)
-      throw unusable(`${this.path} was written by a newer version`, 'Upgrade with `robonet update`.');
+      throw unusable(`${this.path} was written by a newer version`, inTerminal('Upgrade with `robonet update`.'));
     if (found?.key === this.#key.id) return 'ours';
     for (const number of numbers) if ((await this.readGeneration(number)).generation !== undefined) return 'ours';
     if (found !== undefined || numbers.length > 0) return 'other-key';

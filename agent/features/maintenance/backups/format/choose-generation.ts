@@ -1,6 +1,7 @@
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import { isInFuture } from '#agent/features/storage/objects/public/history.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import type { Generation } from '../model/generations.ts';
@@ -43,12 +44,12 @@ export async function chooseGeneration(
       errors.fileStoreBackupUnusable,
       `the generations of ${folder.path} are missing, and its data cannot be restored without them`,
       {
-        next: 'Put its folder `generations` back, or use another backup. If the store is intact, run `robonet backup run` again.',
+        next: advise`Put its folder \`generations\` back, or use another backup. ${inTerminal('If the store is intact, run `robonet backup run` again.')}`,
       },
     );
   if (numbers.length === 0)
     throw new Fault(errors.fileStoreBackupUnusable, `${folder.path} has no generation: its first run did not finish`, {
-      next: 'Run `robonet backup run` again on the mesh that made it.',
+      next: inTerminal('Run `robonet backup run` again on the mesh that made it.'),
     });
   const what =
     wanted === undefined ? (asOf === Infinity ? 'generation' : 'generation from that time') : `generation ${wanted}`;
@@ -56,7 +57,7 @@ export async function chooseGeneration(
     errors.fileStoreBackupUnusable,
     `${folder.path} has no ${skipped.length === 0 && asOf < Infinity ? '' : 'intact '}${what}`,
     {
-      next: `List them with \`robonet backup list ${folder.storage.name}\`.`,
+      next: inTerminal(`List them with \`robonet backup list ${folder.storage.name}\`.`),
     },
   );
 }

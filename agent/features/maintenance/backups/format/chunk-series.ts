@@ -5,6 +5,7 @@
 import { volumesAmong } from '../public/migrations.ts';
 import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
+import { adviceOf } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -317,8 +318,8 @@ export class ChunkSeries {
       return undefined;
     } catch (error) {
       this.#signal.throwIfAborted();
-      const next = isFault(error) ? error.next : 'Check the disk, and run the backup again.';
-      return { cause: `the space of expired generations was not freed: ${messageOf(error)}`, next };
+      const advice = adviceOf(isFault(error) ? error : 'Check the disk, and run the backup again.');
+      return { cause: `the space of expired generations was not freed: ${messageOf(error)}`, ...advice };
     }
   }
 

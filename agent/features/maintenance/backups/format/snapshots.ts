@@ -84,7 +84,7 @@ export class Snapshots {
       // An archive beside the snapshots would need the space a second time.
       if (!isFault(error, ERROR_CODE.resticUnavailable) || earlier !== undefined) throw error;
       const text = `${error.message}, so ${files.path} is read whole, without exclusions, and cannot be browsed`;
-      this.withoutRestic ??= { cause: text, next: error.next };
+      this.withoutRestic ??= { cause: text, next: error.next, inTerminal: error.inTerminal };
       this.#context.output.note(printable(`${text}. ${error.next}`));
       return undefined;
     }

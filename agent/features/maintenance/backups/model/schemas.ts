@@ -1,5 +1,6 @@
 /** The schemas of schedules, results and listings, for the API and the key-value store. */
 import * as z from 'zod';
+import { errorRemedies, terminalPassages } from '#agent/platform/health/remedy-schema.ts';
 import { wall } from '#agent/platform/documents/shared.ts';
 import { periods } from './history.ts';
 import { loss } from './holds.ts';
@@ -76,7 +77,7 @@ export const good = z.object({
   keyId: z.string().max(64).optional().describe('of the key that encrypts it'),
   sealedTo: z.string().max(100).nullish().describe('the public recovery key of its secrets; null without secrets'),
   withoutRestic: z
-    .object({ cause: z.string(), next: z.string() })
+    .object({ cause: z.string(), next: z.string(), inTerminal: terminalPassages })
     .optional()
     .describe('files were copied as one archive'),
   lostGenerations: count.default(0).describe('older generations that are damaged and set aside'),
@@ -102,6 +103,8 @@ export const good = z.object({
 export const failure = z.object({
   cause: z.string(),
   next: z.string(),
+  remedies: errorRemedies,
+  inTerminal: terminalPassages,
   service: z.string().max(100).optional().describe('whose volumes could not be read'),
   losses,
   isVerified,

@@ -4,6 +4,7 @@ import { dateOfRun } from '../model/newest-copy.ts';
 import { type DatedBackup, datedBackup, missedText } from '../model/schemas.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors } from '../storage/errors.ts';
 import type { Parts } from './parts.ts';
@@ -42,7 +43,7 @@ export async function restoreApp(
   const acting = platform.as(by);
   const app = (await acting.api.call('services.definitions', {})).find((each) => each.name === serviceOfSet(name));
   const volumes = Object.keys(app?.spec.volumes ?? {});
-  const next = `Run \`robonet backup restore ${name}\` on the computer that has the recovery key.`;
+  const next = inTerminal(`Run \`robonet backup restore ${name}\` on the computer that has the recovery key.`);
   if (volumes.length === 0)
     throw new Fault(errors.backupNotFound, `${name} ${app === undefined ? 'is not deployed' : 'has no volumes'}`, {
       next,

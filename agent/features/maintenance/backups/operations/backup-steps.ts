@@ -3,6 +3,7 @@ import * as z from 'zod';
 import type { Next } from '#agent/platform/contract/operation.ts';
 import type { OperationSteps, StepContext } from '#agent/platform/feature.ts';
 import { isTransient } from '#agent/platform/operations/rules.ts';
+import { type Advice, adviceOf, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, faultFromReport, ignoreFault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -34,7 +35,7 @@ const RESULT_TEXT_MAX = 200;
 
 type Context = Pick<StepContext, 'platform' | 'principal' | 'signal' | 'emit'>;
 
-function failed(cause: string, next = errors.backupFailed.next): Fault {
+function failed(cause: string, next?: Advice): Fault {
   return new Fault(errors.backupFailed, cause, { next });
 }
 
@@ -73,9 +74,7 @@ async function copy(task: BackupTask, owner: WorkerSpec['owner'], context: Conte
     });
   } catch (error) {
     signal.throwIfAborted();
-    throw isFault(error) && !isTransient(error)
-      ? error
-      : failed(messageOf(error), isFault(error) ? error.next : undefined);
+    throw isFault(error) && !isTransient(error) ? error : failed(messageOf(error), isFault(error) ? error : undefined);
   }
 }
 
@@ -123,13 +122,13 @@ async function runSchedule(context: StepContext<ScheduledRunInput, ScheduledChec
       !context.signal.aborted &&
       !hasRecorded('lastFailure')
     ) {
-      const failure = { cause: error.message, next: error.next };
+      const failure = { cause: error.message, ...adviceOf(error) };
       await registry.record(schedule, { failure }, true, principal).catch(ignoreFault);
     }
     throw error;
   });
   const { lastGood, lastFailure } = registry.find(schedule) ?? {};
-  if (lastFailure != null && hasRecorded('lastFailure')) throw failed(lastFailure.cause, lastFailure.next);
+  if (lastFailure != null && hasRecorded('lastFailure')) throw failed(lastFailure.cause, lastFailure);
   // The schedule then repeats the run, so that `status` gets a result.
   if (lastGood == null || !hasRecorded('lastGood')) throw failed('its result could not be recorded');
   await context.save({ ...resultOf(lastGood, drills), ...(unrecorded !== undefined && { unrecorded }) });
@@ -172,7 +171,7 @@ async function runSingle(context: StepContext<SingleRunInput, true>): Promise<vo
   const isFromAdmin = principal.operation !== undefined || principal.node === platform.members.self().aid;
   if (!isFromAdmin || (platform.node.policy().admins ?? 1) > 1)
     throw new Fault(ERROR_CODE.operatorNotPermitted, 'this node uses such credentials only with an approved schedule', {
-      next: 'Add --every to schedule the backup.',
+      next: inTerminal('Add --every to schedule the backup.'),
     });
   const credentials = (await platform.use('secrets')).open(target, sealed);
   if (credentials === undefined) throw failed('its credentials are sealed to another node');

@@ -6,6 +6,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { digestOf } from '#agent/platform/operations/signature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { advise, listing } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE, type Millis } from '#core/time/time.ts';
 import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
@@ -94,7 +95,7 @@ export class RestorePlans {
     const plan = this.#all.get(id);
     if (plan !== undefined) return plan;
     throw new Fault(errors.restoreUnfinished, 'the node no longer knows that restore', {
-      next: 'If it had begun, `robonet status` reports it unless it has succeeded. Otherwise restore again.',
+      next: advise`If it had begun, ${listing('status')} reports it unless it has succeeded. Otherwise restore again.`,
     });
   }
 

@@ -1,4 +1,5 @@
 /** The steps of the operation `backups.restore`. */
+import { adviceForRunning } from '../public/restore-remedies.ts';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 import type { Next } from '#agent/platform/contract/operation.ts';
 import type { OperationSteps, Platform, StepContext } from '#agent/platform/feature.ts';
@@ -57,7 +58,7 @@ async function check(order: RestoreOrder, acting: Platform): Promise<void> {
   const running = rivals.find((each) => restores.isRunning(each));
   if (running !== undefined)
     throw new Fault(errors.backupFolderBusy, `${describeRestore(running.request)} is under way`, {
-      next: 'Follow it with `robonet backup restore --resume`, or end it with --cancel.',
+      next: adviceForRunning(running.id, subjectOf(running.request)),
     });
   // The remaining rivals have stopped, or their node is off. Resuming one of them would undo this restore.
   for (const { id, request, failure } of rivals) {

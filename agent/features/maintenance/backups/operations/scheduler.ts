@@ -6,6 +6,7 @@ import { dueOf } from '#agent/features/work/workflows/public/timing.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { OperationView } from '#agent/platform/operations/view.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { backoffMs } from '#core/time/backoff.ts';
@@ -122,12 +123,14 @@ export class Scheduler {
     const schedule = this.#registry.schedules().find((each) => this.runnerOf(each) === host && each.path === path);
     if (schedule === undefined)
       throw new Fault(errors.backupNotFound, `no backup to ${path} is scheduled on ${name}`, {
-        next: `Add --every 1d to schedule it. For a single run, leave out --on and run the command on ${name}.`,
+        next: inTerminal(
+          `Add --every 1d to schedule it. For a single run, leave out --on and run the command on ${name}.`,
+        ),
       });
     const ended = this.#registry.whyEnded(schedule);
     if (ended !== null)
       throw new Fault(ERROR_CODE.operatorNotPermitted, `the backup may no longer run: ${ended}`, {
-        next: 'Add --every to become its author.',
+        next: inTerminal('Add --every to become its author.'),
       });
     return schedule;
   }

@@ -3,6 +3,7 @@ import type { SentCall } from '#agent/api/client.ts';
 import { startOperation } from '#agent/features/cluster/operations/public/client.ts';
 import type { Api, ApiCaller, InputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, faultFromReport, ignoreFault, isFault } from '#core/errors/fault.ts';
@@ -26,7 +27,7 @@ const FINAL_ERRORS: readonly string[] = [
 
 const GOES_ON = {
   effect: 'The restore goes on while its node runs.',
-  next: 'Follow it with `robonet backup restore --resume`, or end it with --cancel.',
+  ...inTerminal('Follow it with `robonet backup restore --resume`, or end it with --cancel.'),
 };
 
 export interface Follower {

@@ -1,5 +1,6 @@
 /** Reads the result of `backups.locate`. */
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 
@@ -9,6 +10,6 @@ type Located = OutputOf<Api['backups.locate']>;
 export function readerOf({ from, node, offlineNode }: Located): Located['node'] {
   if (offlineNode === undefined) return node;
   throw new Fault(ERROR_CODE.noLinkToPeer, `the backup in ${from} is on ${offlineNode}, which is offline`, {
-    next: `Bring ${offlineNode} back online. Or attach the backup's disk to another machine, and name its folder with --from.`,
+    next: advise`Bring ${offlineNode} back online. ${inTerminal("Or attach the backup's disk to another machine, and name its folder with --from.")}`,
   });
 }

@@ -1,6 +1,5 @@
 /** Plans a replacement. */
 import { forgetRemedy } from '#agent/platform/health/common-remedies.ts';
-import { advise } from '#agent/platform/health/remedy.ts';
 import type { ClientOptions } from '#agent/api/client.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { editStep } from '#agent/features/cluster/config/public/diff-lines.ts';
@@ -9,6 +8,7 @@ import { lossesOfDeparture } from '#agent/features/cluster/members/public/only-c
 import { confirmationWrite, definitionWrite } from '#agent/features/deploy/services/public/restored-writes.ts';
 import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { DataLoss } from '#core/errors/loss.ts';
@@ -100,7 +100,7 @@ export async function findBoard(
   const { formerAid = '', former } = (await api.call('config.reflashed', {})).find((each) => each.aid === aid) ?? {};
   if (former === undefined)
     throw new Fault(errors.invalidSetting, `${name} is offline, or is not known as the board of an offline node`, {
-      next: 'Run this through an updated member that knew the board. For another board, first run `robonet node close OLD --replaced-by NEW`.',
+      next: advise`Run this through an updated member that knew the board. ${inTerminal('For another board, first run `robonet node close OLD --replaced-by NEW`.')}`,
     });
   const { mayBeRunning, settings = {}, ...known } = former;
   if (mayBeRunning)

@@ -5,6 +5,7 @@ import { authorSchema } from '#agent/platform/authority/author.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { isTimeZone } from '#core/node/time-zone.ts';
@@ -282,7 +283,7 @@ export class Registry {
       });
     if (this.schedules().filter((other) => keyOf(other) !== keyOf(value)).length >= LIMITS.destinationsMax)
       throw new Fault(ERROR_CODE.invalidCommandLine, `a mesh has at most ${LIMITS.destinationsMax} scheduled backups`, {
-        next: 'End one with `robonet backup run FOLDER --on NODE --off`.',
+        next: inTerminal('End one with `robonet backup run FOLDER --on NODE --off`.'),
       });
     if (isDryRun) return null;
     const reason = `back up the mesh to ${value.path} on ${value.hostName} ${describeTiming(value)}, keeping ${describePolicy(value)}`;

@@ -3,6 +3,7 @@ import { requestOf } from '#agent/features/cluster/operations/public/call-list.t
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
@@ -57,7 +58,7 @@ export async function setUp(
   await api.call('backups.schedule', { ...settings, dryRun: true });
   if (recoveryKey !== undefined && ![null, recoveryKey].includes((await api.call('backups.recovery-key', {})).key))
     throw new Fault(ERROR_CODE.invalidCommandLine, 'the mesh has a recovery key already', {
-      next: 'See `robonet backup key`.',
+      next: inTerminal('See `robonet backup key`.'),
     });
 
   const name = secretOf(path);

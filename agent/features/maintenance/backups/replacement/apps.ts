@@ -2,6 +2,7 @@
 import { dataPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
 import { refused } from '#agent/features/deploy/volumes/public/errors.ts';
 import { serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { ignoreFault, isFault } from '#core/errors/fault.ts';
 import { digestOf, type PlannedApp, type Replacement } from '../public/replacement.ts';
@@ -26,7 +27,7 @@ export async function returnApp(context: Context, planned: PlannedApp): Promise<
   if (isLost && (standby ?? backup) === undefined)
     throw refused(
       'no disk, standby or backup has its data',
-      'If the old card can be read, connect it; see `robonet status`.',
+      advise`If the old card can be read, connect it; see ${listing('status')}.`,
     );
 
   const paths = spec.on.includes(board.formerAid) ? dataPathsOf(spec) : [];
@@ -38,7 +39,7 @@ export async function returnApp(context: Context, planned: PlannedApp): Promise<
     if (mayRestore) return restoreFromBackup(context, { app: name, from: backup.from });
     throw refused(
       `${board.name} lacks ${missing.join(', ')}`,
-      `Mount or create that and restore the node again, or run \`robonet backup restore ${name}\`.`,
+      inTerminal(`Mount or create that and restore the node again, or run \`robonet backup restore ${name}\`.`),
     );
   }
   await movePin(context, app, planned);
@@ -63,7 +64,7 @@ export async function returnNodeSet(
     if (set.backup === undefined)
       throw refused(
         'no disk or backup has them',
-        `If the old card can be read, connect it. To run ${serviceOfSet(name)} there without them, run \`robonet volume remove ${name}\`.`,
+        advise`If the old card can be read, connect it. ${inTerminal(`To run ${serviceOfSet(name)} there without them, run \`robonet volume remove ${name}\`.`)}`,
       );
     await restoreFromBackup(context, { volume: name, from: set.backup.from });
   }
@@ -86,7 +87,7 @@ async function recover({ input, platform: { api } }: Context, service: string): 
   else if (dataDisk !== undefined && (await api.call('disks.list', { node: on })).path === null)
     throw refused(
       'its newest data is on the data disk',
-      `If that is dead too, run \`robonet backup restore ${service}\`.`,
+      inTerminal(`If that is dead too, run \`robonet backup restore ${service}\`.`),
     );
   return isOwn;
 }

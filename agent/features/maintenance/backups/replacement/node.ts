@@ -7,6 +7,7 @@ import { isMounted, mountPointOf, refusal, usableOn } from '#agent/features/main
 import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
 import { reporterOf } from '#agent/platform/contract/work-context.ts';
 import { isTransient } from '#agent/platform/operations/rules.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { adoptionsOf } from '../public/replacement-adoptions.ts';
@@ -71,7 +72,7 @@ export async function useOwnDisk(context: Context): Promise<void> {
     if (disk === undefined)
       throw refused(
         'it was not found',
-        `Connect it. If you mounted it yourself, choose it with \`robonet store disk\`. Then restore ${name} again.`,
+        advise`Connect it. ${inTerminal('If you mounted it yourself, choose it with `robonet store disk`.')} Then restore ${name} again.`,
       );
     await callApproved('approvals.request', { name: 'disks.use', input: { disk, replace: false }, nodes: [node] });
   }
@@ -103,7 +104,7 @@ export async function restoreSecret(context: Context, secret: string): Promise<v
   const app = appOfSecret(secret);
   if (app === undefined)
     throw new Fault(errors.nodePartlyRestored, 'no online node can read them', {
-      next: `Set them again with \`robonet secret set ${secret} --on ${input.board.name}\`.`,
+      next: inTerminal(`Set them again with \`robonet secret set ${secret} --on ${input.board.name}\`.`),
     });
   let cause = 'the backup lacks them';
   try {
@@ -113,6 +114,8 @@ export async function restoreSecret(context: Context, secret: string): Promise<v
     if (signal.aborted || isTransient(error)) throw error;
     cause = messageOf(error);
   }
-  const next = `Restore ${input.board.name} again with the recovery key, or enter them again: under the app's Variables, by pasting the app, or with \`robonet app up\`.`;
+  const next = inTerminal(
+    `Restore ${input.board.name} again with the recovery key, or enter them again: under the app's Variables, by pasting the app, or with \`robonet app up\`.`,
+  );
   if ((await lostSecrets(context)).includes(secret)) throw new Fault(errors.nodePartlyRestored, cause, { next });
 }

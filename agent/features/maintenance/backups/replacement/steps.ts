@@ -10,6 +10,7 @@ import type { Next } from '#agent/platform/contract/operation.ts';
 import type { OperationSteps, Platform } from '#agent/platform/feature.ts';
 import { isTransient } from '#agent/platform/operations/rules.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
@@ -100,7 +101,9 @@ export function nextStep(input: Replacement, observed: Observed): Next<Step> {
   const { status, isOnline, done, failed } = observed;
   const member = status.nodes.find(({ aid }) => aid === board.aid);
   if (isRemote(status.nodes.find(({ aid }) => aid === board.formerAid)) && !isRemote(member)) {
-    const next = 'Write its card with --remote, or run `robonet node remote` for the new system once it has joined.';
+    const next = inTerminal(
+      'Write its card with --remote, or run `robonet node remote` for the new system once it has joined.',
+    );
     const fault = new Fault(
       ERROR_CODE.nodeNotPermitted,
       `${board.name} is a remote device, but its new system is not`,

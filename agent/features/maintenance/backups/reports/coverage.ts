@@ -1,10 +1,11 @@
 /** When each app was last backed up and last restored in a drill, and what a restore has left out. Pure. */
 import { withoutSecretNames } from '#mesh/approvals/secret-titles.ts';
+import { type Advice, advise, inTerminal } from '#core/errors/advice.ts';
 import { quoteWord } from '#core/terminal/quoting.ts';
 import type { OverviewItem, Problem } from '#agent/platform/feature.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
-import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import { DAY, type Millis } from '#core/time/time.ts';
 import type { AppBackup, Destination, Drill, LastRestore } from '../model/schemas.ts';
 import { NODE_GONE } from '../model/keys.ts';
@@ -159,7 +160,7 @@ export function lostFilesProblem(backup: Destination): Problem {
     severity: 'critical',
     scope: 'mesh',
     text: `the store has lost its files, which the backup in ${path} holds`,
-    ...advise`Run ${restore}. To do without them, back up with --allow-shrink.`,
+    ...advise`Run ${restore}. ${inTerminal('To do without them, back up with --allow-shrink.')}`,
   };
 }
 
@@ -182,7 +183,7 @@ export function restoreProblem(
       severity: 'warning',
       scope: 'mesh',
       text: `the restore from ${from} ${isFinished ? `left out ${withoutSecretNames(list)}` : 'has not finished'}`,
-      ...advise`Run it again (in a script, with --yes). To do without the rest, run ${remedy('dismisses', 'backup restore --dismiss', ['backups.record-restore', dismissed], { role: 'admin-key' })}.`,
+      ...advise`${inTerminal('Run it again (in a script, with --yes).')} To do without the rest, run ${remedy('dismisses', 'backup restore --dismiss', ['backups.record-restore', dismissed], { role: 'admin-key' })}.`,
     },
   ];
 }

@@ -1,6 +1,7 @@
 /** What keeps a good run from being complete: data that waits for the owner's decision, and torn copies. Pure. */
 import type { Problem } from '#agent/platform/health/health.ts';
-import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { type Advice, advise, inTerminal } from '#core/errors/advice.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { quoteWord } from '#core/terminal/quoting.ts';
 import { type Include, NONE, partsOf, type Undecided, UNDECIDED, withWords } from '../model/contents.ts';
@@ -9,8 +10,7 @@ import { type Destination, scheduleOptions } from '../model/schemas.ts';
 import { includeOfSchedule, undecidedOfRun } from '../public/migrations.ts';
 import { labelOf, runOf, titleOf } from './report.ts';
 
-export const TORN_ADVICE =
-  'A database in those files may not open after a restore. Keep it in a volume with copies, which has snapshots. Or leave files that you can do without out with --exclude.';
+export const TORN_ADVICE = advise`A database in those files may not open after a restore. Keep it in a volume with copies, which has snapshots. ${inTerminal('Or leave files that you can do without out with --exclude.')}`;
 
 export function gapProblems(backup: Destination): Problem[] {
   const { host, path, lastGood } = backup;

@@ -2,12 +2,13 @@
  * What `status` reports about the history of the backups: losses of data, disks that fill up, and short schedules.
  * Pure.
  */
+import { type Advice, advise, inTerminal } from '#core/errors/advice.ts';
 import { quoteWord } from '#core/terminal/quoting.ts';
 import { acceptance } from '#agent/features/cluster/status/public/risks.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
-import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { DAY, type Millis, SECOND } from '#core/time/time.ts';
@@ -78,14 +79,14 @@ function recoveryAdvice({ path, heldFrom }: SourceLoss, backup: Destination): Ad
     const restore = remedy('repairs', `backup restore --from ${from} --as-of ${asOf} --missing`, null, {
       role: 'admin-key',
     });
-    return advise`Bring the deleted files back with ${restore}. For files that were overwritten, give --files FOLDER in place of --missing.`;
+    return advise`Bring the deleted files back with ${restore}. ${inTerminal('For files that were overwritten, give --files FOLDER in place of --missing.')}`;
   }
   const list = remedy('reads', `backup ls ${quoteWord(path)} --from ${from} --as-of ${asOf}`, null, {
     role: 'admin-key',
   });
   return path.startsWith('/')
     ? advise`Check that its disk is mounted. List that copy with ${list}, and fetch files with \`get\` in place of \`ls\`. A restore fills the folder only if it is empty.`
-    : advise`List that copy with ${list}, and give the same --as-of to get or restore it.`;
+    : advise`List that copy with ${list}, and give the same ${inTerminal('--as-of')} to get or restore it.`;
 }
 
 function lossProblem(loss: SourceLoss, backup: Destination): Problem {

@@ -4,7 +4,7 @@ import { acceptance } from '#agent/features/cluster/status/public/risks.ts';
 import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact, met, type Obligation } from '#agent/platform/health/obligation.ts';
-import { type Advice, advise, pageRemedy } from '#agent/platform/health/remedy.ts';
+import { type Advice, advise, pageRemedy } from '#core/errors/advice.ts';
 import type { Millis } from '#core/time/time.ts';
 import { FILES } from '../model/holds.ts';
 import type { Destination } from '../model/schemas.ts';

@@ -1,10 +1,11 @@
 /** What `status` reports about the backups. Pure. */
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { quoteWord } from '#core/terminal/quoting.ts';
 import { counted, listOf } from '#agent/platform/contract/answers.ts';
 import type { OverviewItem } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
-import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { formatDuration, formatLimit } from '#core/terminal/duration.ts';
 import { HOUR, MINUTE, type Millis } from '#core/time/time.ts';
@@ -108,7 +109,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
     const every = formatLimit(schedule.everyMs);
     const advice =
       schedule.ended === NODE_GONE
-        ? advise`Wait if that node is being restored. Otherwise end it with ${off}. Then schedule another with \`robonet backup run FOLDER --on NODE --every ${every}\`.`
+        ? advise`Wait if that node is being restored. Otherwise end it with ${off}. Then schedule another with ${inTerminal(`\`robonet backup run FOLDER --on NODE --every ${every}\``)}.`
         : advise`Become its author with ${remedy('repairs', `${words} --every ${every}`, null, { role: 'admin-key' })}.`;
     return {
       ...base,
@@ -134,7 +135,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
         dependsOn: [fact('storing', lastFailure.service)],
         waitsForCause: true,
       }),
-      ...advise`${isAnywhere ? '' : `On ${host}: `}${lastFailure.next} ${more}`,
+      ...advise`${isAnywhere ? '' : `On ${host}: `}${lastFailure} ${more}`,
     };
   }
   if (isOverdue(backup, now))
@@ -231,7 +232,7 @@ export function archiveProblem(backup: Destination): Problem[] {
   const found = backup.lastGood?.withoutRestic;
   if (found === undefined) return [];
   const text = `${titleOf(backup)} is slow: ${found.cause}`;
-  const advice = advise`${found.next} Then run ${runOf(backup)}.`;
+  const advice = advise`${found} Then run ${runOf(backup)}.`;
   const subject = `${backup.host}:${backup.path}`;
   return [
     {

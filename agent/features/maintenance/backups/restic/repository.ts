@@ -4,6 +4,7 @@ import { constants, zstdDecompressSync } from 'node:zlib';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import type { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Storage } from '../storage/storage.ts';
@@ -47,7 +48,7 @@ export interface IndexCache {
 
 export const unusable = (text: string): Fault =>
   new Fault(errors.fileStoreBackupUnusable, text, {
-    next: 'If the mesh still has the files, repair the backup with `robonet backup run TARGET --verify`. Otherwise choose another date, or get the intact files with `restic restore`, as the file of the recovery key says.',
+    next: advise`${inTerminal('If the mesh still has the files, repair the backup with `robonet backup run TARGET --verify`.')} Otherwise choose another date, or get the intact files with \`restic restore\`, as the file of the recovery key says.`,
   });
 
 export const isDamage = (error: unknown): boolean => isFault(error, ERROR_CODE.fileStoreBackupUnusable);

@@ -11,6 +11,7 @@ import {
   transfer,
   type TransferReport,
 } from '#agent/features/storage/objects/public/transfer.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -52,7 +53,9 @@ export async function restoreObjects(
       errors.storedFileNotFound,
       `generation ${generation.number} of the backup has no object "${only}"`,
       {
-        next: `Check the name, or choose an earlier --generation from \`robonet backup list ${folder.path}\`.`,
+        next: inTerminal(
+          `Check the name, or choose an earlier --generation from \`robonet backup list ${folder.path}\`.`,
+        ),
       },
     );
   const fallbacks = new Set(generation.fallbacks);

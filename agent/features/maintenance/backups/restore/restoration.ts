@@ -3,6 +3,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { presentNamesOf } from './former-names.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { tuneHeapForTransfers } from '#core/node/buffer-collection.ts';
@@ -133,7 +134,9 @@ export async function prepare(setup: Setup): Promise<Restoration> {
     const text = failed[0]?.error ?? `that generation holds no apps, secrets or settings: ${why}`;
     if (request.app !== undefined)
       throw new Fault(errors.storedFileNotFound, text, {
-        next: "See the dates with `robonet backup ls --dates`, or restore only the app's data with --volume.",
+        next: inTerminal(
+          "See the dates with `robonet backup ls --dates`, or restore only the app's data with --volume.",
+        ),
       });
     if (isLoss && failed.length === 0) failed.push({ name: 'apps and settings', error: text });
     else base.plan.notes.push(text);

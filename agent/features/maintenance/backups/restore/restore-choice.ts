@@ -1,6 +1,7 @@
 /** Chooses the generations that a restore reads, and finds out whether something newer exists. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { BackupFolder } from '../format/backup-folder.ts';
@@ -76,7 +77,7 @@ export async function chooseVolumes(
     name === wanted || namesSet(wanted, name.split('/')[0] ?? '') || formerNames.includes(name);
   if ((await folder.numbers()).length === 0)
     throw new Fault(errors.storedFileNotFound, `${backup.path} holds no volumes`, {
-      next: `See \`robonet backup list ${backup.path}\`.`,
+      next: inTerminal(`See \`robonet backup list ${backup.path}\`.`),
     });
   const newest = await chooseGeneration(folder, number, asOf);
   const skipped: Chosen['skipped'][number][] = [];

@@ -14,6 +14,7 @@ import { validate } from '#agent/platform/codec/validate.ts';
 import type { Restore, RestoreStep } from '#agent/platform/contract/backup.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -313,7 +314,7 @@ export function findApp(name: string, items: readonly SavedItem[]): SavedItem {
   if (found !== undefined) return found;
   const names = apps.map((each) => each.name).join(', ') || 'none';
   throw new Fault(objectErrors.storedFileNotFound, printable(`that generation has no app "${name}"; it has ${names}`), {
-    next: 'Check the name, or choose another time with --as-of. Stored files need --files NAME.',
+    next: inTerminal('Check the name, or choose another time with --as-of. Stored files need --files NAME.'),
   });
 }
 
@@ -343,7 +344,7 @@ async function lossOf(
   if (isLost) return 'volumes';
   if (replaces && copy === undefined) return 'all';
   throw new Fault(ERROR_CODE.invalidCommandLine, `${name} exists, and a restore does not replace it`, {
-    next: `Restore a copy with --as NAME, or replace its data with \`robonet backup restore ${app}\`.`,
+    next: inTerminal(`Restore a copy with --as NAME, or replace its data with \`robonet backup restore ${app}\`.`),
   });
 }
 
@@ -356,7 +357,7 @@ async function refuseOfflineDevices(app: string, on: readonly string[], api: Api
   const device = nodes.find((node) => isRemote(node) && (on.includes(node.aid) || on.includes(node.name)));
   if (device !== undefined)
     throw new Fault(ERROR_CODE.noLinkToPeer, `${app} runs on the remote device ${device.name}, which is offline`, {
-      next: 'Restore it when the remote device is back. If it is gone for good, remove it first, or choose a node with --on.',
+      next: advise`Restore it when the remote device is back. ${inTerminal('If it is gone for good, remove it first, or choose a node with --on.')}`,
     });
 }
 

@@ -5,6 +5,7 @@ import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import { localFault, patient, type TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
 import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { joinParts } from '#agent/platform/codec/parts-stream.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -260,7 +261,7 @@ export class VolumeRestore {
     if (this.#archives.has(wanted) || this.#archivesOf(wanted).length > 0) return;
     const text = `that generation has no volume "${wanted}"; it has ${[...this.#archives.keys()].join(', ') || 'none'}`;
     throw new Fault(errors.storedFileNotFound, printable(text), {
-      next: `See \`robonet backup list ${this.#folder.storage.name}\`.`,
+      next: inTerminal(`See \`robonet backup list ${this.#folder.storage.name}\`.`),
     });
   }
 
@@ -322,7 +323,7 @@ export class VolumeRestore {
   }
 
   #failOrphaned(volume: string): void {
-    const error = `its holder is no longer a member. ${nextForOrphaned(serviceOf(volume))}`;
+    const error = `its holder is no longer a member. ${nextForOrphaned(serviceOf(volume)).next}`;
     this.#failed.push({ name: `volume ${volume}`, error });
   }
 

@@ -1,4 +1,5 @@
 /** Records how a run has ended, and writes its report. */
+import { adviceOf, advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { quoteWord } from '#core/terminal/quoting.ts';
 import type { TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
@@ -220,17 +221,19 @@ function failureOf({ report, carried, damagedGenerations }: RunResult, path: str
   if (carried.length > 0)
     return {
       cause: `the store has no record of ${counted(carried.length, 'object')} in the backup, such as ${carried[0]}`,
-      next: `Bring them back with \`robonet backup restore --from ${path} --missing\`, or let them go with \`robonet backup run ${path} --allow-shrink\`.`,
+      ...inTerminal(
+        `Bring them back with \`robonet backup restore --from ${path} --missing\`, or let them go with \`robonet backup run ${path} --allow-shrink\`.`,
+      ),
     };
   if (first !== undefined)
     return {
       cause: `${counted(report.failed.length, 'object')} could not be copied, such as ${first.name}: ${first.error}`,
-      next: 'Check the store with `robonet store status`, and run the backup again.',
+      ...advise`Check the store with ${listing('store status')}, and run the backup again.`,
     };
   if (damagedGenerations.length === 0) return undefined;
   return {
     cause: `generation ${damagedGenerations.join(', ')} was damaged and is set aside`,
-    next: 'Check the disk, and run the backup again with --verify.',
+    ...inTerminal('Check the disk, and run the backup again with --verify.'),
   };
 }
 
@@ -239,7 +242,7 @@ function stateFailureOf(state: StateResult | undefined): Failure | undefined {
   return (
     first && {
       cause: `${first.name} could not be copied: ${first.error}`,
-      next: first.next ?? 'Check `robonet status`, and run the backup again.',
+      ...adviceOf(first.next ?? advise`Check ${listing('status')}, and run the backup again.`),
     }
   );
 }

@@ -2,10 +2,12 @@
  * Copies the mesh's volumes into the backup's folder `volumes`, which has generations of its own. An entry's name is
  * `SERVICE/VOLUME`, and its ETag the volume's snapshot.
  */
+import { volumeDetails } from '#agent/features/deploy/volumes/public/remedies.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import { patient } from '#agent/features/storage/objects/public/transfer.ts';
 import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import type { Inventory as MeshVolumes } from '#agent/features/deploy/volumes/public/schemas.ts';
+import { type Advice, adviceOf, advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -51,11 +53,11 @@ export function volumesOfMesh(client: AgentClient, context: WorkContext): Promis
 }
 
 /** Returns the next step for a service whose volumes could not be copied. `isOrphaned`: their holder has left the mesh. */
-function adviceForUncopied(service: string, isOrphaned: boolean, isInBackup: boolean): string {
-  if (!isOrphaned) return `Check \`robonet volume show ${service}\` and \`robonet status\`.`;
+function adviceForUncopied(service: string, isOrphaned: boolean, isInBackup: boolean): Advice {
+  if (!isOrphaned) return advise`Check ${volumeDetails(service)} and ${listing('status')}.`;
   const restore = isInBackup ? `If none has, \`robonet backup restore ${service}\` brings back the last backup. ` : '';
   const removal = `\`robonet app down ${service}\` and \`robonet volume remove ${service}\``;
-  return `\`robonet status\` shows whether another node has a copy. ${restore}To do without that data, run ${removal}.`;
+  return advise`${listing('status')} shows whether another node has a copy. ${inTerminal(`${restore}To do without that data, run ${removal}.`)}`;
 }
 
 /**
@@ -132,12 +134,14 @@ export class VolumeBackup {
         const error = diskFault(cause, folder.path);
         const hasAdvice = isFault(error) && error.code.startsWith('RN-BACKUP-');
         const isInBackup = own.some((volume) => earlier.has(referenceOf(volume)));
-        const next = hasAdvice ? error.next : adviceForUncopied(service, own[0]?.isOrphaned === true, isInBackup);
+        const advice = hasAdvice
+          ? adviceOf(error)
+          : adviceForUncopied(service, own[0]?.isOrphaned === true, isInBackup);
         failed.push({
           name: service,
           service,
           cause: `the volumes of ${service} could not be copied: ${messageOf(error)}`,
-          next,
+          ...advice,
         });
       }
     }
@@ -152,7 +156,9 @@ export class VolumeBackup {
         failed.push({
           name: setAsideFolderOf(kept),
           cause: `the unreplicated changes of ${service} in ${snapshot} could not be copied: ${messageOf(cause)}`,
-          next: `Check \`robonet volume snapshots ${service}\`. If no node has them any more, run \`robonet volume remove ${service} --snapshot ${snapshot}\`.`,
+          ...inTerminal(
+            `Check \`robonet volume snapshots ${service}\`. If no node has them any more, run \`robonet volume remove ${service} --snapshot ${snapshot}\`.`,
+          ),
         });
       }
     for (const name of earlier.keys().filter(isSetAsideName))
@@ -161,11 +167,11 @@ export class VolumeBackup {
       if (volumes.some((volume) => referenceOf(volume) === name)) continue;
       if (options.allowsShrink || removed.some((volume) => referenceOf(volume) === name)) next.delete(name);
       else {
-        const advice = `That may be its only copy. Restore it with \`robonet backup restore --from FOLDER --volume ${name}\`. Only if you no longer want its data, run \`robonet backup run FOLDER --allow-shrink\`.`;
+        const advice = advise`That may be its only copy. ${inTerminal(`Restore it with \`robonet backup restore --from FOLDER --volume ${name}\`. Only if you no longer want its data, run \`robonet backup run FOLDER --allow-shrink\`.`)}`;
         failed.push({
           name,
           cause: `the mesh has no record of the volume ${name}, so the backup keeps it`,
-          next: advice,
+          ...advice,
         });
       }
     }

@@ -1,4 +1,5 @@
 /** The addresses of remote targets. Every node can read an address, so it holds no credentials. Pure. */
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 
@@ -37,7 +38,7 @@ export function addressOf(typed: string): Address | undefined {
   const address = parseAddress(typed);
   if (address !== undefined) return address;
   throw new Fault(ERROR_CODE.invalidCommandLine, 'that is not the address of a target for backups', {
-    next: 'Use s3://BUCKET/FOLDER, sftp://USER@HOST/FOLDER, USER@HOST:FOLDER or REMOTE:FOLDER of rclone, and give passwords with --credentials FILE. For a local folder with a colon in its name, put ./ before it.',
+    next: advise`${inTerminal('Use s3://BUCKET/FOLDER, sftp://USER@HOST/FOLDER, USER@HOST:FOLDER or REMOTE:FOLDER of rclone, and give passwords with --credentials FILE.')} For a local folder with a colon in its name, put ./ before it.`,
   });
 }
 

@@ -1,5 +1,6 @@
 /** The credentials of a remote target, as people have them: variables for AWS, an SSH key, or an rclone.conf. Pure. */
 import * as z from 'zod';
+import { type Advice, advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors } from './errors.ts';
 import type { Address } from './address.ts';
@@ -24,7 +25,7 @@ const SYNONYMS = new Map([
   ['default_region', 'region'],
 ]);
 
-export const badCredentials = (text: string, next: string): Fault =>
+export const badCredentials = (text: string, next: Advice | string): Fault =>
   new Fault(errors.backupCredentialsRefused, text, { next });
 
 export function optionName(typed: string): string {
@@ -61,7 +62,10 @@ export function parseCredentials(text: string, file: string): Credentials {
       remotes.set(section, options);
     } else if (HOST_KEY.test(line)) hostKeys.push(line);
     else if (name === undefined)
-      throw badCredentials(`line ${index + 1} of ${file} is not NAME=VALUE`, 'See `robonet backup run --help`.');
+      throw badCredentials(
+        `line ${index + 1} of ${file} is not NAME=VALUE`,
+        inTerminal('See `robonet backup run --help`.'),
+      );
     else options[optionName(name)] = /^(["'])(.*)\1(?:\s+#.*)?$/.exec(value)?.[2] ?? value.replace(/\s+#.*/, '');
   }
   return {
@@ -86,14 +90,16 @@ export function selectRemotes(address: Address, remotes: Credentials['remotes'])
     if (!['key_pem', 'key_file', 'key_use_agent', 'pass', 'password'].some((name) => name in given))
       throw badCredentials(
         `there is no SSH key or password for ${address.text}`,
-        'Add --credentials FILE with a private key that is used only for backups, or a line password=PASSWORD.',
+        inTerminal(
+          'Add --credentials FILE with a private key that is used only for backups, or a line password=PASSWORD.',
+        ),
       );
     return { [OWN_REMOTE]: given };
   }
   if (!given['access_key_id'] || !given['secret_access_key'])
     throw badCredentials(
       `there is no access key for ${address.text}`,
-      'Add --credentials FILE with the lines AWS_ACCESS_KEY_ID=…, AWS_SECRET_ACCESS_KEY=… and AWS_ENDPOINT_URL=…, or set those variables. For a local folder of this name, put ./ before it.',
+      advise`${inTerminal('Add --credentials FILE with the lines AWS_ACCESS_KEY_ID=…, AWS_SECRET_ACCESS_KEY=… and AWS_ENDPOINT_URL=…, or set those variables.')} For a local folder of this name, put ./ before it.`,
     );
   return { [OWN_REMOTE]: given };
 }
@@ -103,7 +109,7 @@ function withUpstreams(name: string, remotes: Credentials['remotes']): Credentia
   if (!Object.hasOwn(remotes, name))
     throw badCredentials(
       `rclone has no remote called ${name}`,
-      'Create it with `rclone config`, or add --credentials FILE with its rclone.conf. For SFTP, write USER@HOST:FOLDER. For a local folder of this name, put ./ before it.',
+      advise`${inTerminal('Create it with `rclone config`, or add --credentials FILE with its rclone.conf.')} For SFTP, write USER@HOST:FOLDER. For a local folder of this name, put ./ before it.`,
     );
   const needed = new Set([name]);
   for (const each of needed) {

@@ -2,6 +2,7 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { promisify } from 'node:util';
+import { inTerminal } from '#core/errors/advice.ts';
 import { APT_FUNCTIONS } from '#core/node/shell/scripts.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -29,7 +30,7 @@ export async function runRclone(words: readonly string[], env: Environment, inpu
 export async function startRclone(words: readonly string[], env: Environment): Promise<ChildProcess> {
   if (process.platform === 'win32')
     throw new Fault(errors.rcloneUnavailable, 'a remote target cannot be opened on Windows', {
-      next: 'Run the command on a node, or schedule the backup with --every.',
+      next: inTerminal('Run the command on a node, or schedule the backup with --every.'),
     });
   await execute('/bin/sh', ['-c', 'command -v rclone'], { env }).catch((cause: unknown) => {
     throw new Fault(errors.rcloneUnavailable, 'rclone is not installed', { cause });

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Environment } from '#mesh/driver/operator/user-folder.ts';
 import { errors } from './errors.ts';
@@ -260,16 +261,20 @@ function faultOf({ text }: Address, log: string): Fault {
   const detail = cause === '' ? '' : ` (${cause})`;
   if (last.includes('knownhosts:'))
     return new Fault(errors.backupCredentialsRefused, `${text} has another host key than the known ones${detail}`, {
-      next: 'If the server is genuine, put all of its keys into ~/.ssh/known_hosts with `ssh-keyscan`, and give --credentials again.',
+      next: inTerminal(
+        'If the server is genuine, put all of its keys into ~/.ssh/known_hosts with `ssh-keyscan`, and give --credentials again.',
+      ),
     });
   const [distrust] = /x509: [^\n]*/.exec(last) ?? [];
   if (distrust !== undefined)
     return new Fault(errors.backupCredentialsRefused, `the certificate of ${text} is not trusted (${distrust})`, {
-      next: 'Append it to the file of --credentials, and use an address that it names. On a mesh, `robonet store s3 --print-cert` prints it.',
+      next: inTerminal(
+        'Append it to the file of --credentials, and use an address that it names. On a mesh, `robonet store s3 --print-cert` prints it.',
+      ),
     });
   if (/unauthenticated: |invalid_grant/.test(last))
     return new Fault(errors.backupCredentialsRefused, `${text} refuses its token${detail}`, {
-      next: 'Run `rclone config reconnect REMOTE:`, and give --credentials again. OneDrive needs rclone 1.67 or later.',
+      next: advise`${inTerminal('Run `rclone config reconnect REMOTE:`, and give --credentials again.')} OneDrive needs rclone 1.67 or later.`,
     });
   // Google Drive calls a rate limit a quota.
   if (/rateLimitExceeded/i.test(last))

@@ -1,6 +1,7 @@
 /** Checks that a target holds a backup. */
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import type { RecoveryFile } from '#agent/features/storage/objects/public/recovery-file.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { BackupFolder } from '../format/backup-folder.ts';
 import type { Target } from './target.ts';
@@ -23,11 +24,11 @@ export function requireBackup({ found, isNested }: Target, typed: string, keyFil
         next:
           keyFile !== undefined
             ? 'Compare it with the printed key of the mesh that made the backup.'
-            : 'Give the recovery key, or the `store.key`, of the mesh that made it. In a terminal, use --key-file FILE. After `backup key --rotate`, that is the old key.',
+            : advise`Give the recovery key, or the \`store.key\`, of the mesh that made it. ${inTerminal('In a terminal, use --key-file FILE. After `backup key --rotate`, that is the old key.')}`,
       },
     );
   if (found !== 'ours')
     throw new Fault(errors.fileStoreBackupUnusable, `${typed} holds no backup`, {
-      next: 'Check the path, and that its disk is mounted. To restore from the disk of a node, add --on NODE.',
+      next: advise`Check the path, and that its disk is mounted. ${inTerminal('To restore from the disk of a node, add --on NODE.')}`,
     });
 }

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { advise, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -49,7 +50,7 @@ export async function withLock<Result>(
     ending.abort(
       new Fault(ERROR_CODE.agentNotRunning, `the mesh no longer holds the lock on ${path}, so the run has stopped`, {
         effect: 'Earlier generations can be restored.',
-        next: 'Check `robonet status`, and run the backup again to resume.',
+        next: advise`Check ${listing('status')}, and run the backup again to resume.`,
       }),
     );
   lock.next().then(lose, lose);

@@ -4,6 +4,7 @@ import { join, posix, resolve } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { RecoveryFile } from '#agent/features/storage/objects/public/recovery-file.ts';
 import { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { BackupFolder } from '../format/backup-folder.ts';
 import { type Address, addressOf } from '../storage/address.ts';
@@ -131,7 +132,10 @@ export async function credentialsOf(
   try {
     return credentialsSchema.parse(JSON.parse(stored));
   } catch {
-    throw badCredentials(`the stored credentials of ${address.text} are damaged`, 'Add --credentials FILE.');
+    throw badCredentials(
+      `the stored credentials of ${address.text} are damaged`,
+      inTerminal('Add --credentials FILE.'),
+    );
   }
 }
 

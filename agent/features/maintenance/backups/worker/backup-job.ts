@@ -5,6 +5,7 @@ import type { RecoveryFile } from '#agent/features/storage/objects/public/recove
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { adviceOf } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { tuneHeapForTransfers } from '#core/node/buffer-collection.ts';
@@ -79,9 +80,9 @@ export async function backUp(input: BackupInput, context: BackupContext): Promis
     const error = diskFault(cause, input.target);
     const isFailure =
       !signal.aborted && !isFault(error, ERROR_CODE.backupFolderBusy) && !isFault(error, ERROR_CODE.agentNotRunning);
-    const next = isFault(error) ? error.next : 'Run the backup again.';
+    const advice = adviceOf(isFault(error) ? error : 'Run the backup again.');
     const recording = isFailure
-      ? await record(place, { failure: { cause: messageOf(error), next } }, context)
+      ? await record(place, { failure: { cause: messageOf(error), ...advice } }, context)
       : undefined;
     if (recording?.unrecorded !== undefined) context.output.note(printable(recording.unrecorded));
     throw error;

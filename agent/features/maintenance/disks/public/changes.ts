@@ -1,4 +1,5 @@
 /** The changes that begin or control the move of a node's data. The move itself goes on in the background. */
+import { inTerminal } from '#core/errors/advice.ts';
 import * as z from 'zod';
 import { defineChange } from '#agent/platform/changes/change.ts';
 import { approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';
@@ -35,7 +36,8 @@ export const controlMove = defineChange({
   input: z.strictObject({ ...controlRequest.shape, ...target }),
   async plan({ node, reason, action }, { api }) {
     const report = await api.call('disks.list', { node });
-    if (report.move === null) throw refusal(`${report.node} is not moving its data`, 'Name the node with --on.');
+    if (report.move === null)
+      throw refusal(`${report.node} is not moving its data`, inTerminal('Name the node with --on.'));
     const operation = { name: 'disks.control', input: { action }, nodes: [node], reason };
     return {
       steps: [`${action} the move of ${report.node} to ${report.move.to}`],

@@ -3,13 +3,15 @@
  * the check.
  */
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
+import { type Advice, advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { Device, NodeDisks, UseRequest } from './schemas.ts';
 
 type Content = Device['contents'][number];
 
-export const refusal = (text: string, next: string): Fault => new Fault(errors.dataMoveRefused, text, { next });
+export const refusal = (text: string, next: Advice | string): Fault =>
+  new Fault(errors.dataMoveRefused, text, { next });
 
 export const mountPointOf = (uuid: string): string => `/mnt/robonet-${uuid.slice(0, 8)}`;
 
@@ -56,21 +58,27 @@ export function requestFor(disk: Device, replace: boolean): UseRequest {
 export function findDisk({ node, disks }: NodeDisks, device: string): Device {
   const disk = disks.find((each) => each.device === device);
   if (disk !== undefined) return disk;
-  throw refusal(`${node} has no disk ${device}`, `Name a whole disk from \`robonet store disk --on ${node}\`.`);
+  throw refusal(
+    `${node} has no disk ${device}`,
+    inTerminal(`Name a whole disk from \`robonet store disk --on ${node}\`.`),
+  );
 }
 
 /** Describes the move to a disk in words that complete "Would …". Throws if the node would refuse it. */
 export function describeUse(report: NodeDisks, { disk: device, erase, replace }: UseRequest): string {
   const { node, problem, move } = report;
   if (move?.failure === null)
-    throw refusal(`${node} is already moving its data`, `Wait. Or run \`robonet store disk --cancel --on ${node}\`.`);
+    throw refusal(
+      `${node} is already moving its data`,
+      advise`Wait. ${inTerminal(`Or run \`robonet store disk --cancel --on ${node}\`.`)}`,
+    );
   // Without a recorded UUID, any disk that keeps its contents may be the missing disk.
   const mayBeMissingOne =
     erase === undefined &&
     device !== 'system' &&
     (report.uuid === null || roleOf(report, findDisk(report, device)) === 'data');
   if (problem !== null && !replace && !mayBeMissingOne)
-    throw refusal(problem, 'Connect it. If it is gone for good, add --replace.');
+    throw refusal(problem, advise`Connect it. ${inTerminal('If it is gone for good, add --replace.')}`);
   const effectOn = (place: string): string =>
     problem !== null && replace
       ? `let ${node} continue on ${place}, without its missing disk${describeHeld(report.services)}`
@@ -86,10 +94,14 @@ export function describePreparation(report: NodeDisks, device: string, erase: st
   const { node, problem } = report;
   const disk = findDisk(report, device);
   const title = `the disk ${disk.name} at ${device}`;
-  if (isSystemDisk(disk)) throw refusal(`${title} holds the system`, 'Choose another disk. Or use --system.');
+  if (isSystemDisk(disk))
+    throw refusal(`${title} holds the system`, advise`Choose another disk. ${inTerminal('Or use --system.')}`);
   if (erase === undefined) {
     if (usableOn(disk) !== undefined) return `keep the files on ${title}`;
-    throw refusal(`${title} has ${describeContents(disk)}, and needs ext4, XFS or btrfs`, 'To format it, add --erase.');
+    throw refusal(
+      `${title} has ${describeContents(disk)}, and needs ext4, XFS or btrfs`,
+      inTerminal('To format it, add --erase.'),
+    );
   }
   if (problem === null && roleOf(report, disk) === 'data')
     throw refusal(`${title} holds the data of ${node}, so it is not erased`, 'Choose another disk.');

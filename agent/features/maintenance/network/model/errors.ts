@@ -1,3 +1,4 @@
+import { type Advice, advise, listing } from '#core/errors/advice.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors, Fault } from '#core/errors/fault.ts';
 
@@ -8,7 +9,7 @@ export const errors = defineErrors({
     why: 'They are incomplete or invalid, or the node cannot apply them.',
     effect: 'Nothing was changed.',
     changedNothing: true,
-    next: '`robonet node network` shows the present settings.',
+    ...advise`${listing('node network')} shows the present settings.`,
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -23,5 +24,5 @@ export const errors = defineErrors({
   },
 });
 
-export const refusal = (text: string, next?: string): Fault =>
+export const refusal = (text: string, next?: Advice | string): Fault =>
   new Fault(errors.networkSettingsRefused, text, next === undefined ? {} : { next });

@@ -1,6 +1,5 @@
 /** The changes that take a node out of service. */
 import { forgetRemedy } from '#agent/platform/health/common-remedies.ts';
-import { advise } from '#agent/platform/health/remedy.ts';
 import * as z from 'zod';
 import {
   consequencesOf,
@@ -16,6 +15,7 @@ import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { type Consequence, subjectOf, mergedConsequences } from '#agent/platform/health/consequence.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
+import { advise } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';

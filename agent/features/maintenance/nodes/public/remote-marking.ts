@@ -11,6 +11,7 @@ import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
 import { SETTLE_MS } from '#agent/platform/operations/rules.ts';
 import { describeOnlyCopies, lossOf } from '#agent/platform/workloads/holdings.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
@@ -75,7 +76,7 @@ export async function planMarking(api: ApiCaller, { aid: node, name, liveness }:
   if (staying.length > 0)
     throw new Fault(errors.nodeHasOnlyCopies, describeOnlyCopies(name, staying), {
       next: drains
-        ? `To keep an app there, name only ${name} in its \`on\`. To move it, run \`robonet node prepare NODE\` for another node.`
+        ? advise`To keep an app there, name only ${name} in its \`on\`. ${inTerminal('To move it, run `robonet node prepare NODE` for another node.')}`
         : `Bring ${name} online, so that it can hand that over.`,
     });
   return {

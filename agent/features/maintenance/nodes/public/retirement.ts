@@ -1,11 +1,15 @@
 /** Retiring a node: a drain, and then its removal, unless that would leave data behind. */
 import * as z from 'zod';
 import { identity, permitsRemoval } from '#agent/features/cluster/members/public/removal.ts';
+import { snapshotsOf } from '#agent/features/deploy/volumes/public/remedies.ts';
+import { forgetRemedy, pageOfNode } from '#agent/platform/health/common-remedies.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import { nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
 import { type Consequence, subjectOf } from '#agent/platform/health/consequence.ts';
 import { SETTLE_MS } from '#agent/platform/operations/rules.ts';
 import { lossOf } from '#agent/platform/workloads/holdings.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
+import { type Advice, advise, inTerminal, listing, pageRemedy } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -49,17 +53,22 @@ export function refusalForData({ node, name }: Retirement, staying: readonly Hol
     effect: 'It is still a member.',
     retry: 'never',
     losses: staying.map((holding) => lossOf(holding, node)),
-    next: printable(`${stepForData(staying)}. \`robonet node forget ${name}\` leaves it behind.`),
+    next: advise`${stepForData(staying)} ${forgetRemedy(name, [])} leaves it behind.`,
   });
 }
 
-function stepForData(staying: readonly Holding[]): string {
-  const names = staying.map(({ name }) => name).join(' ');
-  if (staying.every(({ kind }) => kind === 'snapshot'))
-    return `Copy the files that you miss with \`robonet volume get\`, then run \`robonet volume dismiss ${names}\``;
-  if (staying.every(({ kind }) => kind === 'set-aside'))
-    return 'Try again once another node has copied those changes, or delete them with `robonet volume remove APP --snapshot ID`';
-  return 'Let another node take it with `robonet node prepare NODE`, or copy it';
+function stepForData(staying: readonly Holding[]): Advice {
+  const apps = [...new Set(staying.map(({ name }) => printable(name)))];
+  const [volume = '', ...more] = apps;
+  if (staying.every(({ kind }) => kind === 'snapshot')) {
+    const dismiss = remedy('dismisses', `volume dismiss ${apps.join(' ')}`, ['volumes.dismiss', { volume, more }]);
+    return advise`Copy the files that you miss from the snapshots under ${snapshotsOf(volume)}, then run ${dismiss}.`;
+  }
+  if (staying.every(({ kind }) => kind === 'set-aside')) {
+    const removal = inTerminal('Or delete them with `robonet volume remove APP --snapshot ID`.');
+    return advise`Try again once another node has copied those changes. ${removal}`;
+  }
+  return advise`Prepare another node from ${listing('nodes')} to take it, or copy it. ${inTerminal('`robonet node prepare NODE` prepares one.')}`;
 }
 
 /** The kinds that a drain copies, and whose copies it has confirmed when it ends. */
@@ -85,7 +94,7 @@ export function refusalForNewLosses(
     {
       effect: 'It is drained, and still a member.',
       retry: 'never',
-      next: printable(`Run \`robonet node retire ${name}\` again, and read its new plan.`),
+      next: advise`Run ${pageRemedy(`node retire ${name}`, pageOfNode(name))} again, and read its new plan.`,
     },
   );
 }

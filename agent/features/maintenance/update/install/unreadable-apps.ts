@@ -1,6 +1,7 @@
 /** Refuses a rollback to a release that would stop apps because it cannot read their definitions. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { newOptionOf } from '#agent/features/deploy/services/public/new-options.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import type { Release } from './release.ts';
@@ -23,6 +24,6 @@ export async function refuseUnreadableApps(
   });
   if (unreadable.length === 0) return;
   throw new Fault(ERROR_CODE.cannotSelfUpdate, `release ${to.version} cannot run ${unreadable.join(', ')}`, {
-    next: 'Keep this release, or add --downgrade. These apps may then stop until the node is updated again; their data stays.',
+    next: advise`${inTerminal('Keep this release, or add --downgrade.')} These apps may then stop until the node is updated again; their data stays.`,
   });
 }

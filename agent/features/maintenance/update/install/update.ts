@@ -10,6 +10,7 @@ import { STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 import { isServiceRunning, restartService } from '#agent/service/service.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
@@ -45,13 +46,13 @@ export async function installRelease({
   const trial = join(STATE_DIRECTORY, TRIAL_NAME);
   if (existsSync(trial))
     throw new Fault(ERROR_CODE.cannotSelfUpdate, 'the previous update is still being checked', {
-      next: 'Wait two minutes, then check `robonet events`.',
+      next: inTerminal('Wait two minutes, then check `robonet events`.'),
       retry: 'later',
     });
   const before = await statusOf(client, signal);
   if (before !== undefined && !(await isServiceRunning()))
     throw new Fault(ERROR_CODE.cannotSelfUpdate, 'the agent was started manually, so nothing would start the new one', {
-      next: 'Stop it and run `robonet agent install` first.',
+      next: inTerminal('Stop it and run `robonet agent install` first.'),
     });
   if (before !== undefined) await ownTurn(client, before, signal, note);
   placeRelease({ executable, stateDirectory: STATE_DIRECTORY, from, to, expected: expectedOf(before) });

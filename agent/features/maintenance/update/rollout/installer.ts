@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { isOnline, quorumSurvives } from '#agent/features/cluster/members/public/rollout/rule.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { advise, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFaultAmong } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
@@ -148,7 +149,7 @@ export class Installer {
         this.#save({ ...state, phase: isFinal ? 'skipped' : 'downloading', detail: messageOf(error) });
       throw new Fault(ERROR_CODE.cannotSelfUpdate, messageOf(error), {
         cause: error,
-        next: 'See `robonet update status`.',
+        next: advise`See ${listing('update status')}.`,
       });
     }
   }

@@ -7,6 +7,7 @@ import { dependantWarnings } from '#agent/features/cluster/changes/public/node-p
 import { adoptionId, revocation, revocationResult } from '#agent/features/cluster/operations/public/revocation.ts';
 import { defineChange, type RunContext } from '#agent/platform/changes/change.ts';
 import { hex } from '#core/bytes/bytes.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -51,7 +52,7 @@ export const revokeOperator = defineChange({
     const operator = operators.find(({ name, key }) => name === typed || key === typed);
     if (operator === undefined)
       throw new Fault(ERROR_CODE.unknownMember, `no operator is named '${printable(typed)}'`, {
-        next: '`robonet operator list` shows them.',
+        next: inTerminal('`robonet operator list` shows them.'),
       });
     requireQuorum(await api.call('status', {}));
     const isLastAdmin = operator.role === 'admin' && operators.filter(({ role }) => role === 'admin').length === 1;

@@ -1,4 +1,5 @@
 /** What this node knows about the storage nodes, itself included, and the way to call them. */
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Environment, Member } from './environment.ts';
@@ -176,8 +177,7 @@ export class Cluster {
     });
     const message = `the write needs ${needed} ${needed === 1 ? 'node' : 'nodes'}, and ${able.length} can take it: ${reasons.join(', ')}`;
     // Not even a single copy can be stored, so --accept-risk would not help.
-    const next =
-      'Check the nodes with `robonet store status`. If they are full, it lists what `robonet store prune` can free; or add a node or a disk.';
+    const next = advise`Check the nodes with ${listing('store status')}. ${inTerminal('If they are full, it lists what `robonet store prune` can free; or add a node or a disk.')}`;
     return new Fault(errors.tooFewStorageNodes, message, {
       ...(effect !== undefined && { effect }),
       ...(able.length === 0 && { next }),

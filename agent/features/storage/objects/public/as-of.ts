@@ -6,6 +6,7 @@ import { defineChange } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import type { ObjectInfo } from './object-info.ts';
@@ -50,7 +51,7 @@ export async function stateAt(client: ApiCaller, name: string, time: number, con
     const why = own.whyUnknown ?? (unknown[0] && `${unknown[0].name}: ${unknown[0].error}`);
     const what = `the store has no version of "${name}" from ${formatLocal(time).slice(0, 19)}`;
     throw new Fault(errors.storedFileNotFound, why === undefined ? what : `${what} (${why})`, {
-      next: 'Choose a later time. Versions that have expired may be in a backup: `robonet backup restore --from FOLDER --as-of TIME`.',
+      next: advise`Choose a later time. ${inTerminal('Versions that have expired may be in a backup: `robonet backup restore --from FOLDER --as-of TIME`.')}`,
     });
   }
   const gap = isFolder ? await whyIncomplete(client, asFolder(name), time, now) : undefined;

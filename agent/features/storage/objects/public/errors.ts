@@ -1,3 +1,4 @@
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
@@ -9,7 +10,7 @@ export const errors = defineErrors({
     title: 'the object does not exist',
     why: 'Nothing was stored under this name, or it was deleted. Names are case-sensitive.',
     ...NOTHING_CHANGED,
-    next: 'Run `robonet store ls` to see the names, or `robonet store versions NAME` for deleted versions.',
+    ...inTerminal('Run `robonet store ls` to see the names, or `robonet store versions NAME` for deleted versions.'),
     retry: 'never',
     exit: EXIT.failed,
   },
@@ -19,7 +20,7 @@ export const errors = defineErrors({
     why: 'A write needs two nodes that are reachable and have room, or one in a mesh of one.',
     effect: 'Nothing was stored. Earlier versions are unchanged.',
     changedNothing: true,
-    next: 'Check the nodes with `robonet store status`. To store a single copy for now, add --accept-risk.',
+    ...advise`Check the nodes with ${listing('store status')}. ${inTerminal('To store a single copy for now, add --accept-risk.')}`,
     retry: 'later',
     exit: EXIT.tryAgain,
   },
@@ -28,7 +29,7 @@ export const errors = defineErrors({
     title: 'no intact copy is reachable',
     why: 'Every node that holds a part of the object is offline or has a damaged copy.',
     effect: 'The read stopped. No wrong data was returned.',
-    next: 'Start the nodes that `robonet store status` shows as offline, or restore the object from a backup.',
+    ...advise`Start the nodes that ${listing('store status')} shows as offline, or restore the object from a backup.`,
     retry: 'later',
     exit: EXIT.tryAgain,
   },
@@ -37,7 +38,7 @@ export const errors = defineErrors({
     title: 'this node does not have the store key',
     why: 'Only members that may start work get the key. The others hold encrypted data that they cannot read.',
     ...NOTHING_CHANGED,
-    next: 'Use another node, or run `robonet node verify NODE` on a verified member.',
+    ...inTerminal('Use another node, or run `robonet node verify NODE` on a verified member.'),
     retry: 'later',
     exit: EXIT.notPermitted,
   },
@@ -46,7 +47,7 @@ export const errors = defineErrors({
     title: 'the request is not valid',
     why: 'A name, size, range or part is outside what the store accepts.',
     ...NOTHING_CHANGED,
-    next: 'Correct it and try again. `robonet store --help` shows examples.',
+    ...advise`Correct it and try again. ${inTerminal('`robonet store --help` shows examples.')}`,
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -64,7 +65,7 @@ export const errors = defineErrors({
     title: "this node's disk cannot be written",
     why: 'Every node keeps an index of all objects. Without it, the node would serve outdated listings.',
     effect: 'Data on the other nodes is not affected.',
-    next: 'Use another node, and check this one with `robonet doctor`.',
+    ...inTerminal('Use another node, and check this one with `robonet doctor`.'),
     retry: 'later',
     exit: EXIT.unavailable,
   },
@@ -74,7 +75,7 @@ export const errors = defineErrors({
     why: 'The index was lost or damaged, or the node is new. Until it has all records again, a listing would leave objects out.',
     effect: 'Nothing was changed, and this node deletes no data meanwhile.',
     changedNothing: true,
-    next: 'Use another node, or wait. `robonet store status` says what the rebuild is waiting for.',
+    ...advise`Use another node, or wait. ${listing('store status')} says what the rebuild is waiting for.`,
     retry: 'later',
     exit: EXIT.tryAgain,
   },
@@ -84,7 +85,7 @@ export const errors = defineErrors({
     why: 'The disk that held the store on this node is not mounted. The node does not write to its system disk instead.',
     effect: 'Nothing was changed. The other nodes keep working.',
     changedNothing: true,
-    next: 'Mount the disk; the store then resumes by itself. If the disk is gone for good, run `sudo robonet store disk --replace` with a new folder or --system.',
+    ...advise`Mount the disk; the store then resumes by itself. ${inTerminal('If the disk is gone for good, run `sudo robonet store disk --replace` with a new folder or --system.')}`,
     retry: 'later',
     exit: EXIT.unavailable,
   },
@@ -114,7 +115,9 @@ export function notFound(name: string, version?: string): Fault {
     errors.storedFileNotFound,
     `"${name}" has no content with version ${version}; if that was pruned, purged or has expired, a backup may have it`,
     {
-      next: 'List its versions with `robonet store versions NAME`, or run `robonet backup restore --files NAME --from FOLDER --as-of TIME`.',
+      next: inTerminal(
+        'List its versions with `robonet store versions NAME`, or run `robonet backup restore --files NAME --from FOLDER --as-of TIME`.',
+      ),
     },
   );
 }

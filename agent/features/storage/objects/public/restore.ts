@@ -1,5 +1,6 @@
 /** Implements `store restore`. */
 import { runChange, type TerminalOptions } from '#agent/features/cluster/changes/public/terminal.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -22,7 +23,7 @@ export function restore(invocation: Invocation, context: VerbContext): Promise<n
   if (mirror && time === undefined) throw new Fault(ERROR_CODE.invalidCommandLine, '--mirror needs --as-of TIME');
   if (name === undefined || (name === '' && time !== undefined))
     throw new Fault(ERROR_CODE.invalidCommandLine, 'say what to restore', {
-      next: 'Name a stored file or folder. To restore from a backup, run `robonet backup restore`.',
+      next: advise`Name a stored file or folder. ${inTerminal('To restore from a backup, run `robonet backup restore`.')}`,
     });
   if (time !== undefined)
     return runChange(restoreAsOf, { name, time, mirror, acceptRisk }, invocation, context, OPTIONS);

@@ -1,6 +1,7 @@
 /** The changes to the list of strikers. */
 import * as z from 'zod';
 import { defineChange, methodChange, type Plan } from '#agent/platform/changes/change.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -30,7 +31,7 @@ export const removeStriker = defineChange({
       throw new Fault(errors.unknownModel, printable(`there is no striker '${name}' on ${on ?? 'a reachable node'}`));
     if (others.length > 0)
       throw new Fault(ERROR_CODE.invalidCommandLine, `several nodes have a striker '${name}'`, {
-        next: `Choose one, as in --on ${striker.node}.`,
+        next: inTerminal(`Choose one, as in --on ${striker.node}.`),
       });
     await api.call('forge.remove', { node: striker.aid, name, dryRun: true });
     return { steps: [`remove ${withService(striker)}`], resolved: striker };

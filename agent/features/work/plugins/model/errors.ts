@@ -1,3 +1,4 @@
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
 
@@ -8,7 +9,7 @@ export const errors = defineErrors({
     why: 'No plugin has this name, or it is not on that node.',
     effect: 'Nothing was changed.',
     changedNothing: true,
-    next: 'Run `robonet plugin list`.',
+    ...advise`Run ${listing('plugin list')}.`,
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -17,7 +18,7 @@ export const errors = defineErrors({
     title: 'the plugin is invalid',
     why: 'Its manifest or files break a rule or a limit, or it conflicts with an installed plugin.',
     effect: 'None of its code has run. An installed version keeps running.',
-    next: 'Correct the plugin and install it again. `robonet plugin new` writes a working example.',
+    ...advise`Correct the plugin and install it again. ${inTerminal('`robonet plugin new` writes a working example.')}`,
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -36,7 +37,7 @@ export const errors = defineErrors({
     why: 'It lacks the sandbox that the tier needs, or it cannot get the files.',
     effect: 'Nothing was started there.',
     changedNothing: true,
-    next: 'Run `robonet doctor` on that node.',
+    ...inTerminal('Run `robonet doctor` on that node.'),
     retry: 'later',
     exit: EXIT.unavailable,
   },
@@ -45,7 +46,7 @@ export const errors = defineErrors({
     title: 'the plugin failed',
     why: 'Its code did not load, threw an error, or was stopped at a limit.',
     effect: 'The agent and other plugins are unaffected.',
-    next: 'Run `robonet plugin logs NAME`.',
+    ...inTerminal('Run `robonet plugin logs NAME`.'),
     retry: 'never',
     exit: EXIT.failed,
   },

@@ -1,5 +1,6 @@
 /** Decides whether a package may run, before any of its code does. */
 import { compareVersions } from 'compare-versions';
+import { type Advice, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Author, Grant, Release } from '../model/schemas.ts';
 import { errors } from '../model/errors.ts';
@@ -9,7 +10,7 @@ import { alteredFiles, isAuthentic, parseSignature, SIGNATURE_FILE } from './sig
 
 const SIGN_AGAIN = 'If it is yours, run `robonet plugin sign FOLDER`. Otherwise get a new copy from its author.';
 
-function refusal(check: string, text: string, next: string): Fault {
+function refusal(check: string, text: string, next: Advice | string): Fault {
   return new Fault(errors.pluginRefused, `${check} check failed: ${text}`, { next });
 }
 
@@ -30,7 +31,7 @@ export function admit({ files, digest, manifest }: Package, authors: readonly Au
     throw refusal(
       'tier',
       `${subject} claims tier 4, which is for single scripts`,
-      'Use tier 3, or `robonet plugin script`.',
+      inTerminal('Use tier 3, or `robonet plugin script`.'),
     );
   const bytes = files.get(SIGNATURE_FILE);
   if (bytes === undefined) {
@@ -61,7 +62,7 @@ export function checkAuthor({ manifest: { name, version, tier }, signer }: Relea
   if (status === 'revoked')
     throw refusal('revocation', `${signed}, whose key is revoked`, 'Get a copy that is signed with another key.');
   if (tier === 3 || status === 'pinned' || (status === 'known' && tier === 2)) return;
-  const next = `If you trust this author, run \`robonet plugin trust NAME ${signer.key}\`.`;
+  const next = inTerminal(`If you trust this author, run \`robonet plugin trust NAME ${signer.key}\`.`);
   throw refusal('author', `${signed}, who is not a ${tier === 1 ? 'trusted' : 'known'} author in this mesh`, next);
 }
 

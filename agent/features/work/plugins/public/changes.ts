@@ -9,6 +9,7 @@ import {
 } from '#agent/platform/changes/change.ts';
 import type { Api, InputOf, OutputOf } from '#agent/platform/contract/contract.ts';
 import { approvalReason } from '#agent/platform/contract/inputs.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -64,7 +65,7 @@ export const revokeAuthor = defineChange({
         ERROR_CODE.invalidCommandLine,
         printable(`${found === undefined ? 'no' : 'more than one'} author is named '${typed}'`),
         {
-          next: 'Give a key from `robonet plugin authors`.',
+          next: inTerminal('Give a key from `robonet plugin authors`.'),
         },
       );
     const name = found?.name ?? 'unnamed';

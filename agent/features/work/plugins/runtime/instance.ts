@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { Row } from '#agent/features/work/queries/public/question.ts';
 import type { Sample } from '#agent/platform/feature.ts';
 import { refusalOf } from '#agent/platform/sandbox/group-places.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Release } from '../model/schemas.ts';
@@ -98,7 +99,7 @@ export class Instance {
       behaviour.failures += 1;
       this.#activity.log(`${name} failed: ${messageOf(error)}`);
       throw new Fault(errors.pluginFailed, `${name} failed: ${messageOf(error)}`, {
-        next: `Run \`robonet plugin logs ${this.release.manifest.name}\`.`,
+        next: inTerminal(`Run \`robonet plugin logs ${this.release.manifest.name}\`.`),
       });
     } finally {
       this.#calls.delete(call);

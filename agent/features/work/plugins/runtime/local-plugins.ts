@@ -6,6 +6,7 @@ import type { Execution } from '#agent/platform/sandbox/execution.ts';
 import type { TaskOrder } from '#agent/features/work/tasks/public/task.ts';
 import { refusalOf } from '#agent/platform/sandbox/group-places.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors } from '../model/errors.ts';
@@ -186,6 +187,6 @@ export class LocalPlugins {
 
 function unavailable({ entry, state, detail }: Supervisor): never {
   throw new Fault(errors.pluginFailed, `the plugin ${entry.key} is ${state}${detail === null ? '' : `: ${detail}`}`, {
-    next: `Run \`robonet plugin show ${entry.key}\`.`,
+    next: inTerminal(`Run \`robonet plugin show ${entry.key}\`.`),
   });
 }

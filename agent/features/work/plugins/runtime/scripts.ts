@@ -3,6 +3,7 @@ import type { Execution } from '#agent/platform/sandbox/execution.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -55,7 +56,7 @@ export class Scripts {
     this.#allowed.delete(digest);
     if (!this.isEnabled || !isAsShown || deadline < systemClock.mono())
       throw new Fault(errors.pluginRefused, 'this script is not allowed to run here', {
-        next: 'Use `robonet plugin script`.',
+        next: inTerminal('Use `robonet plugin script`.'),
       });
     return asExecution([], false, (call) => this.#run(`script-${digest.slice(0, 12)}`, text, call));
   }

@@ -3,7 +3,8 @@ import { hash } from 'node:crypto';
 import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { advise } from '#core/errors/advice.ts';
+import { remedy } from '#agent/platform/health/remedy.ts';
 import { SCAN_FILE } from './finding.ts';
 import { scanRecord } from './history.ts';
 

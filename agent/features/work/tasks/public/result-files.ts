@@ -6,6 +6,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { bytesOf, encodePath } from '#core/node/local-path.ts';
@@ -113,7 +114,7 @@ export class ResultFiles {
         {
           cause: error,
           effect: 'The command has run.',
-          next: 'Give another --output-dir.',
+          next: inTerminal('Give another --output-dir.'),
         },
       );
     }

@@ -1,3 +1,4 @@
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
@@ -10,7 +11,7 @@ export const errors = defineErrors({
     why: 'It has a mistake, lacks an input, or needs something that the mesh does not have.',
     effect: 'Nothing was started or saved.',
     changedNothing: true,
-    next: 'Correct it, then run `robonet workflow check FILE`.',
+    ...inTerminal('Correct it, then run `robonet workflow check FILE`.'),
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -19,7 +20,7 @@ export const errors = defineErrors({
     title: 'no such workflow, run or step',
     why: 'The name is wrong, or the run has left the history.',
     ...NOTHING_CHANGED,
-    next: 'Run `robonet workflow list`.',
+    ...advise`Run ${listing('workflow list')}.`,
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -28,7 +29,7 @@ export const errors = defineErrors({
     title: 'the run is in the wrong state for this command',
     why: 'Only an unfinished run can be cancelled, a finished one retried, and a waiting step approved.',
     ...NOTHING_CHANGED,
-    next: 'Run `robonet workflow show RUN`.',
+    ...inTerminal('Run `robonet workflow show RUN`.'),
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -38,7 +39,7 @@ export const errors = defineErrors({
     why: 'The mesh limits saved workflows and unfinished runs.',
     effect: 'Nothing was started or saved.',
     changedNothing: true,
-    next: 'Wait for runs to finish, or use `robonet workflow cancel` or `robonet workflow remove`.',
+    ...inTerminal('Wait for runs to finish, or use `robonet workflow cancel` or `robonet workflow remove`.'),
     retry: 'later',
     exit: EXIT.tryAgain,
   },

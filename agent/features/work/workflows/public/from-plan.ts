@@ -2,6 +2,7 @@
 import { ERRANDS } from '#agent/features/work/actions/public/errands.ts';
 import { type Graph, graphId, type Selector, stagesOf, type Step as PlanStep, stepOf, stepsOf } from './plans/graph.ts';
 import { type Timing, WEEKDAYS } from './plans/timing.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type Activity, hasSelection, type Query, type Step, type Trigger, type Workflow } from './definition.ts';
 import { errors } from './errors.ts';
@@ -138,7 +139,7 @@ function commandOf({ action, words }: Act, readScript?: (path: string) => Activi
   if (action === 'run-script' && readScript !== undefined) return readScript(first);
   if (!ERRANDS.some(({ name }) => name === action)) return undefined;
   throw new Fault(errors.invalidWorkflow, `${action} uses files of this terminal, which a workflow does not have`, {
-    next: 'Pass files through `robonet store`, with `download` and `upload` in a step.',
+    next: inTerminal('Pass files through `robonet store`, with `download` and `upload` in a step.'),
   });
 }
 

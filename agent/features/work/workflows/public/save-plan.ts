@@ -4,6 +4,7 @@ import { parse } from 'node:path';
 import { Document } from 'yaml';
 import { type Graph, stepOf } from './plans/graph.ts';
 import { interpreterOf } from '#agent/features/work/tasks/public/task-input.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -35,7 +36,9 @@ export function saveWorkflow(
   ).toString({ lineWidth: 0 });
   const { workflow } = parseWorkflow(path, text);
   const refuse = (why: string): Fault =>
-    new Fault(errors.invalidWorkflow, `${path} cannot be written: ${why}`, { next: 'Give another path to --save.' });
+    new Fault(errors.invalidWorkflow, `${path} cannot be written: ${why}`, {
+      next: inTerminal('Give another path to --save.'),
+    });
   if (existsSync(path)) throw refuse('it exists already');
   if (dryRun) return sayWould(context, `write the workflow ${name} to ${path}`) ?? EXIT.ok;
   try {

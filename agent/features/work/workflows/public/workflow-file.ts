@@ -1,5 +1,6 @@
 /** Reads a workflow file, and reports its problems by line. */
 import * as z from 'zod';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
 import { type FileProblem, formatProblems } from '#core/node/user-files/problem.ts';
@@ -32,7 +33,7 @@ export function parseWorkflow(path: string, text: string): WorkflowFile {
   const invalid = (problems: readonly FileProblem[]): Fault => {
     const sorted = problems.toSorted((a, b) => a.line - b.line);
     return new Fault(errors.invalidWorkflow, formatProblems(path, sorted), {
-      next: `Correct it, then run \`robonet workflow check ${path}\`.`,
+      next: inTerminal(`Correct it, then run \`robonet workflow check ${path}\`.`),
     });
   };
   const reading = readSettings(quoteCronLines(text), workflowSchema, { prepare: withoutExtensions });

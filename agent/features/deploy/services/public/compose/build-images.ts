@@ -10,6 +10,7 @@ import { IMAGE_LIMITS } from '#agent/features/deploy/images/public/limits.ts';
 import type { ListedFile } from '#agent/features/deploy/images/public/listing.ts';
 import { templateSuffixes } from '#agent/features/deploy/images/public/templates.ts';
 import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
+import { advise, listing } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { nativePath, portablePath } from '#core/node/portable-path.ts';
@@ -184,7 +185,7 @@ class AppBuilder {
       }
     }
     throw new Fault(errors.buildFailed, `the builder of ${build.image} keeps losing the files that it is sent`, {
-      next: 'Check its disk with `robonet status`.',
+      next: advise`Check its disk with ${listing('status')}.`,
     });
   }
 

@@ -8,6 +8,7 @@ import { IMAGE_LIMITS } from '#agent/features/deploy/images/public/limits.ts';
 import { type ListedFile, LISTED_BYTES, LISTING_NAME } from '#agent/features/deploy/images/public/listing.ts';
 import { type ArchiveEntry, tarOf } from '#agent/features/deploy/images/public/tar-archive.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { HAS_WINDOWS_PATHS, portableMode, portablePath } from '#core/node/portable-path.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
@@ -166,7 +167,7 @@ async function streamed(name: string, path: string): Promise<ArchiveEntry> {
     }
     if (bytes < size)
       throw new Fault(errors.buildFailed, `${path} could not be sent: ${cause}`, {
-        next: 'Run `robonet app up` again, or list the file in .dockerignore.',
+        next: inTerminal('Run `robonet app up` again, or list the file in .dockerignore.'),
       });
   }
   return { header: { name, size }, content: content() };

@@ -1,3 +1,4 @@
+import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
@@ -8,7 +9,7 @@ export const errors = defineErrors({
     title: 'the Compose file cannot be deployed',
     why: 'It is not valid, needs something that roboNet does not offer, or exceeds a limit.',
     effect: 'The app was not changed.',
-    next: 'Correct the file, and check it with `robonet app config`.',
+    ...inTerminal('Correct the file, and check it with `robonet app config`.'),
     retry: 'never',
     exit: EXIT.badInput,
   },
@@ -18,7 +19,7 @@ export const errors = defineErrors({
     why: 'No app or container has this name, or the app was taken down.',
     effect: 'Nothing was changed.',
     changedNothing: true,
-    next: 'Run `robonet app list`.',
+    ...advise`Run ${listing('app list')}.`,
     retry: 'never',
     exit: EXIT.badInput,
   },
