@@ -365,18 +365,28 @@ async function filesBesideMountedFile(): Promise<void> {
   await until(subject, syncOf('/elsewhere').hasReturned);
   assert.equal(await gates.findFileBeside('single'), undefined);
   assert.deepEqual(await expectGap(gates, 'single', syncOf('/app/log')), besideFile);
-  await manager.stop('single', true);
-  assert.deepEqual([gates.state('single').gap, await gates.findFileBeside('single')], [besideFile, 'log']);
+  await until(subject, job('single', FILE.replace('file', '/app/app.db-wal')).hasReturned);
+  await manager.stop('single');
+  assert.deepEqual([gates.state('single').gap, gates.keptContainers('single')], [undefined, []]);
+  await start('single', { mounts, network: undefined });
+  await until(subject, job('single', `-s '/app/log' && -s '/app/app.db-wal'`).hasReturned);
+  assert.deepEqual(gates.state('single').gap, besideFile);
 
-  await manager.removeLeftovers([]);
-  const [kept] = gates.keptContainers('single');
-  await run(['podman', 'cp', `${kept}:/app/log`, '/root/gate/log']);
-  assert.equal(readFileSync('/root/gate/log', 'utf8'), 'x');
+  await manager.stop('single', true);
   await start('single', { mounts });
-  assert.equal(gates.state('single').gap, undefined);
-  await until(subject, job('single', `!-e '/app/log' && ${FILE.replace('file', '/app/app.db-wal')}`).hasReturned);
-  assert.deepEqual(await until(subject, () => gates.state('single').gap), besideFile);
+  await until(subject, job('single', `!-e '/app/log' && -s '/app/app.db-wal' && mkdir('/app/below')`).hasReturned);
+  await until(subject, syncOf('/app/below/state').hasReturned);
+  assert.equal(await gates.findFileBeside('single'), '/app/below/state');
   await until(subject, job('single', `unlink('/app/app.db-wal')`).hasReturned);
+  await start('single', { mounts, hostname: 'edited' });
+  const [kept] = gates.keptContainers('single');
+  await run(['podman', 'cp', `${kept}:/app/below/state`, '/root/gate/state']);
+  assert.equal(readFileSync('/root/gate/state', 'utf8'), 'x');
+
+  await until(subject, job('single', FILE.replace('file', '/app/unsynced')).hasReturned);
+  assert.deepEqual([await gates.findFileBeside('single'), gates.state('single').gap], [undefined, undefined]);
+  await until(subject, job('single', FILE.replace('file', '/app/app.db-wal')).hasReturned);
+  assert.deepEqual(await until(subject, () => gates.state('single').gap), besideFile);
   await manager.stop('single');
   assert.deepEqual(gates.keptContainers('single'), [kept]);
   await gates.removeKeptContainers('single');
@@ -396,10 +406,10 @@ async function exemptService(): Promise<void> {
   gates.open('alone');
 
   await until(subject, job('alone', FSYNC.replace('file', '/app/log')).hasReturned);
-  assert.equal(await gates.findFileBeside('alone'), '/app/log');
   await manager.stop('alone');
-  await run(['podman', 'cp', `${gates.keptContainers('alone')[0]}:/app/log`, '/root/gate/unfiltered']);
-  await gates.removeKeptContainers('alone');
+  await start('alone', { mounts });
+  await until(subject, job('alone', `-s '/app/log'`).hasReturned);
+  await manager.stop('alone');
 }
 
 async function unsupportedMachine(): Promise<void> {

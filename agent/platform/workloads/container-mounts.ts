@@ -5,7 +5,7 @@ import { deviceOf, fstabOf } from './container-shares.ts';
 import type { ContainerMount } from './container-spec.ts';
 import { type BundledFile, CONTAINER_DATA, type ContainerGroup, localImage } from './containers.ts';
 import type { ServiceWorkload } from './workloads.ts';
-import { bindArgument, quoted, resolverOf } from './container-arguments.ts';
+import { bindArgument, quoted, resolverOf, shellFunction } from './container-arguments.ts';
 
 export const file = (path: string, content: string, mode = 0o600): BundledFile => ({
   path,
@@ -62,7 +62,13 @@ interface Mounted {
   /** A shell command to run when the container has exited. */
   readonly cleanUp?: string;
   readonly files?: readonly BundledFile[];
+  /** For a writable file of a volume: its path in the container, the volume, and the parts of its path there. */
+  readonly writableFile?: readonly [string, ...string[]];
 }
+
+/** Returns the function `each_file` of shell/stored-files.sh. Each item is the quoted words for one file. */
+export const eachFileFunction = (files: readonly string[]): string =>
+  shellFunction('each_file', ...files.map((words) => `"$@" ${words} || return`));
 
 /**
  * Returns the option and the preparation steps of each mount of a container. No source lies inside another, so a
@@ -95,6 +101,7 @@ export function mountsOf(
             option: bind(source, 'nosuid', 'nodev'),
             steps: [`hold_file ${quoted([source, volume, ...subpath.split('/')])}`],
             cleanUp: `release_file ${path}`,
+            ...(mount.readOnly !== true && { writableFile: [mount.target, volume, ...subpath.split('/')] }),
           };
         const steps = [
           ...(given === undefined ? [`mkdir -p ${quoted([volume])}`] : []),

@@ -42,7 +42,14 @@ test.each([
     [ "$1" != container ] || echo ${found}`;
   writeFileSync(join(folder, 'podman'), podman, { mode: 0o755 });
   const helpers = ['prepare_mounts', 'print_hosts', 'write_resolv', 'join_peers'].map((name) => `${name}() { :; }`);
-  const definitions = ['NAME=web LABEL=new', ...helpers, 'create_permanent() { podman create; }', ''].join('\n');
+  const discard = 'discard_container() { podman rm; }';
+  const definitions = [
+    'NAME=web LABEL=new MOUNTS_FILE=false',
+    ...helpers,
+    'create_permanent() { podman create; }',
+    discard,
+    '',
+  ].join('\n');
   const env = { PATH: `${folder}:${process.env.PATH}`, FOLDER: folder };
   spawnSync('sh', ['-c', definitions + CONTAINER_SCRIPT, 'sh', 'run'], { env });
   expect(readFileSync(join(folder, 'log'), 'utf8').trim()).toBe(expected);

@@ -20,7 +20,7 @@ import {
 import { settingsFileOf, withDockerDefaults } from './container-defaults.ts';
 import { fingerprintOf } from './container-fingerprint.ts';
 import { lockFolderOf } from './container-locks.ts';
-import { file, mountsOf, SUBPATHS } from './container-mounts.ts';
+import { eachFileFunction, file, mountsOf, SUBPATHS } from './container-mounts.ts';
 import { nameResolutionOf } from './container-names.ts';
 import { type PlannedContainer, type ScriptPart, type ServiceContext, specsOf } from './container-plan.ts';
 import { type ContainerSpec, mountsWritableFile, namespaceOwnersOf } from './container-spec.ts';
@@ -37,6 +37,7 @@ import {
   KEEP_FUNCTIONS,
   MOUNT_FUNCTIONS,
   ROUTE_FUNCTIONS,
+  STORE_FUNCTIONS,
 } from './shell/scripts.ts';
 
 /** The longest value that is passed in an environment file. Podman misreads longer lines. */
@@ -55,6 +56,10 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
   const resolve = resolverOf(service.secrets ?? {});
   const check = healthCheckOf(spec, image, resolve);
   const mounts = mountsOf(service, { name, spec, image }, folder);
+  // The longest name comes first, so that a.db-wal goes with a.db and not with a.
+  const writableFiles = mounts
+    .flatMap(({ writableFile }) => (writableFile === undefined ? [] : [writableFile]))
+    .toSorted(([a], [b]) => b.length - a.length);
   const locks = lockFolderOf(service.name, name, spec);
   const environment = environmentOf(service, name, spec);
   const names = nameResolutionOf(context, planned, spec);
@@ -112,6 +117,7 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
       STOP_SECONDS: seconds(spec.stopTimeoutMs ?? service.stopTimeoutMs),
       SERVICE: service.name,
       MOUNTS_FILE: mountsWritableFile(spec),
+      SETTINGS: fingerprintOf(spec, resolve, image.digest),
       SUBPATHS,
       UNGATED_DATA,
       ...locks.variables,
@@ -123,6 +129,7 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
     shellFunction('start_unit', `exec ${quoted(launchCommand(context, name, spec))}`),
     shellFunction('prepare_mounts', ...mounts.flatMap((mount) => mount.steps), locks.step),
     shellFunction('release_mounts', ...mounts.flatMap((mount) => mount.cleanUp ?? []), locks.cleanUp),
+    eachFileFunction(writableFiles.map(quoted)),
     shellFunction('create', `create_like_docker ${quoted(withDockerDefaults(common, spec, image))} "$@"`),
     shellFunction('create_permanent', `create ${quoted(ownWith(locks.options))}`),
     shellFunction('with_own_command', `"$@" ${quoted(command)}`),
@@ -132,6 +139,7 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
     DNS_FUNCTIONS,
     ROUTE_FUNCTIONS,
     KEEP_FUNCTIONS,
+    STORE_FUNCTIONS,
     CONTAINER_SCRIPT,
   ].join('');
   const hook = {

@@ -30,11 +30,15 @@ has_other_settings() {
 
 has_same_label() { [ "$(inspect '{{index .Config.Labels "robonet.settings"}}')" = "$LABEL" ]; }
 
-remove() { podman rm --force --ignore --depend --time=0 "$container"; }
-
-# Whether it may have the only copy of files beside a mounted file. That also records them for the sync gate, whose
-# filter an earlier run may have lacked.
-has_own_data() { [ "$MOUNTS_FILE" = true ] && may_have_files_beside "$container"; }
+# Every removal of the container goes through here. It may have been created with mounts that it no longer has.
+remove() {
+  if [ "$MOUNTS_FILE" = true ] && podman container exists "$container"; then
+    podman stop --time=0 "$container" || true
+    # After a crash, its stop has stored nothing.
+    if has_same_label; then store_files || true; else store_files_of_replaced || true; fi
+  fi
+  discard_container "$container" "$(cat ./network 2>/dev/null)"
+}
 
 store_secrets() {
   for secret in $SECRETS; do podman secret create "$secret" "$secret"; done
@@ -105,11 +109,10 @@ on_run() {
   case ${found#* } in
     "exited $LABEL" | "created $LABEL")
       id=${found%% *}
-      has_own_data || true
-      ;;
-    *" $LABEL")
-      if has_own_data; then keep_container "$container" "$(cat ./network 2>/dev/null)"; else remove; fi
-      create_permanent
+      if [ "$MOUNTS_FILE" = true ] && has_outdated_files; then
+        remove
+        create_permanent
+      fi
       ;;
     *)
       [ -z "$found" ] || remove
@@ -117,6 +120,7 @@ on_run() {
       ;;
   esac
   echo "$LABEL" >"$NAME.settings"
+  [ "$MOUNTS_FILE" = false ] || restore_files || refuse 'the files beside its mounted file cannot be copied from their volume'
   print_hosts >"$NAME.hosts"
   write_resolv "$gateway"
   join_peers "$id"
@@ -191,6 +195,7 @@ on_created() {
   fi
   # Docker's mode of /.
   root=$(grep -o '"root":{"path":"[^"]*' "$config") && chmod u+w "${root##*\"}" && link_locks "${root##*\"}" "$pid"
+  if [ "$MOUNTS_FILE" = true ] && is_own "$pid"; then note_filter "${root##*\"}" "$config"; fi
   # The container must not run without its isolation.
   join_bridge "$pid" || exit 1
   connect "$pid"
@@ -218,12 +223,13 @@ on_exited() {
   forget_secrets
   remove_zone
   if [ ! -e "$NAME.pid" ]; then
-    has_own_data || remove || true
+    remove || true
   elif [ ! -e "$NAME.stopped" ] && ! is_stopped; then
     podman stop --time=0 "$container"
     podman container cleanup "$container"
-    is_stopped || has_own_data || remove
+    is_stopped || remove
   fi
+  [ "$MOUNTS_FILE" = false ] || store_files || true
 }
 
 on_forget() { forget_secrets; }

@@ -1,6 +1,16 @@
 # shellcheck shell=sh
-# Finds the files that a container of $SERVICE has written beside a writable mounted file, such as SQLite's NAME-wal. They
-# are in its own layer, which no volume has. sync-gate/ungated-data.pl describes the links in $UNGATED_DATA.
+# Finds the files that a container of $SERVICE has written beside a writable mounted file. They are in its own layer,
+# which no volume has. A *companion* is named after the mounted file, as SQLite's NAME-wal is.
+# sync-gate/ungated-data.pl describes the links in $UNGATED_DATA.
+#
+# The parent folder of the layer has notes, which Podman deletes with the container:
+#   robonet.gated    exists if its last run had the sync gate's filter
+#   robonet.stored   lists the files that stored-files.sh has copied into a volume since its last run
+#   robonet.mounts   lists the mounted files of its last run
+
+# The limits for the files in one folder that are not companions. They are copied at each stop.
+OTHER_FILES_MAX=100
+OTHER_BYTES_MAX=16777216
 
 # entry_in LAYERS PATH: prints the path on the node of the uppermost entry. Colons separate the layers.
 entry_in() (
@@ -31,44 +41,83 @@ resolve_in() (
   printf '%s\n' "$resolved"
 )
 
-# first_written OWN_LAYER IMAGE_LAYERS FOLDER: prints a file that is not empty and differs from the image's. A mere
-# `chown` also copies a file into the layer, and Podman itself adds an account for a numeric user.
-first_written() (
-  for file in "$1$3"/* "$1$3"/.*; do
-    if [ -L "$file" ] || [ ! -f "$file" ] || [ ! -s "$file" ]; then continue; fi
-    path=${file#"$1"}
-    case $path in /etc/passwd | /etc/group) continue ;; esac
-    original=$(entry_in "$2" "$path")
-    if [ -L "$original" ] || [ ! -f "$original" ] || ! cmp -s "$file" "$original"; then exec printf '%s\n' "$path"; fi
-  done
-)
+# The following functions read the variables `own` and `image`, which name a container's layers.
 
-# record_files_beside PODMAN_NAME...: prints such a file for each mounted file, and records its folder.
-record_files_beside() (
+# unstored_in FOLDER: prints `SIZE MTIME PATH` of each file that is not empty, and that neither the image nor a volume
+# has. A mere `chown` also copies a file into the layer, and Podman itself adds an account for a numeric user.
+unstored_in() {
+  [ -d "$own$1" ] || return 0
+  find "$own$1/" -maxdepth 1 -type f -size +0 -printf '%s %T@ %f\n' | while IFS= read -r line; do
+    path=$1/${line#* * }
+    case $path in /etc/passwd | /etc/group) continue ;; esac
+    line=${line%"${line#* * }"}$path
+    if grep -qsxF -- "$line" "${own%/*}/robonet.stored"; then continue; fi
+    original=$(entry_in "$image" "$path")
+    if [ -L "$original" ] || [ ! -f "$original" ] || ! cmp -s "$own$path" "$original"; then printf '%s\n' "$line"; fi
+  done
+}
+
+# select_kind companions|others MOUNTED_FILE: filters such lines.
+select_kind() {
+  while IFS= read -r line; do
+    case ${line#* * } in "$2"[!A-Za-z0-9]*) found=companions ;; *) found=others ;; esac
+    [ "$found" != "$1" ] || printf '%s\n' "$line"
+  done
+}
+
+# recorded_folders PODMAN_NAME: prints the folders of its layer in which it may have synced a file.
+recorded_folders() {
+  for link in "$UNGATED_DATA/$SERVICE/beside ${1#*.} "*; do
+    folder=$(readlink "$link") || continue
+    case $folder in "$own" | "$own"/*) printf '%s\n' "${folder#"$own"}" ;; esac
+  done
+}
+
+# saved_in PODMAN_NAME KIND MOUNTED_FILE: prints the files on which the app may rely. A companion always counts. Other
+# files do not if the listener has seen all syncs of the container, and none in that folder.
+saved_in() {
+  if [ "$2" = others ] && [ -e "${own%/*}/robonet.gated" ] && ! recorded_folders "$1" | grep -qxF -- "${3%/*}"; then return; fi
+  unstored_in "${3%/*}" | select_kind "$2" "$3"
+}
+
+# Reads such lines.
+is_within_limits() {
+  awk -v files="$OTHER_FILES_MAX" -v bytes="$OTHER_BYTES_MAX" '{ sum += $1 } END { exit NR > files || sum > bytes }'
+}
+
+# record_folder PODMAN_NAME FOLDER
+record_folder() {
+  id=found-$(printf %s "$own$2" | cksum | cut -d ' ' -f 1)
+  (umask 077 && mkdir -p "$UNGATED_DATA/$SERVICE" && ln -sT "$own$2" "$UNGATED_DATA/$SERVICE/beside ${1#*.} $id") 2>/dev/null || true
+}
+
+# files_beside PODMAN_NAME...: prints the files that the removal of these containers would lose, and records their
+# folders. For a running container it leaves out those that its stop will store. It fails if Podman cannot describe one.
+files_beside() (
+  [ $# -gt 0 ] || exit 0
   layers='.GraphDriver.Data.UpperDir .GraphDriver.Data.LowerDir'
-  format="{{\$name := .Name}}{{\$layers := println $layers}}{{range .Mounts}}{{if .RW}}{{println \$name .Source}}"
+  format="{{\$name := print .Name \" \" .State.Status}}{{\$layers := println $layers}}{{range .Mounts}}{{if .RW}}{{println \$name .Source}}"
   mounts=$(podman container inspect --format="$format{{\$layers}}{{println .Destination}}{{end}}{{end}}" "$@") || exit
-  printf '%s\n' "$mounts" | grep . | while read -r name source && read -r own image && IFS= read -r target; do
+  files=$(printf '%s\n' "$mounts" | grep . | while read -r name status source && read -r own image && IFS= read -r target; do
     case $source in "$SUBPATHS"/*) ;; *) continue ;; esac
     target=$(resolve_in "$own:$image" "$target")
-    [ -f "$(entry_in "$own:$image" "$target")" ] || continue
-    written=$(first_written "$own" "$image" "${target%/*}")
-    [ -n "$written" ] || continue
-    printf '%s\n' "$written"
-    id=found-$(printf %s "$own${target%/*}" | cksum | cut -d ' ' -f 1)
-    (umask 077 && mkdir -p "$UNGATED_DATA/$SERVICE" && ln -sT "$own${target%/*}" "$UNGATED_DATA/$SERVICE/beside ${name#*.} $id") 2>/dev/null || true
-  done
-)
-
-# files_beside PODMAN_NAME...: also prints a file of each folder that the listener has recorded, which may be deeper.
-# It fails if Podman cannot describe a container.
-files_beside() (
-  for name; do
-    for link in "$UNGATED_DATA/$SERVICE/beside ${name#*.} "[0-9]*; do
-      [ ! -d "$link" ] || find "$link/" -maxdepth 1 -type f -size +0 -printf '%f\n' -quit
+    [ ! -f "$(entry_in "$own:$image" "$target")" ] || printf '%s\n' "$name $status $own ${image:-/nonexistent} $target"
+  done)
+  printf '%s\n' "$files" | grep . | while read -r name status own image target; do
+    others=$(saved_in "$name" others "$target")
+    saved=$(saved_in "$name" companions "$target" && printf %s "$others")
+    [ -z "$saved" ] || record_folder "$name" "${target%/*}"
+    if [ "$status" != running ]; then
+      printf '%s\n' "$saved"
+    elif ! printf '%s\n' "$others" | is_within_limits; then
+      printf '%s\n' "$others" | sort -rn
+    fi
+    # The listener also records the folders below. Nothing stores their files.
+    beside=$(printf '%s\n' "$files" | grep "^$name " | cut -d ' ' -f 5- | sed 's|/[^/]*$||')
+    recorded_folders "$name" | while IFS= read -r folder; do
+      printf '%s\n' "$beside" | grep -qxF -- "$folder" || unstored_in "$folder"
     done
-  done
-  [ $# = 0 ] || record_files_beside "$@"
+  done | sed -n 's/^[^ ]* [^ ]* //p'
 )
 
 may_have_files_beside() (

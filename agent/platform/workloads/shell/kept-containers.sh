@@ -28,6 +28,22 @@ keep_containers() {
   for name; do keep_container "$name" "$(find_network)" || return; done
 }
 
+# discard_container PODMAN_NAME NETWORK: removes or keeps it, together with those that share its namespaces.
+discard_container() (
+  all=$(podman ps --all --no-trunc --format='{{.Names}} {{.ID}}') || exit
+  id=$(printf '%s\n' "$all" | awk -v name="$1" '$1 == name { print $2 }')
+  others=$(printf '%s\n' "$all" | awk -v name="$1" '$1 != name { print $1 }' | grep "^robonet-$SERVICE\\.[^_]") || true
+  # shellcheck disable=SC2086 # names
+  if [ -n "$id" ]; then
+    sharers=$([ -z "$others" ] || podman container inspect --format='{{.Name}} {{.Dependencies}}' $others | awk -v id="$id" 'index($0, id) { print $1 }')
+    if may_have_files_beside "$1" $sharers; then
+      for name in $sharers "$1"; do keep_container "$name" "$2" || exit; done
+      exit 0
+    fi
+  fi
+  podman rm --force --ignore --depend --time=0 "$1"
+)
+
 forget_removed_containers() { find "$UNGATED_DATA/$SERVICE" -xtype l ! -name 'attribute *' -delete 2>/dev/null || true; }
 
 remove_kept_containers() {

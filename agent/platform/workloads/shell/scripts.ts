@@ -6,6 +6,7 @@ export const MOUNT_FUNCTIONS = shellScript(import.meta.url, 'mounts.sh');
 export const DNS_FUNCTIONS = shellScript(import.meta.url, 'dns.sh');
 export const NETWORK_FUNCTIONS = shellScript(import.meta.url, 'network.sh');
 export const KEEP_FUNCTIONS = shellScript(import.meta.url, 'files-beside.sh', 'kept-containers.sh');
+export const STORE_FUNCTIONS = shellScript(import.meta.url, 'stored-files.sh');
 export const FIREWALL_SCRIPT = shellScript(import.meta.url, 'firewall.sh');
 export const ROUTE_FUNCTIONS = shellScript(import.meta.url, 'routes.sh');
 export const SERVICE_SCRIPT = shellScript(import.meta.url, 'service.sh');

@@ -43,8 +43,8 @@ export interface SyncGates {
   /** Whether the service or one of its containers has been told to stop, and is still running. */
   isStopping(service: string): Promise<boolean>;
   /**
-   * Returns a file that one of the service's containers on this machine has in its own layer beside a mounted file, with
-   * or without the filter. Finding one begins a gap.
+   * Looks into the layers of the service's containers on this machine for files beside a mounted file. Any such file
+   * begins a gap. Returns one that no volume has, and that a stop of its container would not store either.
    */
   findFileBeside(service: string): Promise<string | undefined>;
   /** The names in Podman of the containers that had such files when they were due to be removed. They never start again. */

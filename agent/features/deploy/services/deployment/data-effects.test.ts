@@ -23,12 +23,12 @@ test.each([
 });
 
 test.each([
-  ['replaces the container', { db: 'db:2' }, true, true],
-  ['removes the container', { db: null }, true, true],
-  ['replaces another container', { web: 'web:2' }, true, false],
-  ['only restarts the app', { generation: 7 }, true, false],
-  ['replaces a container without such files', { db: 'db:2' }, false, false],
-])('whether a plan that %s asks about files beside a mounted file', async (_, change, hasFiles, asks) => {
+  ['replaces the container', { db: 'db:2' }, true, ['notice', 'gets /app/app.db*']],
+  ['removes the container', { db: null }, true, ['confirm', 'latest changes in app.db-wal']],
+  ['removes a container whose node knows of no such file', { db: null }, false, ['notice', 'They stay in the folder']],
+  ['replaces another container', { web: 'web:2' }, true, undefined],
+  ['only restarts the app', { generation: 7 }, true, undefined],
+])('what a plan that %s says about files beside a mounted file', async (_, change, hasFiles, expected) => {
   const mounts = [{ type: 'volume', source: 'data', subpath: 'app.db', isFile: true, target: '/app/app.db' }];
   const appOf = ({ db = 'db:1', web = 'web:1', generation }) =>
     serviceSpec.parse({
@@ -43,8 +43,7 @@ test.each([
   const acting = { api: { call: async () => ({ volumes: [] }) } };
   const draft = { name: 'shop', parts, acting, current: appOf({}), imports: [] };
   const effects = await dataEffects(draft, { spec: appOf(change) });
-  const warning = { level: 'confirm', text: expect.stringContaining('removing db deletes those files') };
-  expect(effects).toMatchObject(asks ? [warning] : []);
+  expect(effects).toMatchObject(expected ? [{ level: expected[0], text: expect.stringContaining(expected[1]) }] : []);
 });
 
 test("a rollback with data needs that version's snapshot, and the owner's confirmation", async () => {

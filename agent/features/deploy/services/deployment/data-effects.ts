@@ -1,7 +1,5 @@
 /** What a change means for an app's data. */
 import { listOf } from '#agent/platform/contract/answers.ts';
-import { mountsWritableFile } from '#agent/platform/workloads/container-spec.ts';
-import { containerChanges } from '../replicas/container-changes.ts';
 import { effectiveContainers } from '../public/containers.ts';
 import type { Effect } from '../public/deployment.ts';
 import { refused } from '../public/errors.ts';
@@ -13,6 +11,7 @@ import { volumePathOf, volumeTitle } from '../public/volume-names.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Draft } from './draft.ts';
 import type { PlannedChange } from './effects.ts';
+import { filesBesideEffects } from './files-beside.ts';
 import { removedVersion } from './removed-version.ts';
 import { describeWindow } from '#agent/features/deploy/volumes/public/describe-copies.ts';
 import { isSelected } from '../cluster/nodes.ts';
@@ -40,7 +39,7 @@ export async function dataEffects(draft: Draft, change: PlannedChange): Promise<
     ...otherOrigin(name, change),
     ...convertedData(draft, spec),
     ...changedVolumes(draft, change, existing),
-    ...(await deletedFilesBeside(draft, spec)),
+    ...(await filesBesideEffects(draft, spec)),
     ...(current === undefined ? afterRemoval(draft, spec, existing) : withoutSnapshots(spec, existing)),
   ];
 }
@@ -62,21 +61,6 @@ export async function windowEffects(
   const names = listOf(replicated.map(([volume]) => volumePathOf(volume) ?? volume));
   const text = `${replicated.length === 1 ? `The volume ${names} is` : `The volumes ${names} are`} ${describeWindow(windowMs)}.${remark}`;
   return [{ kind: 'volume-window', level: 'notice', subject: name, text }];
-}
-
-/** Returns a warning if the change replaces a container that may have the only copy of files beside a mounted file. */
-async function deletedFilesBeside({ name, current, parts }: Draft, spec: ServiceSpec): Promise<readonly Effect[]> {
-  const mounting = Object.entries(current?.containers ?? {}).filter(([, each]) => mountsWritableFile(each));
-  if (current === undefined || mounting.length === 0) return [];
-  // A new generation restarts a container with its own files.
-  const { kept } = containerChanges({ ...current, generation: spec.generation }, spec);
-  const discarded = mounting.map(([container]) => container).filter((container) => !kept.includes(container));
-  if (discarded.length === 0) return [];
-  const volumes = await parts.platform.use('volumes');
-  const reports = await Promise.all(parts.volumes.setsOf(name).map((set) => volumes.hasFilesBeside(set)));
-  if (!reports.includes(true)) return [];
-  const text = `${name} saves files beside a mounted file, where no volume has them. Replacing or removing ${listOf(discarded)} deletes those files, which may hold a database's latest changes. Let the app write them back first, for SQLite with \`PRAGMA wal_checkpoint(TRUNCATE)\`.`;
-  return [{ kind: 'restart', level: 'confirm', subject: name, text }];
 }
 
 export const lastSpecOf = ({ name, parts }: Draft): ServiceSpec | undefined =>

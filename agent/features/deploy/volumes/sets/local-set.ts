@@ -177,8 +177,8 @@ export class LocalSet {
   /** Whether the service has saved files here that no snapshot has, so that snapshots cannot tell what it has lost. */
   async hasDataInContainers(): Promise<boolean> {
     const { gates } = this.parts;
-    // The kept containers come last, because a container may be renamed meanwhile.
-    if (gates.state(this.workload).gap?.isBesideFile === true || (await this.findFileBeside()) !== undefined)
+    // The search may begin the gap. The kept containers come last, because a container may be renamed meanwhile.
+    if ((await this.findFileBeside()) !== undefined || gates.state(this.workload).gap?.isBesideFile === true)
       return true;
     return gates.keptContainers(this.workload).length > 0;
   }
