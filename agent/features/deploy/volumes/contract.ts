@@ -365,14 +365,18 @@ export const contract = {
       output: snapshotId,
     },
     'volumes.take-snapshot': {
-      summary: "Take a snapshot of a service's replicated volumes now. It is kept like one from before a restore.",
+      summary: "Take a snapshot of a service's replicated volumes now, and keep it.",
       role: 'admin',
       risk: 'write',
       touches: 'computed',
       safeguard: 'transient',
       timeline: 'take a snapshot of {volume}',
       input: z.strictObject({ volume: reference, dryRun }),
-      output: z.object({ service: z.string(), snapshot: snapshotId.nullable().describe('null in a dry run') }),
+      output: z.object({
+        service: z.string(),
+        snapshot: snapshotId.nullable().describe('null in a dry run'),
+        displaced: snapshotId.nullable().describe('an earlier snapshot on request that is no longer kept'),
+      }),
     },
     'volumes.remove': {
       summary: 'Delete the volumes of a stopped service with all copies and snapshots, or one unused volume.',
@@ -523,7 +527,7 @@ export const contract = {
       touches: { app: 'service', action: 'take a snapshot of its volumes' },
       forManagers: true,
       input: ofService,
-      output: snapshotId,
+      output: z.object({ snapshot: snapshotId, displaced: snapshotId.nullable() }),
     },
     'volumes.fingerprint-here': {
       summary: 'The fingerprint of local volumes that this node holds.',

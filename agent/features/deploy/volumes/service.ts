@@ -261,7 +261,7 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       },
       'volumes.swap': ({ service, ...replacement }, { from }) => swapFor(parts, from, service, replacement),
       'volumes.snapshot': ({ service }) => local.holder(service).checkpoint(),
-      'volumes.keep-snapshot': ({ service }) => local.holder(service).checkpoint('undo'),
+      'volumes.keep-snapshot': ({ service }) => local.holder(service).takeRequestedSnapshot(),
       'volumes.fingerprint-here': ({ service }) => fingerprintOf(local.get(service).set),
       'volumes.verify-here': ({ service }, { from }) => {
         const { set, standby } = local.get(service);

@@ -20,12 +20,12 @@ import { setRetention } from './changes.ts';
 
 type Exit = Promise<number | undefined>;
 
-function noteOf({ label, isAbandoned = false, updates = [] }: SnapshotView): string {
-  if (label === 'undo')
-    return isAbandoned ? 'set aside when an update was undone' : 'on request, or before a restore or an import';
+function noteOf({ label, isRequested = false, isAbandoned = false, updates = [] }: SnapshotView): string {
+  if (label === 'undo') return isAbandoned ? 'set aside when an update was undone' : 'before a restore or an import';
   // Such a snapshot has the date of the former holder's last snapshot.
   if (label === 'unreplicated') return 'unreplicated changes that were set aside, also those after this time';
   if (isAbandoned) return 'the service went on without these changes';
+  if (isRequested) return 'on request';
   return updates.length === 0 ? '' : `before the update to ${updates.map(({ to }) => to.slice(0, 7)).join(', ')}`;
 }
 

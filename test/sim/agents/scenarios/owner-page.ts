@@ -165,7 +165,7 @@ x-robonet: {on: [b], schedules: {dump: {cron: '0 3 1 1 *', command: dump}}}`;
     const manager = await pair(world, 'manager');
     const viewer = await pair(world, 'viewer');
     const route = { panel: 'apps', item: 'app1', section: 'data' };
-    const requested = async () => (await world.must('volume snapshots app1')).match(/\S+-undo(?= .*on request)/g) ?? [];
+    const requested = async () => (await world.must('volume snapshots app1')).match(/^\S+(?= .*on request)/gm) ?? [];
     await assertViewerCannot(a, route, viewer, ['Take a snapshot'], ['volumes.take-snapshot', { volume: 'app1' }]);
     await a.api('volumes.take-snapshot', { volume: 'app1', dryRun: true });
     assert.deepEqual(await requested(), []);
@@ -177,6 +177,39 @@ x-robonet: {on: [b], schedules: {dump: {cron: '0 3 1 1 *', command: dump}}}`;
     assert.equal(taken.length, 3);
     await sleep(120_000);
     assert.deepEqual(await requested(), taken);
+  },
+
+  async 'snapshots on request and those from before restores never evict each other'(world) {
+    const owner = await Owner.setUp(world, 2, 1);
+    const [a] = world.machines;
+    const volume = 'app1';
+    const take = () => a.api('volumes.take-snapshot', { volume });
+    const listed = async () => (await a.api('volumes.snapshots', { volume })).map(({ id }) => id);
+    const { snapshot: first } = await take();
+    await sleep(30_000);
+    const { snapshot: second } = await take();
+    await sleep(5_000);
+    for (let count = 0; count < 12; count++) {
+      assert(await owner.rewind(world.apps[0], `volume restore app1 --snapshot ${first} --yes`));
+      await sleep(20_000);
+    }
+    const undos = (await listed()).filter((id) => id.endsWith('-undo'));
+    assert.equal(undos.length, 12);
+    await sleep(120_000);
+    const copies = (await a.api('volumes.snapshots', { volume })).find(({ id }) => id === second);
+    assert.deepEqual(copies?.nodes.toSorted(), ['a', 'b']);
+
+    for (let count = 2; count < 10; count++) assert.equal((await take()).displaced, null);
+    assert.match((await world.robonet('do snapshot app1 --dry-run')).err, new RegExp(`this one replaces .*${second}`));
+    assert.equal((await take()).displaced, second);
+    for (let count = 0; count < 31; count++) await take();
+    await sleep(120_000);
+    const left = await listed();
+    assert.deepEqual(
+      [first, ...undos].filter((id) => !left.includes(id)),
+      [],
+    );
+    assert.equal((await a.api('volumes.snapshots', { volume })).filter(({ isRequested }) => isRequested).length, 10);
   },
 
   async 'no snapshot is taken of what a version on trial has written'(world) {

@@ -23,7 +23,16 @@ import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LocalSet } from '../sets/local-set.ts';
 import { canReplicate, isOnline, nameOf } from '../sets/parts.ts';
 import { POOL } from '../disk/calls.ts';
-import { type VolumeSet, volumesOfKind, withFork, withoutTrial, withoutUpdate } from '../public/records.ts';
+import {
+  displacedSnapshot,
+  type VolumeSet,
+  volumesOfKind,
+  withFork,
+  withoutTrial,
+  withoutUpdate,
+  withRequestedSnapshot,
+} from '../public/records.ts';
+import { parseSnapshot } from '../public/snapshot-id.ts';
 import { postponementOfMove } from './postponed-move.ts';
 import type { Postponement } from '#agent/features/cluster/holds/public/schemas.ts';
 import { withBegunUpdate, withFailedUpdate, withKeptUpdate } from './update-records.ts';
@@ -405,21 +414,35 @@ export class Holder {
 
   /**
    * Returns a snapshot of the present contents, which is protected from thinning for a while. Reading it includes
-   * nested subvolumes. With a label, it is kept as long as the other snapshots with that label.
+   * nested subvolumes.
    */
-  checkpoint(label?: 'undo'): Promise<string> {
-    return this.#set.disk.runExclusive(async () => {
-      const isOnTrial = this.#set.record.trial?.epoch === this.epoch;
+  checkpoint(): Promise<string> {
+    return this.#set.disk.runExclusive(() => this.#checkpoint(false));
+  }
+
+  /** Takes a snapshot that a person has asked for. Returns it with the earlier such snapshot that it has displaced. */
+  async takeRequestedSnapshot(): Promise<{ snapshot: string; displaced: string | null }> {
+    const set = this.#set;
+    const snapshot = await set.disk.runExclusive(() => {
       // What a version on trial writes may be undone, so no snapshot may keep it.
-      if (isOnTrial && label !== undefined)
-        throw refused(`${this.#set.service} is being updated`, 'Take the snapshot when the update has ended.');
-      const nested = isOnTrial ? [] : await this.#findNested();
-      // No comparison shows a change within a nested subvolume.
-      const snapshot = await this.#snapshot(nested.length > 0, label);
-      if (nested.length > 0) await this.#set.copy.makeWhole(this.epoch, snapshot, nested);
-      this.replicator.hold(snapshot)();
-      return snapshot;
+      if (set.record.trial?.epoch === this.epoch)
+        throw refused(`${set.service} is being updated`, 'Take the snapshot when the update has ended.');
+      return this.#checkpoint(true);
     });
+    this.replicator.sendAll();
+    const displaced = displacedSnapshot(set.record, parseSnapshot(snapshot).at) ?? null;
+    await set.edit((record) => withRequestedSnapshot(record, snapshot));
+    return { snapshot, displaced };
+  }
+
+  /** With `isAlwaysNew`, unchanged contents get a new snapshot too. Call this on the disk queue. */
+  async #checkpoint(isAlwaysNew: boolean): Promise<string> {
+    const nested = this.#set.record.trial?.epoch === this.epoch ? [] : await this.#findNested();
+    // No comparison shows a change within a nested subvolume.
+    const snapshot = await this.#snapshot(isAlwaysNew || nested.length > 0);
+    if (nested.length > 0) await this.#set.copy.makeWhole(this.epoch, snapshot, nested);
+    this.replicator.hold(snapshot)();
+    return snapshot;
   }
 
   /**
@@ -622,9 +645,9 @@ export class Holder {
     return this.#set.copy.findNested(this.epoch);
   }
 
-  async #snapshot(isChanged = false, label?: 'undo'): Promise<string> {
+  async #snapshot(isChanged = false): Promise<string> {
     await this.#openLive();
-    return this.replicator.snapshot(label, isChanged);
+    return this.replicator.snapshot(undefined, isChanged);
   }
 
   async #openLive(): Promise<void> {

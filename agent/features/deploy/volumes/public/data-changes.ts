@@ -10,12 +10,20 @@ import { VOLUME_LIMITS } from './limits.ts';
 const describeRestore = ({ service, snapshot }: OutputOf<Api['volumes.restore']>): string =>
   `the volumes of ${service} to ${describeSnapshot(snapshot)}`;
 
+function describeDisplaced(snapshot: string | null): readonly string[] {
+  if (snapshot === null) return [];
+  const limit = `An app keeps ${VOLUME_LIMITS.markedSnapshots} snapshots that were taken on request`;
+  return [`${limit}, so this one replaces ${describeSnapshot(snapshot)}.`];
+}
+
 export const takeSnapshot = methodChange({
   method: 'volumes.take-snapshot',
   summary: "Take a snapshot of a service's volumes now.",
   steps: ({ service }) => [`take a snapshot of the replicated volumes of ${service}`],
-  outcome: ({ service }) => ({
-    message: `Took a snapshot of ${service}. The last ${VOLUME_LIMITS.labelledSnapshots} snapshots that were taken on request or before a restore are kept.`,
+  warnings: ({ displaced }) => describeDisplaced(displaced),
+  outcome: ({ service, displaced }) => ({
+    message: `Took a snapshot of ${service}.`,
+    details: describeDisplaced(displaced),
   }),
 });
 

@@ -165,7 +165,7 @@ export const VOLUME_LIMITS = {
   retainedSnapshotsMax: 300,
   /** The pause in changes after which the preceding recent snapshot is also kept. */
   pauseMs: 5 * SECOND,
-  /** The number of snapshots that are kept of those taken on request, or before restores and imports. */
+  /** The number of snapshots that are kept from before restores and imports. */
   labelledSnapshots: 10,
   /** The number of earliest snapshots from before recent restores and imports that are also kept. */
   recentUndoSnapshots: 30,
@@ -173,7 +173,7 @@ export const VOLUME_LIMITS = {
   recentUndoMs: 7 * DAY,
   /** The period from which the earliest snapshots from before a forced takeover are also kept. */
   recentFailoverMs: 35 * DAY,
-  /** The number of snapshots that are kept from before a service's updates. */
+  /** The number of snapshots that are kept from before a service's updates, and also of those taken on request. */
   markedSnapshots: 10,
   /** The most failovers and undone updates whose abandoned snapshots are recognized. */
   forksMax: 50,

@@ -187,6 +187,8 @@ export const volumeSet = z.object({
   version: z.string().optional(),
   /** The snapshots from before updates, oldest first. Thinning keeps them. */
   marks: z.array(mark).readonly().optional(),
+  /** The snapshots that a person has asked for, oldest first. Neither thinning nor a full disk deletes them. */
+  requestedSnapshots: z.array(snapshotId).readonly().optional(),
   /** The snapshots for `sentinel undo`, oldest first. Thinning keeps them. */
   dataPoints: z.array(dataPoint).readonly().optional(),
   holderPoints: z.array(holderPoint).readonly().optional(),
@@ -233,9 +235,9 @@ export function volumesOfKind({ volumes }: VolumeSet, kind: VolumeKind): readonl
  * the service went on after a loss is the parent with which the lost changes are measured and copied.
  */
 export function keptSnapshots(record: VolumeSet, cutoff: number): readonly string[] {
-  const { marks = [], dataPoints = [], earlierLosses = [], loss: latest } = record;
+  const { marks = [], requestedSnapshots = [], dataPoints = [], earlierLosses = [], loss: latest } = record;
   const kept = [...marks, ...dataPoints.filter(({ until }) => until >= cutoff), ...earlierLosses, latest];
-  return kept.flatMap((each) => each?.snapshot ?? []);
+  return [...kept.flatMap((each) => each?.snapshot ?? []), ...requestedSnapshots];
 }
 
 /** Records that the changes between the base and this epoch are abandoned. */
@@ -258,17 +260,30 @@ export function withoutUpdate({ keptUpdate, ...record }: VolumeSet): VolumeSet {
 export function withMark(record: VolumeSet, added: Mark): VolumeSet {
   const { marks = [] } = record;
   const earlier = marks.at(-1)?.from === added.from ? marks.slice(0, -1) : marks;
-  return { ...record, marks: thinned([...earlier, added]) };
+  const all = [...earlier, added];
+  const surplus = surplusIndex(all.map(({ snapshot }) => parseSnapshot(snapshot).at));
+  return { ...record, marks: all.filter((_, index) => index !== surplus) };
+}
+
+/** Returns the requested snapshot that a further one, taken at the time `at`, would displace. */
+export function displacedSnapshot({ requestedSnapshots = [] }: VolumeSet, at: number): string | undefined {
+  const surplus = surplusIndex([...requestedSnapshots.map((id) => parseSnapshot(id).at), at]);
+  return surplus === undefined ? undefined : requestedSnapshots[surplus];
+}
+
+export function withRequestedSnapshot(record: VolumeSet, added: string): VolumeSet {
+  const displaced = displacedSnapshot(record, parseSnapshot(added).at);
+  const earlier = (record.requestedSnapshots ?? []).filter((id) => id !== displaced && id !== added);
+  return { ...record, requestedSnapshots: [...earlier, added] };
 }
 
 /**
- * Trims the marks to their limit. Many updates in one day lose their middle marks, and never evict the marks of earlier
- * days.
+ * Returns which of the snapshots with these times to drop from a list that has grown beyond its limit. Many snapshots in
+ * one day lose their middle, and never evict those of earlier days.
  */
-function thinned(marks: readonly Mark[]): Mark[] {
-  if (marks.length <= LIMITS.markedSnapshots) return [...marks];
-  const times = marks.map(({ snapshot }) => parseSnapshot(snapshot).at);
+function surplusIndex(times: readonly number[]): number | undefined {
+  if (times.length <= LIMITS.markedSnapshots) return undefined;
   const followsSoon = (at: number, index: number): boolean => Math.abs(at - (times[index - 1] ?? Infinity)) < DAY / 2;
   const repeated = times.slice(0, -LATEST_MARKS).findIndex(followsSoon);
-  return thinned(marks.toSpliced(Math.max(0, repeated), 1));
+  return Math.max(0, repeated);
 }

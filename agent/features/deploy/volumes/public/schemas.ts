@@ -53,6 +53,7 @@ export const snapshotView = z.object({
   at: z.number(),
   label: z.enum(['undo', 'unreplicated']).nullable(),
   nodes: z.array(z.string()),
+  isRequested: z.boolean().optional().describe('it was taken on request'),
   isAbandoned: z.boolean().optional().describe('the service went on without its changes'),
   changedBytes: z
     .number()

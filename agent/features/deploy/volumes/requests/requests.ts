@@ -12,7 +12,14 @@ import { nextForOrphaned, notFound, refused } from '../public/errors.ts';
 import { canMove } from '../holder/holder.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import { canReplicate, isOnline, memberOf, nameOf, type Parts, reportOf, servicePlanOf } from '../sets/parts.ts';
-import { type LostWrites, serviceName, volumeName, type VolumeSet, volumesOfKind } from '../public/records.ts';
+import {
+  displacedSnapshot,
+  type LostWrites,
+  serviceName,
+  volumeName,
+  type VolumeSet,
+  volumesOfKind,
+} from '../public/records.ts';
 import { parseSnapshot, type Snapshot } from '../public/snapshot-id.ts';
 import { compareSnapshots, contradictionOf, newestOf, isAbandoned, snapshotToRestore } from '../model/snapshots.ts';
 import { lossKeptIn, withCorrection } from '../lease/split-brain.ts';
@@ -179,9 +186,12 @@ export class Requests {
     const { service, record } = found;
     if (volumesOfKind(record, 'replicated').length === 0) throw refused(`${volume} is local, and has no snapshots`);
     const holder = this.#holderOf(found);
-    if (dryRun) return { service, snapshot: null };
+    if (dryRun) {
+      const displaced = displacedSnapshot(record, this.#parts.platform.clock.wall()) ?? null;
+      return { service, snapshot: null, displaced };
+    }
     const options = { signal: this.#signal, timeoutMs: LIMITS.stallMsMax };
-    return { service, snapshot: await this.#peers.rpc.call(holder, 'volumes.keep-snapshot', { service }, options) };
+    return { service, ...(await this.#peers.rpc.call(holder, 'volumes.keep-snapshot', { service }, options)) };
   }
 
   async fingerprint({ volume }: Input<'volumes.fingerprint'>): Output<'volumes.fingerprint'> {

@@ -16,6 +16,7 @@ const holderFields = volumeSet.pick({
   forks: true,
   version: true,
   marks: true,
+  requestedSnapshots: true,
   trial: true,
   keptUpdate: true,
 });

@@ -388,12 +388,13 @@ export class LocalSet {
 
   /** The snapshots of the record that this node does not delete by itself for their space. */
   keptOnFullDisk(): readonly (string | null | undefined)[] {
-    const { holder, epoch, base, marks, keptUpdate, dataPoints } = this.record;
+    const { holder, epoch, base, marks, requestedSnapshots = [], keptUpdate, dataPoints } = this.record;
     // Otherwise a member could erase the data from before its changes by filling the disk.
     const cutoff = this.parts.platform.state.retention.cutoff(LIMITS.recentUndoMs);
     const firstPoint = dataPoints?.find(({ at }) => at >= cutoff);
     const awaitsLive = holder === this.self && !this.copy.lives.includes(epoch);
-    return [marks?.at(-1)?.snapshot, keptUpdate?.snapshot, firstPoint?.snapshot, awaitsLive ? base : null];
+    const forUndo = [marks?.at(-1)?.snapshot, keptUpdate?.snapshot, firstPoint?.snapshot];
+    return [...forUndo, ...requestedSnapshots, awaitsLive ? base : null];
   }
 
   /** Ends the lease and deletes the local state, after the record has been removed. */

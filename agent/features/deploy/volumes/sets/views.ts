@@ -278,6 +278,7 @@ export async function listSnapshots(parts: Parts, { service, record }: Found): P
       label: snapshot.label,
       nodes: copies.filter(({ ids }) => ids.includes(snapshot.id)).map(({ node }) => nameOf(parts, node)),
       changedBytes: setAside.find((each) => each.snapshot === snapshot.id)?.bytes ?? undefined,
+      isRequested: record.requestedSnapshots?.includes(snapshot.id) === true,
       isAbandoned: isAbandoned(snapshot, record.forks),
       updates: (record.marks ?? [])
         .filter((mark) => mark.snapshot === snapshot.id)

@@ -73,8 +73,9 @@ export async function snapshotsTable({ api }: PanelRequest, { name: app, spec }:
   };
 }
 
-function occasionOf({ label, updates = [], changedBytes }: SnapshotView): string | null {
+function occasionOf({ label, isRequested, updates = [], changedBytes }: SnapshotView): string | null {
   if (changedBytes !== undefined) return `${formatBytes(changedBytes)} of changes that were set aside`;
+  if (isRequested === true) return 'on request';
   if (updates.length > 0) return 'before an update';
-  return label && { undo: 'on request, or before a restore', unreplicated: 'changes that were set aside' }[label];
+  return label && { undo: 'before a restore', unreplicated: 'changes that were set aside' }[label];
 }
