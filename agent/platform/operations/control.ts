@@ -122,7 +122,7 @@ export class Control {
       await this.#oneStart.runExclusive(async () => {
         for (;;) {
           const unchanged = kind.isLocal === true ? undefined : await records.sync();
-          this.#refuseRivals(id, progress);
+          this.#refuseRivals(id, progress, kind.isLocal === true);
           if (await records.create(id, own, progress, unchanged)) return;
         }
       });
@@ -144,7 +144,7 @@ export class Control {
       if (progress.state !== 'stopped') throw new Fault(errors.operationNotFound, `${progress.title} has ended`);
       const canJudge = operation.intent?.signature !== undefined || progress.node === platform.members.self().aid;
       if (canJudge) await mandates.of(operation);
-      this.#refuseRivals(id, progress);
+      this.#refuseRivals(id, progress, operation.own?.local !== undefined);
       const change = { state: 'running', error: null, startedAt: platform.clock.wall(), endedAt: null } as const;
       if ((await records.update(operation, change, unchanged)) !== undefined) break;
     }
@@ -172,7 +172,7 @@ export class Control {
     throw new Fault(errors.operationNotFound, `no operation has the id ${id}`);
   }
 
-  #refuseRivals(id: string, { locks, parent }: Progress): void {
+  #refuseRivals(id: string, { locks, parent }: Progress, isLocal: boolean): void {
     const others = this.#parts.records
       .list()
       .filter((each) => ![id, parent].includes(each.id) && isOpen(each.progress));
@@ -181,7 +181,9 @@ export class Control {
       throw new Fault(errors.anotherOperationRunning, `${rival.progress.title} is under way`, {
         next: `Wait for it with \`robonet operations follow ${rival.id}\`, or end it with \`robonet operations cancel ${rival.id}\`.`,
       });
-    if (others.length >= LIMITS.openMax)
+    // Any member can fill the store with open operations, which must not block a takeover or the undo of its changes.
+    const counted = isLocal ? others.filter(({ own }) => own !== undefined) : others;
+    if (counted.length >= LIMITS.openMax)
       throw new Fault(errors.anotherOperationRunning, `${LIMITS.openMax} operations are open, which is the limit`);
   }
 }

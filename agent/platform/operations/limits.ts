@@ -16,7 +16,7 @@ export const OPERATION_LIMITS = {
   standbyMs: 20 * SECOND,
   /** Characters of a title or of a step's text; a longer one is cut. */
   textCharactersMax: 500,
-  /** Operations that are running or stopped; a further one is refused. */
+  /** Operations that are running or stopped; a further one is refused. A local operation counts only its own node's. */
   openMax: 64,
   /** Operations that stay in the list after their end. */
   endedMax: 20,

@@ -37,6 +37,13 @@ describe('an operation', () => {
     expect(calls).toEqual(['create']);
   });
 
+  test('that is local starts although other nodes have reached the limit', async () => {
+    const others = Array.from({ length: LIMITS.openMax }, () => other('running', []));
+    const { control, calls } = controlWith({ kind: { isLocal: true }, others });
+    await control.start({ kind: KIND.name, input: '', acceptLosses: [] }, KIM);
+    expect(calls).toEqual(['create']);
+  });
+
   test.each([
     ['with a long input', { input: 'a'.repeat(LIMITS.inputCharactersMax) }, {}, 'has at most'],
     ['on another node than its own', {}, { kind: { runsOn: () => 'b' } }, 'must start on its own node'],

@@ -280,7 +280,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.dismiss': async ({ name, node, dryRun }, { principal }) => ({
         path: await dismiss(parts, name, node, principal, dryRun),
       }),
-      'services.revert-node': (input, context) => new Revert(parts, registry, input, context).run(changes),
+      'services.revert-node': (input, context) =>
+        new Revert(parts, registry, preparations, input, context).run(changes),
       'services.list': async ({ name, skipRemote }, { principal }) => {
         const views = await listServices(parts, name, skipRemote === true ? reportsViaLeader(parts) : undefined);
         return views.map((view) => ({

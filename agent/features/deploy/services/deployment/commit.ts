@@ -1,9 +1,5 @@
-/** Carries out a planned deployment up to its commit. Every way to deploy, with or without an operation, ends here. */
-import { randomUUID } from 'node:crypto';
+/** Carries out a planned deployment up to its commit. Only `Preparations` calls this. */
 import { ignoreFault } from '#core/errors/fault.ts';
-import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
-import { systemClock } from '#agent/platform/time/clock.ts';
-import { refused } from '../public/errors.ts';
 import type { Applied } from '../public/schemas.ts';
 import { KEYS } from '../records/records.ts';
 import type { Planned } from './planner.ts';
@@ -12,27 +8,30 @@ import { despiteRestarts } from './restarting-nodes.ts';
 
 export interface CommitOptions {
   /** The id under which the deployment is recorded. */
-  readonly id?: string;
-  /** Cancels the deployment until its commit. The default is the signal of the call that made the plan. */
-  readonly signal?: AbortSignal;
+  readonly id: string;
+  /** Cancels the deployment until its commit. */
+  readonly signal: AbortSignal;
   readonly report?: (progress: string) => void;
   /** Called when the preparation has ended. From then on, the commit may take effect despite `signal`. */
   readonly onPrepared?: () => void;
-  /** Waits until an approval request is done. Without it, the result names the request, and the caller waits. */
-  readonly awaitApproval?: (request: string) => Promise<void>;
+  /** Called when the definition is stored, or its approval is requested. */
+  readonly onSubmitted?: ((applied: Applied) => void) | undefined;
+  /** Waits until an approval request is done. */
+  readonly awaitApproval: (request: string) => Promise<void>;
 }
 
-/** Fetches and stores what the new version needs, and then commits the definition or requests its approval. */
-export async function commitDeployment(planned: Planned, options: CommitOptions = {}): Promise<Applied> {
+/** Fetches and stores what the new version needs, and then commits the definition, after any approval. */
+export async function commitDeployment(planned: Planned, options: CommitOptions): Promise<Applied> {
   const { parts, name, steps } = planned.draft;
   const { platform, records } = parts;
-  const { id = randomUUID(), signal = planned.draft.signal, report = () => undefined, awaitApproval } = options;
+  const { id, signal, report = () => undefined, awaitApproval } = options;
   for (const step of steps) {
     await despiteRestarts(platform, signal, () => step({ signal, report }));
     signal.throwIfAborted();
   }
   options.onPrepared?.();
-  const applied = await planned.commit(id, awaitApproval ?? refuseToWait);
+  const applied = await planned.commit(id, awaitApproval);
+  options.onSubmitted?.(applied);
   const { request } = applied;
   if (request === null) return applied;
   if (signal.aborted && !platform.signal.aborted) await platform.node.approvals.cancel(request);
@@ -44,10 +43,6 @@ export async function commitDeployment(planned: Planned, options: CommitOptions 
     // The other keys of the same transaction may be applied after this one.
     queueMicrotask(() => void (isOvertaken() && platform.node.approvals.cancel(request).catch(ignoreFault)));
   });
-  if (awaitApproval === undefined) {
-    systemClock.after(APPROVAL_LIMITS.validityMs, unsubscribe).unref();
-    return applied;
-  }
   await awaitApproval(request)
     .catch((error: unknown) => Promise.reject(isOvertaken() ? conflict(name) : error))
     .finally(unsubscribe);
@@ -55,6 +50,3 @@ export async function commitDeployment(planned: Planned, options: CommitOptions 
   if ((await records.deployments.get(name))?.value.last?.id !== id) throw conflict(name);
   return applied;
 }
-
-const refuseToWait = (): Promise<void> =>
-  Promise.reject(refused('a new secret needs an approval of its own', 'Deploy it with `services.deploy`.'));

@@ -1,5 +1,7 @@
 /** Deployments on real agents. The apps have no replicas, so that no container starts. */
 import { createNodeCrypto } from '#core/node/crypto.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { auditLog } from '#mesh/ledger/audit.ts';
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -623,6 +625,37 @@ describe('a deployment', () => {
     const { request } = await b.client.call('services.apply', { name, spec: { ...spec, grant: { write: ['/srv'] } } });
     await client.call('services.apply', { name, spec });
     await eventually(async () => expect((await client.call('request', { request })).phase).toBe('vetoed'));
+  });
+
+  test.each([
+    ['services.apply', { spec: { command: ['false'], replicas: 0 } }],
+    ['services.scale', { replicas: 1 }],
+    ['services.restart', {}],
+    ['services.rollback', {}],
+  ])('of `%s` shows its wait for approval on every node, and its denial', async (method, input) => {
+    const name = method.replace('services.', 'waits-');
+    for (const command of [['true'], ['true', 'again']]) {
+      const spec = { command, replicas: 0, grant: { write: ['/srv'] } };
+      await deploy(name, { kind: 'spec', spec });
+    }
+    const { request } = await b.client.call(method, { name, ...input });
+    const waiting = await reaches({ name }, 'approval');
+    expect(waiting.request).toBe(request);
+    await run('deny', request, '--reason', 'not today');
+    expect((await reaches(waiting, 'failed')).error.message).toContain('not today');
+  });
+
+  test('of `services.apply` does not continue after its caller got an error', async () => {
+    const change = Registry.prototype.change;
+    const timeout = new Fault(ERROR_CODE.storeHasNoQuorum, 'no quorum');
+    const failing = vi.spyOn(Registry.prototype, 'change').mockImplementation(function (request, by) {
+      return request.dryRun ? change.call(this, request, by) : Promise.reject(timeout);
+    });
+    const input = { name: 'unsent', spec: { command: ['true'], replicas: 0 } };
+    await expect(client.call('services.apply', input)).rejects.toThrow('no quorum');
+    failing.mockRestore();
+    await reaches({ name: 'unsent' }, 'failed');
+    await expect(viewOf('unsent')).rejects.toThrow('there is no service');
   });
 
   test('has the phase that the leader has recorded, on every node', async () => {

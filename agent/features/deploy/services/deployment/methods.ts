@@ -10,7 +10,6 @@ import { loadSource, publicSource, wholeSource } from '../records/stored-source.
 import { isOpen } from '#agent/platform/operations/view.ts';
 import { isDeployment, partsOfId } from '../public/operations.ts';
 import type { Preparations } from './preparations.ts';
-import { commitDeployment } from './commit.ts';
 import { checkFiles, makePlan } from './planner.ts';
 import { awaitDeployment, tagged } from './watch.ts';
 import { withPresentPins } from './images.ts';
@@ -33,15 +32,15 @@ export function deploymentMethods(
   preparations: Preparations,
 ): Pick<ApiHandlers, `services.${Method}`> {
   const { platform, records } = parts;
-  const commitNow = async (request: DeployRequest, context: ApiContext): Promise<Applied> =>
-    commitDeployment(await makePlan(parts, registry, request, context));
+  const submit = async (request: DeployRequest, context: ApiContext): Promise<Applied> =>
+    preparations.submit(await makePlan(parts, registry, request, context));
 
   return {
     'services.plan': async (input, context) => (await makePlan(parts, registry, input, context)).plan,
     'services.deploy': async (input, context) => {
       const planned = await makePlan(parts, registry, input, context);
       const { name, version } = planned.plan;
-      const id = await preparations.start(planned, context.principal);
+      const id = await preparations.start(planned);
       const startedAt = platform.clock.wall();
       return tagged({ id, name, version, startedAt, phase: 'preparing', progress: [], request: null, error: null });
     },
@@ -59,14 +58,14 @@ export function deploymentMethods(
     'services.apply': async ({ spec: given, dryRun, ...request }, context) => {
       const spec = withPresentPins(given, (await records.definitions.get(request.name))?.value.spec);
       const planned = await makePlan(parts, registry, { ...request, target: { kind: 'spec', spec } }, context);
-      return dryRun ? planned.preview : commitDeployment(planned);
+      return dryRun ? planned.preview : preparations.submit(planned);
     },
-    'services.restart': ({ name }, context) => commitNow({ name, target: { kind: 'restart' } }, context),
-    'services.rollback': ({ name }, context) => commitNow({ name, target: { kind: 'rollback' } }, context),
+    'services.restart': ({ name }, context) => submit({ name, target: { kind: 'restart' } }, context),
+    'services.rollback': ({ name }, context) => submit({ name, target: { kind: 'rollback' } }, context),
     'services.scale': async ({ name, replicas }, context) => {
       const { value, revision } = (await records.definitions.get(name)) ?? records.find(name);
       const spec = validate(serviceSpec, { ...value.spec, replicas: Number(replicas) });
-      return commitNow({ name, target: { kind: 'spec', spec }, ifRevision: revision }, context);
+      return submit({ name, target: { kind: 'spec', spec }, ifRevision: revision }, context);
     },
     'services.source': async ({ name, version, withPrivate }, { principal }) => {
       const reference = records.sourceOf(name, version);

@@ -1,6 +1,5 @@
-/** Starts the operation of a deployment, and carries out its first step: the preparation and the commit. */
+/** Starts the operation of every deployment, and carries out its first step: the preparation and the commit. */
 import { randomUUID } from 'node:crypto';
-import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { StepContext } from '#agent/platform/feature.ts';
 import { isTransient } from '#agent/platform/operations/rules.ts';
 import { type Salted, salted } from '#agent/platform/operations/signature.ts';
@@ -14,15 +13,18 @@ import {
   type DeploymentOrder,
   deploymentIdOf,
   mustOutlastRestart,
+  partsOfId,
   STILL_STOPPED,
   UNCHANGED,
   unsignedDeployment,
 } from '../public/operations.ts';
-import { commitDeployment } from './commit.ts';
+import { commitDeployment, type CommitOptions } from './commit.ts';
 import { makePlan, type Planned } from './planner.ts';
-import type { Registry } from './registry.ts';
+import { conflict, type Registry } from './registry.ts';
+import { failureOf } from './operation-failure.ts';
+import type { Applied } from '../public/schemas.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, ignoreFault } from '#core/errors/fault.ts';
 
 const PROGRESS_LINES = 5;
 
@@ -35,11 +37,18 @@ export interface LiveState {
   isUpToVoters: boolean;
 }
 
+interface PendingPlan {
+  readonly planned: Planned;
+  /** Set if a caller of `submit` waits for the outcome. */
+  readonly submission?: PromiseWithResolvers<Applied>;
+  operation?: string;
+}
+
 export class Preparations {
   readonly #parts: Parts;
   readonly #registry: Registry;
-  /** The plans that `start` passes to its operations, by their `handle`. They hold passwords, and stay in memory. */
-  readonly #plans = new Map<string, { readonly planned: Planned; operation?: string }>();
+  /** The plans that wait for the step of their operation, by their `handle`. They hold passwords, and stay in memory. */
+  readonly #plans = new Map<string, PendingPlan>();
   /** By the id of the operation. */
   readonly #live = new Map<string, LiveState>();
 
@@ -48,35 +57,79 @@ export class Preparations {
     this.#registry = registry;
   }
 
-  /** Returns the id of the deployment. One that leaves the definition as it is needs no operation. */
-  async start(planned: Planned, by: Principal): Promise<string> {
+  /** Starts a deployment with the rights of its planner, and returns its id. */
+  async start(planned: Planned): Promise<string> {
+    return keepsDefinition(planned) ? (await this.#confirmUnchanged(planned)).id : this.#startOperation({ planned });
+  }
+
+  /**
+   * Starts a deployment, and waits until its definition is stored or its approval is requested. If this throws, the
+   * deployment does not continue.
+   */
+  async submit(planned: Planned): Promise<Applied> {
+    if (keepsDefinition(planned)) return (await this.#confirmUnchanged(planned)).applied;
+    const { signal } = planned.draft;
+    const operations = await this.#parts.platform.use('operations');
+    const submission = Promise.withResolvers<Applied>();
+    // The step may fail before the start has returned.
+    submission.promise.catch(() => undefined);
+    const { operation: id } = partsOfId(await this.#startOperation({ planned, submission }));
+    const rejectIfEnded = (): void => {
+      const operation = operations.list().find((each) => each.id === id);
+      if (operation !== undefined && operation.state !== 'running') submission.reject(failureOf(operation));
+    };
+    const rejectAsAborted = (): void => submission.reject(signal.reason);
+    const unsubscribe = operations.onChange(rejectIfEnded);
+    signal.addEventListener('abort', rejectAsAborted);
+    try {
+      rejectIfEnded();
+      signal.throwIfAborted();
+      return await submission.promise;
+    } catch (error) {
+      // Otherwise the operation could still commit, after its caller has been told of a failure.
+      await operations.cancel(id).catch(ignoreFault);
+      throw error;
+    } finally {
+      unsubscribe();
+      signal.removeEventListener('abort', rejectAsAborted);
+    }
+  }
+
+  /** A deployment that leaves the definition as it is has nothing to wait for, and needs no operation. */
+  async #confirmUnchanged(planned: Planned): Promise<{ id: string; applied: Applied }> {
+    const { plan, draft } = planned;
+    requireImports(planned);
+    const prefix = plan.spec.replicas === 0 ? STILL_STOPPED : UNCHANGED;
+    const node = this.#parts.platform.members.self().aid;
+    const id = deploymentIdOf(prefix + randomUUID().slice(0, 8), { node, version: plan.version });
+    const awaitApproval = (): Promise<void> => Promise.reject(conflict(plan.name));
+    return { id, applied: await commitDeployment(planned, { id, signal: draft.signal, awaitApproval }) };
+  }
+
+  async #startOperation(pending: PendingPlan): Promise<string> {
     const { platform } = this.#parts;
+    const { planned, submission } = pending;
     const { plan, request } = planned;
     const { name, revision, version } = plan;
+    const { by } = planned.draft;
     const node = platform.members.self().aid;
     const handle = randomUUID();
     requireImports(planned);
-    const keepsDefinition = plan.change === 'unchanged' && !plan.needsApproval && planned.draft.newSecret === undefined;
-    if (keepsDefinition) {
-      const prefix = plan.spec.replicas === 0 ? STILL_STOPPED : UNCHANGED;
-      const id = deploymentIdOf(prefix + handle.slice(0, 8), { node, version });
-      await commitDeployment(planned, { id });
-      return id;
-    }
     const isChild = by.operation !== undefined;
-    const input = { name, revision, version, node, handle, isChild, action: request.target.kind };
-    // After a restart, a parent operation repeats its own step.
-    const privateData = !isChild && mustOutlastRestart(request, plan) ? salted(request) : undefined;
+    const endsAtCommit = submission !== undefined;
+    const input = { name, revision, version, node, handle, isChild, endsAtCommit, action: request.target.kind };
+    // After a restart, a parent operation repeats its own step, and a caller that waits gets an error.
+    const outlastsRestart = !isChild && !endsAtCommit && mustOutlastRestart(request, plan);
+    const privateData = outlastsRestart ? salted(request) : undefined;
     const operations = await platform.use('operations');
     const running = operations.list().flatMap(({ id, state }) => (state === 'running' ? [id] : []));
     // An operation can end before its step has used the plan.
     for (const [other, { operation }] of this.#plans)
       if (operation !== undefined && !running.includes(operation)) this.#plans.delete(other);
-    const entry: { readonly planned: Planned; operation?: string } = { planned };
-    this.#plans.set(handle, entry);
+    this.#plans.set(handle, pending);
     try {
-      entry.operation = (await operations.start({ kind: unsignedDeployment.name, input, privateData }, by)).id;
-      return deploymentIdOf(entry.operation, input);
+      pending.operation = (await operations.start({ kind: unsignedDeployment.name, input, privateData }, by)).id;
+      return deploymentIdOf(pending.operation, input);
     } catch (error) {
       this.#plans.delete(handle);
       throw error;
@@ -97,13 +150,15 @@ export class Preparations {
     const live: LiveState = { progress: [], isCommitting: false, isUpToVoters: false };
     const { handle = '' } = input;
     this.#live.set(id, live);
+    const pending = this.#plans.get(handle);
     let isRetried = false;
     try {
-      const planned = this.#plans.get(handle)?.planned ?? (await this.#planAgain(context));
+      const planned = pending?.planned ?? (await this.#planAgain(context));
       const requester = principal.key === undefined ? undefined : principal.name;
-      return await requestingAs(requester, () => this.#carryOut(planned, context, live));
+      return await requestingAs(requester, () => this.#carryOut(planned, context, live, pending?.submission?.resolve));
     } catch (error) {
-      isRetried = isTransient(error);
+      pending?.submission?.reject(error);
+      isRetried = isTransient(error) && pending?.submission === undefined;
       throw error;
     } finally {
       if (!isRetried) this.#plans.delete(handle);
@@ -133,7 +188,12 @@ export class Preparations {
     return planned;
   }
 
-  async #carryOut(planned: Planned, context: StepContext<DeploymentOrder>, live: LiveState): Promise<boolean> {
+  async #carryOut(
+    planned: Planned,
+    context: StepContext<DeploymentOrder>,
+    live: LiveState,
+    onSubmitted: CommitOptions['onSubmitted'],
+  ): Promise<boolean> {
     const { records, progress } = this.#parts;
     const { input, signal, emit, approved } = context;
     const { name } = input;
@@ -156,10 +216,13 @@ export class Preparations {
     const onPrepared = (): void => {
       live.isCommitting = true;
     };
-    await commitDeployment(planned, { id, signal, report, onPrepared, awaitApproval });
+    await commitDeployment(planned, { id, signal, report, onPrepared, onSubmitted, awaitApproval });
     return records.deploymentsOf(name).last?.id === id;
   }
 }
+
+const keepsDefinition = ({ plan, draft }: Planned): boolean =>
+  plan.change === 'unchanged' && !plan.needsApproval && draft.newSecret === undefined;
 
 function requireImports({ plan: { name }, draft }: Planned): void {
   if (draft.moveIn?.isPreparation === true) return;

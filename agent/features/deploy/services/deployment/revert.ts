@@ -16,12 +16,13 @@ import type { Parts } from '../cluster/parts.ts';
 import type { Registry } from './registry.ts';
 import { sourceBefore } from './replaced-sources.ts';
 import { hasVolumes } from '../data/volume-link.ts';
-import { commitDeployment } from './commit.ts';
 import { makePlan } from './planner.ts';
+import type { Preparations } from './preparations.ts';
 
 export class Revert {
   readonly #parts: Parts;
   readonly #registry: Registry;
+  readonly #preparations: Preparations;
   readonly #request: RevertRequest;
   readonly #context: ApiContext;
   readonly #changes: RevertReport['changes'] = [];
@@ -31,9 +32,16 @@ export class Revert {
   /** The version that the revert wrote for each service, which must then become healthy. */
   readonly #written = new Map<string, string>();
 
-  constructor(parts: Parts, registry: Registry, request: RevertRequest, context: ApiContext) {
+  constructor(
+    parts: Parts,
+    registry: Registry,
+    preparations: Preparations,
+    request: RevertRequest,
+    context: ApiContext,
+  ) {
     this.#parts = parts;
     this.#registry = registry;
+    this.#preparations = preparations;
     this.#request = request;
     this.#context = context;
   }
@@ -110,7 +118,7 @@ export class Revert {
       current === undefined ? `robonet service restore ${name}` : `robonet service update ${name} --rollback`;
     if (needsApproval) return void this.#skips.push({ name, reason: `it needs approval again; run \`${command}\`` });
     if (change === 'unchanged' && !this.#hasOtherSource(name, spec)) return;
-    if (!dryRun) this.#written.set(name, (await commitDeployment(planned)).version);
+    if (!dryRun) this.#written.set(name, (await this.#preparations.submit(planned)).version);
     const fields = current && fieldDiffs(current.value.spec, spec).map(labelOf).join(', ');
     this.#changes.push({ name, action: fields === undefined ? 'restore it' : `change ${fields || 'its source'} back` });
   }

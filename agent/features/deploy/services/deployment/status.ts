@@ -1,7 +1,6 @@
 /** The state of a deployment, on any node: from its operation, and after its commit from the leader's record. */
 import type { OperationView } from '#agent/platform/operations/view.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
-import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import type { Parts } from '../cluster/parts.ts';
@@ -13,6 +12,7 @@ import { versionOf } from '../public/versions.ts';
 import { statusOf } from '../records/records.ts';
 import type { RolloutStatus } from '../records/rollout-status.ts';
 import { listServices } from '../status/views.ts';
+import { failureOf } from './operation-failure.ts';
 import { assessRollout } from './outcomes.ts';
 import type { Preparations } from './preparations.ts';
 import { type Deployment, isInEffect } from './judge-rollout.ts';
@@ -143,10 +143,7 @@ export async function recordedHere(
   return { ...view, revision, phase: request === null ? 'preparing' : 'approval', request, progress };
 }
 
-function errorOf({ error }: OperationView): DeploymentView['error'] {
-  const effect = 'The service was not changed.';
-  const { losses: _losses, ...report } =
-    error ??
-    errorReport(new Fault(ERROR_CODE.interrupted, 'the deployment was cancelled', { effect, changedNothing: true }));
+function errorOf(operation: OperationView): DeploymentView['error'] {
+  const { losses: _losses, ...report } = operation.error ?? errorReport(failureOf(operation));
   return report;
 }

@@ -39,11 +39,12 @@ export function deploymentSteps<Order extends DeploymentOrder>(
       const id = deploymentIdOf(operation, input);
       return { id, isCommitted: deployment === id, revision, ...(checkpoint?.isCommitted === true && checkpoint) };
     },
-    nextStep({ name, revision, isChild }, { id, isCommitted, omission, revision: present }) {
+    nextStep({ name, revision, isChild, endsAtCommit }, { id, isCommitted, omission, revision: present }) {
       if (!isCommitted && present !== revision) return { kind: 'stop', fault: conflict(name) };
       if (!isCommitted) return { kind: 'step', step: 'commit', text: `preparing ${name}` };
       // A parent operation follows the rollout itself.
-      if (omission !== undefined || isChild === true) return { kind: 'done', result: id, omission };
+      if (omission !== undefined || isChild === true || endsAtCommit === true)
+        return { kind: 'done', result: id, omission };
       const [ofApp, ofService] =
         revision === 0 ? [`down ${name}`, `stop ${name}`] : [`rollback ${name}`, `update ${name} --rollback`];
       const remainder = `The change is stored. To end a new version, run \`robonet app ${ofApp}\`, or \`robonet service ${ofService}\` for a service.`;

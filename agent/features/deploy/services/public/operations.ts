@@ -44,6 +44,8 @@ export interface DeploymentOrder extends Pick<AppChange, 'name' | 'revision' | '
   readonly handle?: string;
   /** True if the step of another operation has started it. */
   readonly isChild?: boolean;
+  /** True if its caller waits only for the commit. */
+  readonly endsAtCommit?: boolean | undefined;
 }
 
 /** Begins the id of a deployment that has left the definition as it is, and so had no operation. */
@@ -84,10 +86,15 @@ type Labels = z.output<typeof labels>;
 
 const labelsOf = ({ name, revision, version, node }: Labels): Labels => ({ name, revision, version, node });
 
-const unsignedOrder = labels.extend({ handle: z.string(), isChild: z.boolean(), action: z.string() });
+const unsignedOrder = labels.extend({
+  handle: z.string(),
+  isChild: z.boolean(),
+  endsAtCommit: z.boolean().optional(),
+  action: z.string(),
+});
 
 /**
- * The operation that `services.deploy` starts, with its caller's rights. It holds no lock, so that a rollback never
+ * The operation that a method starts for a deployment, with its caller's rights. It holds no lock, so that a rollback never
  * waits: of two deployments of one revision, the one that commits first wins. Its result is the id of the deployment.
  */
 export const unsignedDeployment: OperationKind<z.output<typeof unsignedOrder>> = {
