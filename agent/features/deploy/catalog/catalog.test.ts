@@ -227,6 +227,20 @@ test('a second catalogue with the same last name keeps the first, and replaces i
   expect((await forks())[0]).toEqual(['fork', theirs]);
 });
 
+test("a later catalogue does not take over the name of an earlier one's app, also after a refresh", async () => {
+  for (const name of ['older', 'another', 'older']) {
+    mkdirSync(join(mesh.folder, name, 'Apps/twin'), { recursive: true });
+    writeFileSync(join(mesh.folder, name, 'Apps/twin/docker-compose.yml'), WIKI);
+    expect(await attic.robonet(['app', 'catalog', 'add', join(mesh.folder, name)])).toMatchObject({ code: 0 });
+  }
+  const offered = await new Library(attic.platform('catalog')).entries();
+  expect(offered.filter(({ origin }) => origin.endsWith('/twin'))).toMatchObject([
+    { id: 'twin', origin: 'older/twin' },
+    { id: 'another/twin' },
+  ]);
+  for (const name of ['older', 'another']) await attic.client.call('catalog.remove', { name });
+});
+
 test('URLs that differ only in their query are different catalogues, but another login is not', () => {
   const known = [{ name: 'get', ...originOfSource('https://me:a@example.org/get?id=1') }];
   expect(nameFor(originOfSource('https://example.org/get?id=2'), known)).toBe('get-2');

@@ -68,9 +68,10 @@ export class Library {
     return this.#records.local.list('').entries.map(({ value }) => value);
   }
 
+  /** If several catalogues have an app, its plain name means the one in the catalogue that was added first. */
   async entries(): Promise<readonly Offered[]> {
     const all = new Map<string, Offered>();
-    for (const { value } of this.#records.local.list('').entries)
+    for (const { value } of this.#records.local.list('').entries.toSorted((a, b) => a.created - b.created))
       for (const entry of await this.#load(value)) {
         const origin = `${value.name}/${entry.id}`;
         const id = all.has(entry.id) ? origin : entry.id;
