@@ -39,7 +39,7 @@ const ANSWERS: Readonly<Record<string, unknown>> = {
   'alerts.rules': { rules: named('disk-full', 'node-down') },
   'forge.list': { strikers: [{ models: [{ id: 'llama:latest' }] }] },
   'volumes.list': [
-    { service: 'mqtt', name: 'state' },
+    { service: 'mqtt', name: 'state', holder: 'pi-attic' },
     { service: 'wiki', name: 'pages' },
     { service: 'wiki', name: 'uploads' },
   ],

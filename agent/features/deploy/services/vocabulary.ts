@@ -49,7 +49,7 @@ import { pastAnswer } from './answers/past-answer.ts';
 import { portsOf, portWords } from './answers/port-answer.ts';
 import { byState, stateWord, stoppedServices, replicasWanted } from './public/state-words.ts';
 import { usageAnswer } from './answers/usage-answer.ts';
-import { copyAnswer } from './answers/copy-answer.ts';
+import { copiesAnswer, copyAnswer } from './answers/copy-answer.ts';
 import { failureAnswer, restartAnswer } from './answers/outage-answer.ts';
 import { deployment } from './public/asked-change.ts';
 import { followDeployment } from './public/follow-deployment.ts';
@@ -1106,16 +1106,42 @@ export const vocabulary: Vocabulary = {
       slots: { node: { type: 'node', isRequired: true } },
       answer: (all, { node }, { api }) => restartAnswer(all, node, api),
     }),
+    restatedFrame({
+      method: 'volumes.move',
+      commands: ['app move'],
+      examples: ['move {name} off {node}'],
+      verbs: 'move',
+      slots: { name, node: { type: 'node', isRequired: true, isSingle: true, after: 'off, away from' } },
+      restate: ({ name, node }) => ({
+        sentences: async (api) => {
+          const [{ nodes }, apps] = await Promise.all([api.call('status', {}), api.call('services.list', { name })]);
+          const replicas = apps.find((app) => app.name === name)?.replicas ?? [];
+          if (!replicas.some((replica) => replica.node === node)) return [];
+          const others = nodes.filter((other) => other.liveness === 'up' && other.name !== node);
+          return others.map((other) => `move ${name} to ${other.name}`);
+        },
+        ifNone: `${name} does not run on ${node}, or no other node is online`,
+      }),
+    }),
     frame({
       method: 'services.list',
       commands: ['volume list'],
       examples: ['does {name} have a copy'],
-      nouns: ['=copy, =copied'],
+      nouns: ['=copy, =copied, redundant'],
       also: 'have, has, got, anywhere, elsewhere, somewhere, else, another, other, another node, up to date, current, online',
-      slots: { name: { type: SERVICE, isRequired: true } },
+      slots: { name: { type: SERVICE, isRequired: true }, node: { type: 'node' } },
       input: ({ name }) => ({ name }),
-      answer: ([app], { name }, { api }) =>
-        app === undefined ? { text: `${name} is not installed.` } : copyAnswer(app, api),
+      answer: ([app], { name, node }, { api }) =>
+        app === undefined ? { text: `${name} is not installed.` } : copyAnswer(app, api, node),
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['volume list'],
+      examples: ['does every app have a copy'],
+      nouns: ['=copy', '=apps, every app, each app, any app, which app'],
+      also: 'have, has, got, all, lack, missing, anywhere, elsewhere, another node',
+      coversNegation: true,
+      answer: (apps, _, { api }) => copiesAnswer(apps, api),
     }),
   ],
   progress: { 'services.restart': rollout, 'services.scale': rollout, 'services.rollback': rollout },

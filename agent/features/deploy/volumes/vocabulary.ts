@@ -16,6 +16,7 @@ import {
 } from '#agent/platform/contract/vocabulary.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
+import { isNodeSet } from './public/node-sets.ts';
 import type { VolumeView } from './public/schemas.ts';
 import { describeLoss, describeState, lossesOf } from './model/describe.ts';
 
@@ -127,17 +128,40 @@ function restoreToSnapshot(which: string, synonyms: string, skipped: number): An
   });
 }
 
-const snapshotNow = (words: Pick<AnyFrame, 'examples' | 'nouns'> & { readonly verbs: string }): AnyFrame =>
+const A_SNAPSHOT = '=snapshot, =restore point, =checkpoint, current state, present state';
+const OF_A_SNAPSHOT = 'new, fresh, manual, its, just in case';
+
+/** Returns the frames of an order that begins with `opening`: for one app, and for all that have replicated volumes. */
+const snapshotNow = (opening: string, words: Pick<AnyFrame, 'nouns'> & { readonly verbs: string }): AnyFrame[] => [
   frame({
     method: 'volumes.take-snapshot',
     commands: ['volume snapshots'],
+    examples: [`${opening} {volume}`],
     ...words,
-    also: 'new, fresh, manual, its, just in case',
+    also: OF_A_SNAPSHOT,
     slots: { volume },
     change: ({ volume }) => ({ name: 'volumes.take-snapshot', input: { volume } }),
     input: ({ volume }) => ({ volume }),
     answer: ({ service }) => ({ text: `Took a snapshot of ${service}.` }),
-  });
+  }),
+  restatedFrame({
+    method: 'volumes.take-snapshot',
+    commands: ['volume snapshots'],
+    examples: [`${opening} all apps`],
+    ...words,
+    also: `${OF_A_SNAPSHOT}, all, everything, =apps, =volumes, every app, each app`,
+    restate: () => ({
+      sentences: async (api) => {
+        const volumes = await api.call('volumes.list', {});
+        const apps = new Set(
+          volumes.filter(({ kind, service }) => kind !== 'local' && !isNodeSet(service)).map(({ service }) => service),
+        );
+        return apps.size === 0 ? [] : [`take a snapshot of ${[...apps].join(' and ')}`];
+      },
+      ifNone: 'no app has a replicated volume',
+    }),
+  }),
+];
 
 const prune = (verbs: string, ...nouns: readonly string[]): AnyFrame =>
   commandFrame({
@@ -298,12 +322,28 @@ export const vocabulary: Vocabulary = {
       input: ({ volume, snapshot }) => ({ volume, snapshot }),
       answer: restored,
     }),
-    snapshotNow({
-      examples: ['take a snapshot of {volume}'],
-      verbs: 'take, make, create, save, grab',
-      nouns: ['=snapshot, =restore point'],
+    ...snapshotNow('take a snapshot of', { verbs: 'take, make, create, save, grab', nouns: [A_SNAPSHOT] }),
+    ...snapshotNow('snapshot', { verbs: 'snapshot, checkpoint' }),
+    restatedFrame({
+      method: 'volumes.take-over-from',
+      commands: ['node take-over'],
+      examples: ['take over {volume}'],
+      verbs: 'take over, takeover, take-over, fail over',
+      slots: { volume: { ...volume, isSingle: true } },
+      restate: ({ volume }) => ({
+        sentences: async (api) => {
+          const [{ nodes }, volumes] = await Promise.all([
+            api.call('status', {}),
+            api.call('volumes.list', { volume }),
+          ]);
+          const holder = nodes.find(
+            ({ name }) => name === volumes.find(({ service }) => volume.split('/')[0] === service)?.holder,
+          );
+          return holder === undefined || holder.liveness === 'up' ? [] : [`take over from ${holder.name}`];
+        },
+        ifNone: `${volume} is not on a node that is offline. To give it another node, say "move ${volume} to NODE"`,
+      }),
     }),
-    snapshotNow({ examples: ['snapshot {volume}'], verbs: 'snapshot' }),
     restoreToSnapshot('latest', 'last, newest, most recent', 0),
     // The latest snapshot has the present data.
     restoreToSnapshot('previous', 'prior', 1),

@@ -195,11 +195,11 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
   ],
   // What a change would affect.
   [
-    `(?:what (?:happens|would happen|will happen|breaks)|(?:will|would|does) anything (?:break|stop|go down)|(?:will|would|do) i lose (?:anything|data)) (?:if|when) (?:i|we) ${ORDERLY_STOP} (.+)|(?:is it|would it be) (?:safe|ok|okay|fine|alright) (?:to|if i) (?:reboot|restart) (.+?)(?: for .+)?`,
+    `(?:what (?:happens|would happen|will happen|breaks)|(?:will|would|does) anything (?:break|stop|go down)|(?:will|would|do) i lose (?:anything|data)|what) (?:if|when) (?:i|we) ${ORDERLY_STOP} (.+)|(?:is it|would it be) (?:safe|ok|okay|fine|alright) (?:to|if i) (?:reboot|restart) (.+?)(?: for .+)?`,
     'what happens if $1$2 has a planned outage',
   ],
   [
-    `(?:what (?:happens|would happen|will happen|breaks)|(?:will|would|does) anything (?:break|stop|go down)|(?:will|would|do) i lose (?:anything|data)) (?:if|when) (?:i|we) ${TAKING_DOWN} (.+)`,
+    `(?:what (?:happens|would happen|will happen|breaks)|(?:will|would|does) anything (?:break|stop|go down)|(?:will|would|do) i lose (?:anything|data)|what) (?:if|when) (?:i|we) ${TAKING_DOWN} (.+)`,
     'what happens if $1 fails',
   ],
   [
@@ -318,17 +318,15 @@ const POLITE_WISH =
 const WANTED_STATE =
   /^have .+ (?:again|run on .+)$|^(?!wh|any)(?:the )?\S+ (?:can be \w+ed|needs re\w+ing|should (?:live|run) on .+)$/;
 const ORDER_WITH_ASKING_VERB =
-  /^(?:get \w+ backup \w+|grab the new.+|(?:check|make sure) .*backups? (?:\w+ restorable|can be restored)|go (?:run|do) .+|do a (?:test restore|restore test) .+|do the \S+ up(?:grade|date)|have \S+ (?:host|run) .+|give \S+ its .+|auto\S* ?updates? off for .+)$/;
+  /^(?:get \w+ backup \w+|get .+ (?:off|away from) .+|grab the new.+|(?:check|make sure) .*backups? (?:\w+ restorable|can be restored)|go (?:run|do) .+|do a (?:test restore|restore test) .+|do the \S+ up(?:grade|date)|have \S+ (?:host|run) .+|give \S+ its .+|auto\S* ?updates? off for .+)$/;
 
 /**
- * Whether the sentence asks for a state, although it has the words of a question about that state: "I want the wiki
- * off".
+ * Whether the sentence may ask for a state or a thing, although it has the words of a question about it: "I want the
+ * wiki off", "I need a snapshot".
  */
 export function statesWish(utterance: Utterance | undefined): boolean {
   const text = textOf(utterance?.words ?? []);
-  const isWish =
-    utterance?.isWish === true &&
-    /^(?!see|know|check|ask).* (?:\w+ed|off|on|up|running|again|offline)(?: ,|$)/.test(text);
+  const isWish = utterance?.isWish === true && !/^(?:see|know|check|ask|find)\b/.test(text);
   return isWish || POLITE_WISH.test(text) || WANTED_STATE.test(text) || ORDER_WITH_ASKING_VERB.test(text);
 }
 

@@ -9,6 +9,9 @@ test.each([
   ['get all work off nas, we have to replace its fan', 'drain nas'],
   ['nas is hot, get everything off nas, it is slow', 'drain nas'],
   ['get immich running, it is down', 'start immich'],
+  ['I need everything off nas, I have to swap its power supply', 'drain nas'],
+  ['I have to swap the power supply of nas, get everything off it', 'drain nas'],
+  ['I need a restart of wiki, it is slow', 'restart wiki'],
 ])('an order whose words could be a question stays an order beside its reason: %s', async (sentence, plain) => {
   expect(await readOnNamedMesh(sentence)).toMatchObject({ kind: 'graph', graph: (await readOnNamedMesh(plain)).graph });
 });
@@ -46,6 +49,10 @@ test.each([
 test.each([
   ['take a snapshot of wiki now', { name: 'volumes.take-snapshot', input: { volume: 'wiki' } }],
   ['snapshot wiki', { name: 'volumes.take-snapshot', input: { volume: 'wiki' } }],
+  ['I want a snapshot of wiki', { name: 'volumes.take-snapshot', input: { volume: 'wiki' } }],
+  ['fail over mqtt', { name: 'volumes.take-over', input: { node: 'pi-attic' } }],
+  ['pi-attic died, start its apps elsewhere', { name: 'volumes.take-over', input: { node: 'pi-attic' } }],
+  ['I want nas to be a server', { input: { edits: [{ key: 'class', node: 'nas', text: 'server' }] } }],
   ['take over from pi-attic', { name: 'volumes.take-over', input: { node: 'pi-attic' } }],
   ['pi-attic is dead, take over its apps', { name: 'volumes.take-over', input: { node: 'pi-attic' } }],
   ['go on without pi-attic', { name: 'volumes.take-over', input: { node: 'pi-attic' } }],
@@ -53,6 +60,17 @@ test.each([
   ['set the class of nas to laptop', { input: { edits: [{ key: 'class', node: 'nas', text: 'laptop' }] } }],
 ])('"%s" asks for the change of its button', async (sentence, change) => {
   expect((await readOnNamedMesh(sentence)).intent.change).toMatchObject(change);
+});
+
+test('"take a snapshot now" takes one of every app with volumes', async () => {
+  expect(await readOnNamedMesh('take a snapshot now')).toMatchObject({ sentence: 'take a snapshot of mqtt and wiki' });
+});
+
+test.each([
+  ['get immich off nas, I need to swap its disk', /no other node is online/],
+  ['take over wiki', /wiki is not on a node that is offline/],
+])('"%s" is refused with its cause', async (sentence, message) => {
+  expect((await readOnNamedMesh(sentence)).message).toMatch(message);
 });
 
 test.each([
@@ -96,6 +114,20 @@ test.each([
   const app = { name: 'wiki', spec: { volumes: { pages: {} }, grant: { write } } };
   const volumes = [{ service: 'wiki', name: 'pages', holder: 'nas', copies }];
   expect(await answerTo('is there a copy of the wiki?', [app], { 'volumes.list': volumes })).toMatch(expected);
+});
+
+test.each([
+  ['does pi-attic have a copy of wiki?', /^Yes\. /],
+  ['does wiki have a copy on laptop?', /^No\. /],
+  ['does nas have a copy of wiki?', /^nas has the original\. /],
+  ['which apps have no copy?', /^Without a copy: films\. With a copy on another node: wiki\.$/],
+])('"%s" is answered for the node or the apps that it names', async (sentence, expected) => {
+  const apps = [
+    { name: 'wiki', spec: { volumes: { pages: {} } } },
+    { name: 'films', spec: { grant: { write: ['/srv/films'] } } },
+  ];
+  const volumes = [{ service: 'wiki', name: 'pages', holder: 'nas', copies: [COPY] }];
+  expect(await answerTo(sentence, apps, { 'volumes.list': volumes })).toMatch(expected);
 });
 
 test('an app that moves in a restart is said to stop in a failure, if status says so', async () => {

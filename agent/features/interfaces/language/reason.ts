@@ -83,7 +83,7 @@ const REFERENCE = /\b(?:it|its|them|that (?:one|pi|node|box)|th(?:e|at) (?:app|t
  * same for a node.
  */
 const OF_APP = /\b(?:restart|bounce|kick|start|update|upgrade|install|roll|automatic|its data)\b/i;
-const OF_NODE = /\b(?:that (?:pi|node|box)|reboot|drain|blink|shut it down)\b/i;
+const OF_NODE = /\b(?:that (?:pi|node|box)|reboot|drain|evacuate|blink|shut it down|(?:everything|apps|work) off)\b/i;
 const DOUBT = /^(?:is (?:it|that (?:true|right|so))|(?:can|could) you (?:check|look)|any ideas?(?: why)?|why)\??$/i;
 /**
  * Matches a closing circumstance, such as "after the storm", that does not change what a question about the present

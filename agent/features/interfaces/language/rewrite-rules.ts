@@ -34,7 +34,7 @@ export const KIND_OF_APP =
 const GRAMMAR: readonly Rule[] = [
   // A light verb, with the action as a noun or a gerund.
   [`(?:${LIGHT_VERB}|send) ${THE}(${ACTION}) (?:of|on|for|to) (.+)`, '$1 $2'],
-  ['(?:get|have) a (reboot|restart) of (.+)', '$1 $2'],
+  ['(?:get|have|i want) an? (reboot|restart|shutdown) of (.+)', '$1 $2'],
   ['(?:fetch|download|pull|get) and (install .+)', '$1'],
   [`(?!do NODE)${LIGHT_VERB} (?:an? )?(APP|NODE) (${ACTION})`, '$2 $1'],
   ['(?:start|begin) (drain|install|restart|reboot|scan|back|roll)n?ing (.+)', '$1 $2'],
@@ -92,6 +92,7 @@ const APPS: readonly Rule[] = [
     'APP (?:should be|belongs|needs to be|should move|needs to move|should go) (?:on|to) NODE|(?:change|switch) APP to run on NODE|make NODE the (?:new )?(?:home|host) (?:of|for) APP|(?:run|serve) APP from NODE',
     'move APP to NODE',
   ],
+  ['(?:get|take|i want) APP (?:off|off of|away from) NODE', 'move APP off NODE'],
   ['move APP (?:off|off of|away from) NODE,? (?:and )?(?:over )?(?:to|onto) (.+)', 'move APP from NODE to $1'],
   // Updating and going back.
   [
@@ -175,7 +176,15 @@ const APPS: readonly Rule[] = [
 
 const NODES: readonly Rule[] = [
   [`${MOVE} (?:(?:all |all of )?NODE ${WORK}|${WORK} (?:on|from|off|of) NODE) ${ELSEWHERE}`, 'drain NODE'],
-  [`${MOVE} ${WORK} (?:from|off|off of|out of|away from) NODE`, 'drain NODE'],
+  [`(?:${MOVE}|i want) ${WORK} (?:off|off of|out of|away from) NODE|${MOVE} ${WORK} from NODE`, 'drain NODE'],
+  [
+    `(?:(?:i want|let) NODE (?:to )?be|NODE (?:should|must|has to) be|give NODE|(?:put|turn|switch) NODE (?:in|into|to)|class NODE as) ${THE}(?:class )?(edge|server|laptop)(?: class| node)?`,
+    'set the class of NODE to $1',
+  ],
+  [
+    '(?:(?:what|which) (?:is the )?)?class (?:is|of|has|does) NODE(?: have)?|is NODE an? edge node',
+    'what is the setting class on NODE',
+  ],
   [
     '(?:empty out|offload|unload) NODE|(?:empty|clear) NODE (?:out|of (?:its |all )?apps)|(?:mark|flag) NODE (?:as |for )?(?:under |in )?maintenance',
     'drain NODE',

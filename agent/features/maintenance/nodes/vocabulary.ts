@@ -39,7 +39,7 @@ const drain = (
     }),
   });
 
-const takeOver = (words: Pick<AnyFrame, 'examples'> & { readonly verbs: string }): AnyFrame =>
+const takeOver = (words: Pick<AnyFrame, 'examples' | 'nouns'> & { readonly verbs: string }): AnyFrame =>
   commandFrame({
     method: 'volumes.take-over-from',
     commands: ['node take-over'],
@@ -109,7 +109,15 @@ export const vocabulary: Vocabulary = {
       change: ({ node }) => ({ name: 'tasks.retire', input: { node } }),
       command: ({ node }) => ['node', 'retire', node],
     }),
-    takeOver({ examples: ['take over from {node}'], verbs: 'take over, takeover, take-over' }),
+    takeOver({
+      examples: ['take over from {node}'],
+      verbs: 'take over, takeover, take-over, fail over, failover from',
+    }),
+    takeOver({
+      examples: ['start the apps of {node} elsewhere'],
+      verbs: 'start, bring up, bring back',
+      nouns: ['=apps, =services', 'elsewhere, somewhere else, another node, other nodes'],
+    }),
     takeOver({ examples: ['go on without {node}'], verbs: 'go on without, carry on without, continue without' }),
     restatedFrame({
       method: 'forget',
