@@ -180,6 +180,20 @@ test('an archive is downloaded through a redirect, and its credentials are not s
   expect(await attic.robonet(['app', 'catalog', 'remove', 'third', '--json'])).toMatchObject({ code: 0 });
 });
 
+test("a later catalogue does not take over the name of an earlier one's app, also after a refresh", async () => {
+  for (const name of ['older', 'another', 'older']) {
+    mkdirSync(join(mesh.folder, name, 'Apps/twin'), { recursive: true });
+    writeFileSync(join(mesh.folder, name, 'Apps/twin/docker-compose.yml'), WIKI);
+    expect(await attic.robonet(['app', 'catalog', 'add', join(mesh.folder, name)])).toMatchObject({ code: 0 });
+  }
+  const offered = await new Library(attic.platform('catalog')).entries();
+  expect(offered.filter(({ origin }) => origin.endsWith('/twin'))).toMatchObject([
+    { id: 'twin', origin: 'older/twin' },
+    { id: 'another/twin' },
+  ]);
+  for (const name of ['older', 'another']) await attic.client.call('catalog.remove', { name });
+});
+
 test('a stored catalogue that was changed is refused', async () => {
   const platform = attic.platform('catalog');
   const { digest } = platform.store.local.get('trusted/store').value;
@@ -225,20 +239,6 @@ test('a second catalogue with the same last name keeps the first, and replaces i
   expect(await forks()).toEqual(both);
   expect(await add(theirs, '--name', 'fork', '--yes')).toMatchObject({ code: 0 });
   expect((await forks())[0]).toEqual(['fork', theirs]);
-});
-
-test("a later catalogue does not take over the name of an earlier one's app, also after a refresh", async () => {
-  for (const name of ['older', 'another', 'older']) {
-    mkdirSync(join(mesh.folder, name, 'Apps/twin'), { recursive: true });
-    writeFileSync(join(mesh.folder, name, 'Apps/twin/docker-compose.yml'), WIKI);
-    expect(await attic.robonet(['app', 'catalog', 'add', join(mesh.folder, name)])).toMatchObject({ code: 0 });
-  }
-  const offered = await new Library(attic.platform('catalog')).entries();
-  expect(offered.filter(({ origin }) => origin.endsWith('/twin'))).toMatchObject([
-    { id: 'twin', origin: 'older/twin' },
-    { id: 'another/twin' },
-  ]);
-  for (const name of ['older', 'another']) await attic.client.call('catalog.remove', { name });
 });
 
 test('URLs that differ only in their query are different catalogues, but another login is not', () => {

@@ -22,6 +22,7 @@ import { Nesting } from './replication/nesting.ts';
 import { Pool } from './storage/pool.ts';
 import { archiveOf, extractEntry } from './public/archive.ts';
 import { missingSupport } from './public/support.ts';
+import { LocalSet } from './sets/local-set.ts';
 import { Reclaimer } from './space/reclaimer.ts';
 import { KEYS } from './public/records.ts';
 import { Recovery } from './node/recovery.ts';
@@ -115,6 +116,12 @@ test.each([
   const sizes = stub({ differenceIn: () => async () => 1e9 });
   await new Reclaimer({ platform, pool }, stub({ all: () => [{ set }] }), sizes).makeRoom();
   expect(copy.drop).toHaveBeenCalledTimes(deletions);
+});
+
+test('a full disk deletes no snapshot that was taken on request', () => {
+  const record = { ...RECORD, holder: 'b', requestedSnapshots: ['1-2-0'] };
+  const set = { record, self: 'a', parts: { platform: { state: { retention: { cutoff: () => 0 } } } } };
+  expect(LocalSet.prototype.keptOnFullDisk.call(set)).toContain('1-2-0');
 });
 
 describe('a node', () => {
