@@ -72,10 +72,9 @@ function nodeWith(files, { target = MOUNT.target, source = `${SUBPATHS}/notes.we
     const context = { service, group, plan: { containers: [planned] }, folder: root, systemdVersion: 257 };
     const script = Buffer.from(containerFiles(context, planned)[0].content, 'base64').toString();
     const unused = ['prepare_mounts', 'release_mounts', 'remove_zone', 'print_hosts', 'write_resolv', 'join_peers'];
-    const create =
-      'rm -rf layer; mkdir -p layer/own/app; : >layer/own/app/app.db; echo robonet-notes.web >names; echo $LABEL >label';
+    const create = 'rm -rf layer; mkdir -p layer/own; echo robonet-notes.web >names; echo $LABEL >label';
     const standIns = `${unused.map((name) => `${name}() { :; }\n`).join('')}create_permanent() { ${create}; }
-      start() { echo 1 >web.pid; }`;
+      start() { echo 1 >web.pid; mkdir -p layer/own/app; : >layer/own/app/app.db; }`;
     sh(
       script.replace('\naction=$1\n', (end) => `\n${standIns}${end}`),
       action,
@@ -171,6 +170,7 @@ test('after a move, a container with the same settings gets all files', () => {
   node.sh(networkScript('notes', 'remove_service; mv volume moved'));
   node.container('run', { volume: 'moved' });
   expect(['log', ...Object.keys({ ...WAL, ...LOG })].map(node.read)).toEqual(['removed', 'commits', 'line']);
+  expect(readdirSync(join(node.root, 'data/.ungated/notes')).join()).toMatch(/^beside web \S+$/);
 });
 
 test('the volume has no copy of a WAL while the container runs', () => {
@@ -235,6 +235,14 @@ test('a container does not start without its WAL, and its exit leaves the copy w
   container('exited', EDITED);
   container('run', EDITED);
   expect(read('layer/own/app/app.db-wal')).toBe('commits');
+});
+
+test('a failed start removes the container, and the next one gets its WAL', () => {
+  const { root, container, read } = runningWith(WAL);
+  rmSync(join(root, 'web.pid'));
+  container('exited');
+  container('run');
+  expect([read('log'), read('layer/own/app/app.db-wal')]).toEqual(['removed', 'commits']);
 });
 
 test('a container that Podman has lost track of passes its WAL on', () => {

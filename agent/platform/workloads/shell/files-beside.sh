@@ -101,7 +101,8 @@ files_beside() (
   files=$(printf '%s\n' "$mounts" | grep . | while read -r name status source && read -r own image && IFS= read -r target; do
     case $source in "$SUBPATHS"/*) ;; *) continue ;; esac
     target=$(resolve_in "$own:$image" "$target")
-    [ ! -f "$(entry_in "$own:$image" "$target")" ] || printf '%s\n' "$name $status $own ${image:-/nonexistent} $target"
+    # Before the first start, the layers may lack the mount point.
+    [ -d "$(entry_in "$own:$image" "$target")" ] || printf '%s\n' "$name $status $own ${image:-/nonexistent} $target"
   done)
   printf '%s\n' "$files" | grep . | while read -r name status own image target; do
     others=$(saved_in "$name" others "$target")
