@@ -1,7 +1,7 @@
 /** One round of the mishap suite: two mishaps, the owner's look at `status`, the cure, and the proof that nothing was lost. */
 import { expect } from 'vitest';
 import { createClient } from '#agent/api/client.ts';
-import type { Advice } from '#agent/platform/health/remedy.ts';
+import type { Advice } from '#core/errors/advice.ts';
 import type { Rng } from '#core/random/random.ts';
 import type { Host } from '../lab/host/host.ts';
 import { waitFor } from '../lab/wait-for.ts';

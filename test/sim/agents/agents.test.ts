@@ -4,6 +4,7 @@ import { features } from '#agent/features.ts';
 import { ciJobs, testJobs } from './ci-jobs.ts';
 import { MESH_SIZES, powerCutScenario } from './job.ts';
 import { Simulator } from './launch.ts';
+import { REMEDY_TESTS } from './remedy-tests.ts';
 
 const REPLAYED = { seed: 1, isVerbose: true };
 
@@ -23,6 +24,11 @@ test('every kind of operation has its scenarios from `onEachSize`', async () => 
   const names = await simulator.scenarios();
   expect(wanted).not.toEqual([]);
   expect(wanted.filter((each) => !names.some((name) => name.includes(`: ${each}`)))).toEqual([]);
+});
+
+test('every scenario that is listed as the test of a remedy runs in CI', async () => {
+  const names = (await simulator.scenarios()).filter((name) => !name.endsWith('(long)'));
+  expect(Object.keys(REMEDY_TESTS).filter((name) => !names.includes(name))).toEqual([]);
 });
 
 test('a household keeps its backups for two weeks, through each kind of incident', async () => {

@@ -15,6 +15,14 @@ const SIMULATED_CLIENT_CIPHER: SourceChange = {
   to: "import { quickCrypto as createNodeCrypto } from '#test/sim/agents/quick-crypto.ts';",
 };
 
+const WATCHED_PROBLEMS: SourceChange = {
+  file: 'agent/features/cluster/status/health/verdict.ts',
+  from: 'export function locateProblems(',
+  to: `import { watched } from '#test/sim/agents/problem-watch.ts';
+export const locateProblems = watched(locate);
+function locate(`,
+};
+
 function entryText(scenarioFiles: readonly string[]): string {
   const groups = scenarioFiles.map(
     (path) => `'${basename(path, '.ts')}': (await import(${JSON.stringify(path)})).scenarios`,
@@ -52,7 +60,7 @@ export async function bundleSimulator(
   if (moved !== undefined) throw new Error(`${moved.file} cannot be changed, because it does not exist`);
   const load = ({ path }: { readonly path: string }): { contents: string; loader: 'ts' } => ({
     loader: 'ts',
-    contents: withMeshTime(path, changedSource(path, [SIMULATED_CLIENT_CIPHER, ...changes]))
+    contents: withMeshTime(path, changedSource(path, [SIMULATED_CLIENT_CIPHER, WATCHED_PROBLEMS, ...changes]))
       .replaceAll('import.meta.main', 'false')
       .replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path).href))
       .replaceAll('import.meta.dirname', JSON.stringify(dirname(path))),

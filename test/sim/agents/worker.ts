@@ -7,6 +7,7 @@ import { refusedCalls } from './os/install.ts';
 import { runningProcess } from './os/processes.ts';
 import { now, runInVirtualTime, skippedMs } from './os/time.ts';
 import { playPlan } from './plan.ts';
+import { checkRemedyTests } from './remedy-tests.ts';
 import { type Scenario, World } from './world.ts';
 import { hasGlobalApp, playGlobalPlan } from './global-plan.ts';
 import { playYear } from './year/year.ts';
@@ -28,7 +29,8 @@ async function runJob(job: Job, scenario: Scenario | undefined): Promise<Outcome
     return scenario?.(world) ?? playSeed(world, job.steps, steps);
   };
   const playAndInspect = async (): Promise<void> => {
-    await Promise.race([play(), history.failed]);
+    const checkAtEnd = checkRemedyTests(world, job.scenario);
+    await Promise.race([play().then(checkAtEnd), history.failed]);
     if (!history.hasFailed || job.isVerbose !== true) return;
     for (const line of ['status --verbose', ...world.apps.map(({ name }) => `volume show ${name}`)])
       await world.robonet(line);

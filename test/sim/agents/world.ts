@@ -34,6 +34,8 @@ export class World {
   readonly machines: SimMachine[] = [];
   readonly apps: App[] = [];
   readonly faults = new FaultLog();
+  /** The codes of the problems whose first remedy the owner has followed. */
+  readonly followedCodes = new Set<string>();
   readonly data = new DataCheck(this);
   /** Asked for each new machine. On a card, a busy app is copied less often. */
   hasCard = (): boolean => false;

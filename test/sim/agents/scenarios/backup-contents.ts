@@ -5,6 +5,7 @@ import { contentsAction } from '#agent/features/maintenance/backups/page/content
 import { App, IMAGE } from '../app.ts';
 import { archiveOf } from '../fakes/volume-archives.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
+import { solve } from '../first-remedy.ts';
 import { sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
 import { press } from '../page.ts';
@@ -70,6 +71,14 @@ export const scenarios: Record<string, Scenario> = {
     await choose(world, { contents4: 'exclude /var' });
     assert.match(await printed(world, 'backup run'), /is complete[^]*\/var of app1 \(excluded\)/);
     assert.deepEqual([await holds(world, '/run/media/usb'), await holds(world, '/var/log/app')], [true, true]);
+  },
+
+  async 'backup contents: the first remedy of an incomplete backup completes it'(world) {
+    const { liveFiles } = await withHostPaths(world);
+    liveFiles.sizes.set('/srv/media', LARGE);
+    await printed(world, SCHEDULE, 2);
+    await solve(world, 'BACKUP_INCOMPLETE');
+    assert(await holds(world, '/srv/media'));
   },
 
   async 'backup contents: a mounted file that a replica has changed keeps the backup from being complete'(world) {

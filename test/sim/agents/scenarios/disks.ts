@@ -4,6 +4,7 @@ import { disks as feature } from '#agent/features/maintenance/disks/feature.ts';
 import { diskMove } from '#agent/features/maintenance/disks/move-steps.ts';
 import { objects } from '#agent/features/storage/objects/feature.ts';
 import { Control } from '#agent/platform/operations/control.ts';
+import { solve } from '../first-remedy.ts';
 import { inject } from '../faults.ts';
 import { interrupted, onEachSize } from '../interruption.ts';
 import { sleep } from '../os/time.ts';
@@ -107,7 +108,7 @@ export const scenarios: Record<string, Scenario> = {
     await follow(world, 'DATA_DISK_MOVING', 1);
     assert.equal(await assertSettled(world, machine), null);
     await failMove();
-    await follow(world, 'DATA_DISK_MOVING');
+    await solve(world, 'DATA_DISK_MOVING');
     assert.notEqual(await assertSettled(world, machine), null);
     await world.must('store disk --system');
     assert.equal(await assertSettled(world, machine), null);
@@ -181,9 +182,9 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal((await world.robonet('status')).out.match(/--replace/g).length, 1);
     assert.match(await world.must('store disk --system --replace --on a --dry-run'), /volumes of app1/);
     await follow(world, 'DATA_DISK_MISSING');
-    await follow(world, 'OBJECT_INDEX');
+    await solve(world, 'OBJECT_INDEX');
     await sleep(30_000);
-    await follow(world, 'RESTORE_NEEDED');
+    await solve(world, 'RESTORE_NEEDED');
     assert.equal((await machine.api('objects.list')).objects[0].name, 'file');
     assert(await owner.rewind(app, `backup restore --from ${BACKUP} ${app.name} --yes`));
     assert(await world.until(() => world.serves(app)));
@@ -215,7 +216,7 @@ export const scenarios: Record<string, Scenario> = {
     const [app] = world.apps;
     const machine = app.holder;
     const first = machine.drives.plugIn();
-    await follow(world, 'DISK_UNUSED');
+    await solve(world, 'DISK_UNUSED');
     await assertSettled(world, machine);
     for (const standby of world.members.filter((each) => each !== machine)) await owner.changeDisk(standby);
     await sleep(5_000);

@@ -1,21 +1,16 @@
 /** An owner takes the first remedy of each problem, by its button. The problem ends, and nothing unannounced is lost. */
 import assert from 'node:assert/strict';
-import { features } from '#agent/features.ts';
 import { controlsFor } from '#agent/features/interfaces/ui/panels/advice.ts';
-import { actionsFor } from '#agent/features/interfaces/ui/panels/problem-actions.ts';
-import { newestCopyOf } from '../advice.ts';
-import { writesMissingFrom } from '../app.ts';
 import { inject } from '../faults.ts';
+import { END_MS, followFirstRemedy, pressButton, problemsOf } from '../first-remedy.ts';
+import { firstRemedyOf } from '../remedy-tests.ts';
 import { Inbox } from '../inbox.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
-import { press } from '../page.ts';
 import { TROUBLES } from '../trouble/troubles.ts';
-import type { Scenario, World } from '../world.ts';
+import type { Scenario } from '../world.ts';
 
-const END_MS = 180_000;
 const WORDS_MAX = 150;
-const ANNOUNCES_LOSS = /\blos[et]|\black|set aside/;
 
 /** By trouble, the codes that it must produce. Every other problem that appears must end too. */
 const EXPECTED = {
@@ -36,41 +31,15 @@ const EXPECTED = {
   'a hold postpones an update': ['CHANGE_POSTPONED'],
   'a scheduled command fails': ['SCHEDULED_COMMAND_FAILED'],
   'power cuts stop a network change': ['OPERATION_STOPPED'],
+  'two of three nodes are dead': ['QUORUM_UNREACHABLE'],
+  'an app fills its disk': ['SERVICE_FILLS_DISK'],
+  'the data disk is unplugged': ['DATA_DISK_MISSING'],
+  'a member asks for an approval': ['APPROVAL_WANTED'],
+  'a removed node has left a name and a workflow': ['NAME_UNSERVED', 'WORKFLOW_SUSPENDED'],
+  'a node dies during a network change': ['OPERATION_STUCK'],
+  'a state file is damaged': ['STATE_LOST'],
+  'a restore has left something out': ['RESTORE_INCOMPLETE'],
 };
-
-const keyOf = ({ code, service, node }) => `${code} ${service} ${node}`;
-const problemsOf = async (world: World) => (await world.terminal().api('status.checked')).problems;
-const firstRemedyOf = ({ remedies = [] }) => remedies.find(({ effect }) => effect !== 'reads');
-
-/** Presses the remedy's button, and returns what its dialog announced. */
-async function take(world: World, remedy): Promise<string> {
-  const [button] = actionsFor({}, remedy);
-  assert(button !== undefined, `${remedy.command} has no button`);
-  if (button.run === undefined) {
-    const { method, input, isStream } = button;
-    await world.terminal().inAgent(({ host }) => {
-      const { api } = host.platformFor(features[0]);
-      return isStream ? Array.fromAsync(api.stream(method, input)) : api.call(method, input);
-    });
-    return button.confirm ?? '';
-  }
-  const { steps, warnings } = await press(world, (api) => actionsFor(api, remedy)[0], {}, world.terminal());
-  return [steps, ...warnings].join(' ');
-}
-
-async function followFirstRemedy(world: World, problem): Promise<void> {
-  const remedy = firstRemedyOf(problem);
-  const newest = world.apps.map((app) => newestCopyOf(world, app));
-  world.history.note(`${problem.code}: ${remedy.command}`);
-  const announced = await take(world, remedy);
-  const hasEnded = async () => (await problemsOf(world)).every((each) => keyOf(each) !== keyOf(problem));
-  assert(await world.until(hasEnded, END_MS, 5_000), `${remedy.command} does not end ${problem.code}`);
-  for (const [index, app] of world.apps.entries()) {
-    const kept = world.serves(app) ? app.head : newestCopyOf(world, app, newest[index]);
-    if (writesMissingFrom(newest[index], kept).length === 0) continue;
-    assert(remedy.effect === 'discards' && ANNOUNCES_LOSS.test(announced), `${app.name} lost writes: ${announced}`);
-  }
-}
 
 function following(trouble: string): Scenario {
   return async (world) => {
@@ -88,12 +57,15 @@ function following(trouble: string): Scenario {
     const isSolved = async () => {
       const open = (await problemsOf(world)).filter(firstRemedyOf);
       // The advice removes a node only after its apps have been dealt with.
-      const problem = open.find(({ cause }) => cause !== undefined) ?? open[0];
+      const consequences = open.filter(({ cause }) => cause !== undefined);
+      const problem = consequences.find(({ code }) => EXPECTED[trouble].includes(code)) ?? consequences[0] ?? open[0];
       if (problem !== undefined) await followFirstRemedy(world, problem);
       return problem === undefined && (await remaining()).length === 0;
     };
     assert(await world.until(isSolved, 3 * END_MS, 5_000), JSON.stringify(await problemsOf(world)));
-    for (const app of world.apps) assert(await world.until(() => world.serves(app)), `${app.name} does not serve`);
+    const services = await world.terminal().api('services.list');
+    for (const app of world.apps.filter(({ name }) => services.some((each) => each.name === name)))
+      assert(await world.until(() => world.serves(app)), `${app.name} does not serve`);
   };
 }
 
@@ -112,7 +84,7 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(60_000);
     const [removal] = await remediesOf('node drain c --yes');
     assert.equal(removal.command, 'robonet node forget c');
-    await take(world, removal);
+    await pressButton(world, removal);
     assert(await world.until(async () => (await a.api('status')).nodes.length === 2));
   },
 

@@ -8,6 +8,7 @@ import { restoreAction } from '#agent/features/interfaces/ui/panels/node-actions
 import { pasteAction } from '#agent/features/interfaces/ui/apps/changes.ts';
 import { stageFacts } from '#test/kit/stage-facts.ts';
 import { archiveOf } from '../fakes/volume-archives.ts';
+import { solve } from '../first-remedy.ts';
 import { GlobalApp } from '../global-app.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
 import { now, sleep } from '../os/time.ts';
@@ -255,7 +256,8 @@ export const scenarios: Record<string, Scenario> = {
     await world.robonet(`approve ${(await a.api('secrets.set', { name, envelope })).request} --yes`);
     await sleep(8_000);
     assert.deepEqual((await a.api('secrets.list')).find((each) => each.name === name).nodes, ['b']);
-    await world.must(await reflash(world, machine));
+    await reflash(world, machine);
+    await solve(world, 'BOARD_REFLASHED');
     await assertServes(world, world.apps[0], machine);
     await sleep(5_000);
     assert.match((await world.robonet('status')).out, /volume recover app1 --on b/);

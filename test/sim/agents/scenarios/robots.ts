@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { plugStick, stickPath } from '#test/kit/usb-stick.ts';
 import { type App, writesMissingFrom } from '../app.ts';
 import type { SimMachine } from '../machine.ts';
+import { solve } from '../first-remedy.ts';
 import { confirmMovedDevice } from '../moved-device.ts';
 import { inject } from '../faults.ts';
 import { FACTS_FOLDER } from '../os/facts.ts';
@@ -196,7 +197,7 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(80_000);
     assert.equal(await holderOf(a), 'b');
     stick.moveTo(c);
-    assert(await confirmMovedDevice(world));
+    await solve(world, 'VOLUME_DEVICE_APPEARED');
     await runsOn(world, app, c);
     assert.deepEqual(app.lost, []);
     await reboot;

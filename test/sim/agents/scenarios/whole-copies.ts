@@ -5,6 +5,7 @@ import { POOL } from '#agent/features/deploy/volumes/disk/calls.ts';
 import { volumes as feature } from '#agent/features/deploy/volumes/feature.ts';
 import { VOLUME_LIMITS as LIMITS } from '#agent/features/deploy/volumes/public/limits.ts';
 import { isBad, rot, ZEROS } from '../fakes/bad-blocks.ts';
+import { solve } from '../first-remedy.ts';
 import { inject } from '../faults.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
 import { now, sleep } from '../os/time.ts';
@@ -80,7 +81,7 @@ export const scenarios: Record<string, Scenario> = {
     app.intervalMs = 500;
     const [problem] = await awaitProblems(world, 'VOLUME_INCOMPLETE');
     assert.match(problem.text, /copies on other nodes.*files\/made/);
-    await press(world, problem);
+    await solve(world, 'VOLUME_INCOMPLETE');
     await assertFolder('made');
 
     nest('moved');
@@ -160,6 +161,7 @@ export const scenarios: Record<string, Scenario> = {
     await changeDiskWithLoss(world, holder);
     assert.deepEqual(['saved', 'new'].map(filesOn(holder).read), ['in the backup', ZEROS]);
     assert.partialDeepStrictEqual((await holder.api('disks.list')).losses, [{ names: ['files/new'], count: 1 }]);
+    await solve(world, 'DATA_DISK_LOSS');
   },
 
   async 'a holder takes a damaged file from its standby, and a standby leaves its bad blocks only beside a holder'(
@@ -190,6 +192,19 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(resumed.code, 2);
     assert.match(resumed.out, /these snapshots of app1 are gone/);
     assert(await world.until(() => newestOn(standby).volumes.get('files').get('photo') === 'replaced'));
+  },
+
+  async 'the first remedy of a damaged volume brings its file back'(world) {
+    const { app, holder } = await quietApp(world, 2);
+    filesOn(holder).write('photo', 'on both');
+    await sleep(15_000);
+    app.intervalMs = Infinity;
+    await sleep(5_000);
+    rot(holder.disk.medium, 'on both');
+    assert.throws(() => filesOn(holder).read('photo'));
+    await solve(world, 'VOLUME_DAMAGED');
+    assert(await world.until(() => world.serves(app)));
+    assert.equal(filesOn(app.holder).read('photo'), 'on both');
   },
 
   async "a standby's bad block is repaired before a move, and in its own time"(world) {

@@ -9,6 +9,7 @@ import { inject } from '../faults.ts';
 import { GlobalApp } from '../global-app.ts';
 import { Inbox } from '../inbox.ts';
 import { FACTS_FOLDER } from '../os/facts.ts';
+import { inFeature } from '../remote-device.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
 import { runAway } from '../runaway.ts';
@@ -188,6 +189,53 @@ export const TROUBLES: Record<string, Trouble> = {
     await world.must('volume limit app1 700M');
     await runAway(world, world.apps[0]);
     await sleep(30_000);
+  },
+
+  async 'a member asks for an approval'(world) {
+    await Owner.setUp(world, 2, 0);
+    await inFeature(world.machines[1], 'ui', ({ api }) =>
+      api.call('status.accept', { code: 'ALERT_RECEIVER_MISSING' }),
+    );
+    await sleep(10_000);
+  },
+
+  async 'a removed node has left a name and a workflow'(world) {
+    const owner = await Owner.setUp(world, 2, 0);
+    const [a, b] = world.machines;
+    await world.must('name add printer --port 631 --on b --yes');
+    const definition = { name: 'tidy', triggers: [{ cron: '0 3 * * *' }], steps: { one: { run: 'true' } } };
+    await b.apiWithoutKey('workflows.apply', { definition });
+    await sleep(5_000);
+    owner.discard(b);
+    await sleep(60_000);
+    await world.must('node bar b --reason stolen --yes', a);
+    await sleep(40_000);
+  },
+
+  async 'a node dies during a network change'(world) {
+    await Owner.setUp(world, 3, 0);
+    const [a, , c] = world.machines;
+    world.faults.begin(world.machines);
+    void world.robonet('node network address current --on c --yes', a);
+    assert(await world.until(() => c.network.trial?.state === 'open', 60_000, 100));
+    c.powerCut();
+    await sleep(60_000);
+  },
+
+  async 'a state file is damaged'(world) {
+    await Owner.setUp(world, 1, 1);
+    const [machine] = world.machines;
+    const cut = inject(world, 'power-cut', machine, 1_000);
+    writeFileSync(join(machine.root, '/var/lib/robonet/features/status/names.json'), 'damaged');
+    await cut;
+    await sleep(60_000);
+  },
+
+  async 'a restore has left something out'(world) {
+    await Owner.setUp(world, 1, 0);
+    const result = { from: '/srv/backup', isSuccessor: false, isFinished: true, missing: ['service wiki'], more: 0 };
+    await world.machines[0].api('backups.record-restore', result);
+    await sleep(10_000);
   },
 
   async 'a stick is unplugged'(world) {

@@ -10,7 +10,16 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { DAY, MINUTE, SECOND } from '#core/time/time.ts';
 import { type AppFolder, describeFolder, foldersOf } from './disk-folders.ts';
-import { floorOf, grownBytes, type Growth, isCurrent, isFilling, QUICK_MS, stepOf } from './disk-rules.ts';
+import {
+  floorOf,
+  hasRoomToResume,
+  grownBytes,
+  type Growth,
+  isCurrent,
+  isFilling,
+  QUICK_MS,
+  stepOf,
+} from './disk-rules.ts';
 import { DISK_USE, type DiskUse, type FolderUse, type FreeSpace } from './disk-use.ts';
 import type { LocalReplicas } from '../replicas/local-replicas.ts';
 import type { Parts } from '../cluster/parts.ts';
@@ -94,19 +103,28 @@ export class DiskGuard {
 
   /**
    * Retries the stop of a service that was filling a disk, and drops the advice about its large file once the file is
-   * gone.
+   * gone. The service then starts again when the disk has room.
    */
   #keepStopped(name: string): void {
     const { diskStops, volumes } = this.#parts;
     const stop = diskStops.of(name);
     if (stop === undefined) return;
     if (!this.#local.isBlocked(name)) this.#start(`stopping ${name}`, () => this.#local.stopInPlace(name));
+    if (stop.isFileDeleted === true) return this.#start(`starting ${name} again`, () => this.#resumeIfRoom(name));
     const { volume, path = '' } = stop.file ?? {};
     if (volume === undefined) return;
     this.#start(`looking for the large file of ${name}`, async () => {
       const isGone = (await volumes.space?.hasFile(volumes.setOf(name), volume, path)) === false;
-      if (isGone && diskStops.of(name)?.revision === stop.revision) diskStops.set(name, { cause: stop.cause });
+      if (isGone && diskStops.of(name)?.revision === stop.revision)
+        diskStops.set(name, { cause: stop.cause, isFileDeleted: true });
     });
+  }
+
+  async #resumeIfRoom(name: string): Promise<void> {
+    const space = await this.#parts.volumes.space?.measure();
+    if (space === undefined || !hasRoomToResume(space)) return;
+    // The app may have been started and stopped again during the measurement.
+    if (this.#parts.diskStops.of(name)?.isFileDeleted === true) await this.#parts.diskStops.end(name);
   }
 
   forecasts(): readonly DiskForecast[] {

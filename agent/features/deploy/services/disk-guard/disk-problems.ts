@@ -2,7 +2,7 @@
 import type { Problem } from '#agent/platform/health/health.ts';
 import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { quoted } from '#agent/platform/workloads/container-arguments.ts';
-import { type Advice, advise } from '#core/errors/advice.ts';
+import { type Advice, advise, inTerminal } from '#core/errors/advice.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { DiskForecast } from './disk-guard.ts';
 import { floorOf } from './disk-rules.ts';
@@ -27,14 +27,14 @@ function adviceForFile(name: string, { file }: DiskStop): Advice | string {
   if (file.volume === undefined) return `${found} `;
   const volume = `${name}/${file.volume}`;
   if (!TEXT_LOG.test(path))
-    return `${found} It may be the app's data; if it is not, delete it with volume prune ${volume} --file=${quoted([path])}. `;
+    return advise`${found} It may be the app's data. ${inTerminal(`If it is not, delete it with \`robonet volume prune ${volume} --file=${quoted([path])}\`.`)} `;
   const deletion = remedy(
     'discards',
     `volume prune ${volume} --file ${path}`,
     ['volumes.delete-file', { volume, path }],
     { role: 'admin-key' },
   );
-  return advise`${found} If you can do without it, run ${deletion}. `;
+  return advise`${found} If you can do without it, run ${deletion}. The app then starts by itself if the disk has room. `;
 }
 
 export function diskStopProblem(
@@ -54,7 +54,7 @@ export function diskStopProblem(
     code: 'SERVICE_FILLS_DISK',
     severity: 'critical',
     text: `service ${name} was stopped, because ${stop.cause}`,
-    ...advise`${adviceForFile(volumes.setOf(name), stop)}${pruning}Once it has room, start it with ${start}.`,
+    ...advise`${adviceForFile(volumes.setOf(name), stop)}${pruning}Once it has room, you can start it with ${start}.`,
   };
 }
 

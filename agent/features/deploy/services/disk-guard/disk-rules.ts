@@ -29,6 +29,9 @@ export interface Growth {
 /** Returns the bytes of a disk that are kept free for the other apps. */
 export const floorOf = ({ totalBytes }: FreeSpace): number => Math.min(512 * MIB, totalBytes / 5);
 
+/** Whether a disk has room for an app whose large file was deleted. */
+export const hasRoomToResume = (space: FreeSpace): boolean => space.freeBytes >= 2 * floorOf(space);
+
 const smallestStepOf = (space: FreeSpace): number => Math.max(8 * MIB, floorOf(space) / 8);
 
 /**

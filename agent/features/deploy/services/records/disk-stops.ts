@@ -1,5 +1,6 @@
 /**
- * The apps that were stopped for filling a disk. Such an app starts on no node until its definition changes.
+ * The apps that were stopped for filling a disk. Such an app starts on no node until its definition changes, or until
+ * the file that grew is deleted and the disk has room.
  * The node that stopped it also keeps a file, because it may lack a quorum or the right to write the store.
  */
 import * as z from 'zod';
@@ -17,6 +18,8 @@ const diskStop = z.object({
   cause: z.string(),
   /** The file that grew. Its path is absolute, unless it is in a volume. */
   file: z.object({ volume: z.string().optional(), path: z.string(), bytes: z.number() }).optional(),
+  /** True once the file that grew in a volume has been deleted. `file` is then absent. */
+  isFileDeleted: z.boolean().optional(),
 });
 export type DiskStop = z.infer<typeof diskStop>;
 const saved = z.object({ mesh: z.string().optional(), stops: z.array(z.tuple([z.string(), diskStop])) });
@@ -66,9 +69,20 @@ export class DiskStops {
   }
 
   set(name: string, stop: Omit<DiskStop, 'revision'>): void {
-    const { health, node } = this.#platform;
     this.#own.set(name, { ...stop, revision: this.#revisionOf(name) });
     this.#unpublished.add(name);
+    this.#save();
+  }
+
+  /** Lets the service start again. Throws, and changes nothing, if the replicated store cannot be written. */
+  async end(name: string): Promise<void> {
+    if (this.isShared(name)) await this.#shared.delete(name);
+    this.#own.delete(name);
+    this.#save();
+  }
+
+  #save(): void {
+    const { health, node } = this.#platform;
     health
       .loop('saving the list of apps that filled a disk')
       .runUntilDone(() => this.#file.writeJson({ mesh: node.ownStatus().mesh?.id, stops: [...this.#own] }));

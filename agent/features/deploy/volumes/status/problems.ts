@@ -11,6 +11,7 @@ import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { type Advice, advise } from '#core/errors/advice.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { describeDamage } from '../model/describe.ts';
+import { lostVolumesProblem } from './lost-volumes.ts';
 import { movedDevicesProblem } from './moved-devices.ts';
 import { lossProblems, unreplicatedOn } from './losses.ts';
 import { canMove } from '../holder/holder.ts';
@@ -332,6 +333,13 @@ export class Problems {
     ];
   }
 
+  /** Whether this node has the disk that it should have, and neither a standby nor a backup can supply the volumes. */
+  #hasNoOtherSource(service: string, record: VolumeSet): boolean {
+    const { kind } = this.#parts.platform.dataDisk.status();
+    if (kind === 'missing' || kind === 'unknown' || record.standbys.length > 0 || isNodeSet(service)) return false;
+    return this.#newest.has(service) && rescue(this.#parts, service, record, undefined) === undefined;
+  }
+
   #unavailable(): readonly Problem[] {
     const diskFailure = this.#diskFailure();
     return this.#local.all().flatMap(({ set: { service, record }, holder }): Problem[] => {
@@ -345,6 +353,8 @@ export class Problems {
       const isLasting = Math.max(brokenMs, this.#parts.pool.stalledMs - LIMITS.diskStallMs) >= LIMITS.waitingGraceMs;
       // A full disk still has its data, which a backup would replace by older data.
       const hasChoice = isLasting && (diskFailure === undefined || this.#newest.get(service) !== undefined);
+      if (hasChoice && diskFailure === undefined && this.#hasNoOtherSource(service, record))
+        return [lostVolumesProblem(this.#parts, service, cause)];
       return [
         {
           code: 'VOLUME_UNAVAILABLE',

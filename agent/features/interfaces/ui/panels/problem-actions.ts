@@ -35,7 +35,7 @@ import { cancelAction, resumeAction } from '#agent/features/cluster/changes/publ
 import * as z from 'zod';
 import { pruneImages } from '#agent/features/deploy/images/public/changes.ts';
 import { removeName, renewCertificate } from '#agent/features/deploy/ingress/public/changes.ts';
-import { dismissData, moveApp, spreadApps } from '#agent/features/deploy/services/public/changes.ts';
+import { dismissData, moveApp, removeService, spreadApps } from '#agent/features/deploy/services/public/changes.ts';
 import { restartContainers } from '#agent/features/deploy/services/public/replica-changes.ts';
 import { runSchedule } from '#agent/features/deploy/services/public/schedule-change.ts';
 import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
@@ -90,12 +90,10 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
   'volumes.restore': ({ volume = '', snapshot }, _, api) =>
     changeAction(api, restoreVolumes, { volume, snapshot }, { label: EARLIER_DATA, danger: true }),
   'volumes.take-over-from': ({ node = '' }, _, api) => takeOverAction(api, node),
-  'volumes.delete-file': ({ volume = '', path = '' }) => ({
-    label: 'Delete the file',
-    input: { volume, path },
-    confirm: `Delete ${path} from ${volume}? If snapshots hold its space, freeing that is offered next.`,
-    danger: true,
-  }),
+  'volumes.delete-file': ({ volume = '', path = '' }, _, api) => {
+    const warnings = ['The app then starts again, if the disk has room.'];
+    return changeAction(api, pruneSnapshots, { volume, path }, { label: 'Delete the file', danger: true, warnings });
+  },
   'volumes.remove': ({ volume = '' }, _, api) =>
     changeAction(api, removeVolumes, { volume }, { label: 'Delete the volumes', danger: true }),
   'volumes.prune': ({ volume = '' }, _, api) =>
@@ -123,6 +121,8 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
   'backups.restore-app': ({ name = '' }, _, api) =>
     changeAction(api, restoreApp, { name }, { label: 'Restore the backup', danger: true }),
   'services.restart': ({ name = '' }, _, api) => deployAction(api, name, { kind: 'restart' }, { label: 'Restart' }),
+  'services.stop': ({ name = '' }, _, api) =>
+    changeAction(api, removeService, { name }, { label: `Remove ${name}`, danger: true }),
   'services.restart-container': ({ name = '', container = '' }, _, api) =>
     changeAction(api, restartContainers, { name, containers: [container] }, { label: `Restart ${container}` }),
   'services.run-schedule': ({ name = '', schedule = '' }, _, api) =>
