@@ -7,9 +7,6 @@ const TITLES: readonly (readonly [name: RegExp, title: string])[] = [
   [/^https\.local$/, "the key of the mesh's HTTPS certificate"],
 ];
 
-/** Matches a word that may be a generated name, with the words "the secret" before it. */
-const NAME_IN_TEXT = /(?:\b(?:the )?secret )?(?<![\w./-])((?:app|backup)\.[a-z\d.-]*[\da-f]{12})\b/g;
-
 /** Returns what a secret holds, or undefined if its owner has chosen its name. */
 export function generatedSecretTitle(name: string): string | undefined {
   const found = TITLES.find(([pattern]) => pattern.test(name));
@@ -22,9 +19,11 @@ export const secretTitle = (name: string): string => generatedSecretTitle(name) 
 /** Names several secrets in a message. The versions of an app's passwords are named once. */
 export const secretTitles = (names: readonly string[]): readonly string[] => [...new Set(names.map(secretTitle))];
 
-/** Replaces the generated names in a finished text, such as an error, with their titles. */
-export const withoutSecretNames = (text: string): string =>
-  text.replace(NAME_IN_TEXT, (all, name: string) => generatedSecretTitle(name) ?? all);
+/** Returns the words for an item of a backup, whose title is its kind and its name, such as "secret db". */
+export function itemWords(title: string): string {
+  const [kind, name = ''] = title.split(' ');
+  return (kind === 'secret' ? generatedSecretTitle(name) : undefined) ?? title;
+}
 
 /** Describes the deletion of a secret. An app has several versions of its passwords, and a request may delete only some. */
 export const revocationText = (name: string): string =>

@@ -159,7 +159,7 @@ test('an update is undone if it drops a secret, or follows `app down`', async ()
   expect(await sh('robonet app down')).toContain('ends its unattended updates');
   await sh('robonet workflow run auto-update-app-notes');
   expect(JSON.parse(await sh('robonet workflow list --json')).workflows).toEqual([]);
-  expect(await sh('! robonet app up --yes')).toMatch(/the removed version \(\w+\) returns[^]*was undone/);
+  expect(await sh('! robonet app up --yes')).toMatch(/the removed version returns[^]*was undone/);
   expect(await read('v')).toBe(before);
   expect(await sh('robonet app history')).not.toContain('unproven');
 }, 600_000);

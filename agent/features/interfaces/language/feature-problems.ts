@@ -1,4 +1,5 @@
 /** An answer about a feature includes what `robonet status` reports about that feature, and about the things that the sentence names. */
+import { withoutFullStop } from '#core/terminal/sentence.ts';
 import { isWorthSaying, withUnconfirmed } from '#agent/features/cluster/status/public/entries.ts';
 import { readCheckedStatus } from '#agent/features/cluster/status/public/read-status.ts';
 import type { ListedProblem } from '#agent/features/cluster/status/public/verdict.ts';
@@ -50,6 +51,6 @@ export async function withProblems(
 export function problemSentences(problems: readonly ListedProblem[]): readonly string[] {
   const sentences = problems
     .slice(0, NAMED_MAX)
-    .map(({ severity, text }) => `${severity === 'critical' ? 'Critical' : 'Warning'}: ${text.replace(/\.$/, '')}.`);
+    .map(({ severity, text }) => `${severity === 'critical' ? 'Critical' : 'Warning'}: ${withoutFullStop(text)}.`);
   return problems.length > NAMED_MAX ? [...sentences, '`robonet status` lists more problems.'] : sentences;
 }

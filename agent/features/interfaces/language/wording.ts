@@ -1,4 +1,5 @@
 /** Conditions, values and plans in plain English. Pure. */
+import { capitalised } from '#core/terminal/sentence.ts';
 import {
   type Condition,
   type Graph,
@@ -138,12 +139,17 @@ export function summaryOf(graph: Graph, targets: readonly (readonly string[])[],
   return summaryOfParts(graph, stages);
 }
 
+const QUESTION_WORDS = 'is are does did has have was were can what which when where who why how'.split(' ');
+
 /** Returns one sentence with the plan's schedule, if any, followed by `parts` in order. */
 export function summaryOfParts(graph: Graph, parts: readonly string[]): string {
   const schedule = stepOf(graph, 'schedule');
   const wait = stepOf(graph, 'wait');
   const when =
     schedule === undefined ? (wait === undefined ? '' : `${waitWords(wait)}, `) : `${timingWords(schedule.timing)}, `;
+  const [only = '', second] = parts;
+  const isAlone = when === '' && second === undefined && stepOf(graph, 'tell') === undefined;
+  if (isAlone && QUESTION_WORDS.includes(only.split(' ')[0] ?? '')) return `${capitalised(only)}?`;
   const steps = parts.map((part) =>
     /^[A-Z].*\.$/.test(part) ? part.charAt(0).toLowerCase() + part.slice(1, -1) : part,
   );

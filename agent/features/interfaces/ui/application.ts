@@ -28,7 +28,7 @@ import { Downloads } from './downloads.ts';
 import { destinationOf, upload, uploadEnd, uploadStep } from './transfers.ts';
 import { formatDate, knownTimeZone } from './panels/dates.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { withReadableValues } from './panels/readable-values.ts';
+import { inLocalTime } from './panels/local-times.ts';
 import { operateFor } from './operate.ts';
 import { freeName } from './pairing.ts';
 import { devicePairing } from './pairing-kind.ts';
@@ -169,10 +169,10 @@ function addSessionRoutes(app: Hono<HttpEnv>, features: readonly Feature[], logi
       try {
         const response = await handle(input, visitor, c.req.raw.signal);
         const isVerbatim = VERBATIM_PANELS.includes(panel ?? '');
-        return sendJson(c, 200, isVerbatim ? response : withReadableValues(response, formatTime));
+        return sendJson(c, 200, isVerbatim ? response : inLocalTime(response, formatTime));
       } catch (error) {
         if (!isFault(error)) throw error;
-        return sendJson(c, 422, withReadableValues(visitor.pages.failureOf(error), formatTime));
+        return sendJson(c, 422, inLocalTime(visitor.pages.failureOf(error), formatTime));
       }
     });
   };

@@ -13,7 +13,6 @@ import * as pairing from './pairing.ts';
 import { pairDevice } from './pairing-change.ts';
 
 const TIMELINE_LINES = 1_000;
-const NODE_ID = /\brn1[a-z2-7]{52}\b/g;
 
 const nameIn = ({ name = '' }: Values): string =>
   name
@@ -85,9 +84,6 @@ export function revokeAction({ api, formatDate }: PanelRequest, operator: Operat
       const changes = (await api.call('services.history', {})).filter(({ author }) => author?.split(' (')[0] === name);
       // An admin may have let others in, who may have done the same.
       const others = (await api.call('approvals.operators', {})).filter((each) => each.key !== key);
-      const { nodes } = await api.call('status', {});
-      const withNodeNames = (line: string): string =>
-        line.replace(NODE_ID, (id) => nodes.find(({ aid }) => aid === id)?.name ?? 'a node that is not a member');
       const check = `These keep their access: ${others.map((each) => each.name).join(', ')}. Revoke any that you do not know.`;
       return {
         steps: [`${name} loses its access to the mesh.`, ...kept.map(({ what }) => `You take over ${what}.`)],
@@ -101,7 +97,7 @@ export function revokeAction({ api, formatDate }: PanelRequest, operator: Operat
           ...changes.map(({ at, action, name: app }) => `${formatDate(at ?? 0)}: ${name} ${action} ${app}`),
           ...unreachable.map((node) => `${node} did not answer, so requests through it may be missing.`),
           'Its latest requests, also those that were refused:',
-          ...lines.toReversed().map((line) => `${formatDate(line.at)}: ${withNodeNames(textOf(line))}`),
+          ...lines.toReversed().map((line) => `${formatDate(line.at)}: ${textOf(line)}`),
         ],
       };
     },

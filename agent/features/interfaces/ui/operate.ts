@@ -1,6 +1,7 @@
 /**
  * Starts and follows a long operation for a button. After its single signature, the operation no longer needs the page.
  */
+import { withoutFullStop } from '#core/terminal/sentence.ts';
 import { followOperation, resultOf, startOperation } from '#agent/features/cluster/operations/public/client.ts';
 import type { ActionContext } from '#agent/platform/contract/panel.ts';
 import { follows } from '#agent/platform/operations/rules.ts';
@@ -14,7 +15,7 @@ export function operateFor(session: Session, browser: Browser): ActionContext['o
     const started = await startOperation(client, kind, input, options, await session.signer(browser));
     const signed = { input, acceptLosses: options.acceptLosses ?? [] };
     const show = (text: string): void =>
-      browser.progress(`${text.charAt(0).toUpperCase()}${text.slice(1).replace(/\.$/, '')}. You can close this page.`);
+      browser.progress(`${text.charAt(0).toUpperCase()}${withoutFullStop(text.slice(1))}. You can close this page.`);
     const ended = await followOperation(client, started, {
       onEvent: ({ kind, text, data }) => {
         if (kind === 'data') options.onData?.(data);

@@ -1,4 +1,5 @@
 /** The sentence box: a plan first, and then a run of exactly that plan. */
+import { withoutFullStop } from '#core/terminal/sentence.ts';
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { findChange } from '#agent/features/cluster/changes/public/plan.ts';
 import type { Feature } from '#agent/platform/feature.ts';
@@ -11,9 +12,6 @@ import type { Outcome, Plan } from './panels/protocol.ts';
 import type { Session } from './session.ts';
 import type { Interpretation } from '#agent/features/interfaces/language/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
-
-/** Matches a summary that repeats a question, and ends it with a full stop. */
-const QUESTION = /^((?:Is|Are|Do|Does|Did|Has|Have|Was|Were|Can|What|Which|When|Where|Who|Why|How) [^.]*)\.$/;
 
 /** The last sentence of each session: `typed` as it was entered, and `meant` after a correction was applied. */
 const latest = new WeakMap<Session['client'], { readonly typed: string; readonly meant: string }>();
@@ -29,7 +27,7 @@ async function buttonFor(
 ): Promise<Action | undefined> {
   if (plan.kind === 'choices' || plan.change === undefined) return undefined;
   const change = await findChange(features, plan.change.name);
-  return changeAction(api, change, plan.change.input, { label: change.summary.replace(/\.$/, '') });
+  return changeAction(api, change, plan.change.input, { label: withoutFullStop(change.summary) });
 }
 
 export async function planSentence({ client }: Session, sentence: string, features: readonly Feature[]): Promise<Plan> {
@@ -55,7 +53,7 @@ export async function planSentence({ client }: Session, sentence: string, featur
   return {
     kind: 'plan',
     id: plan.id,
-    summary: plan.needsConfirmation ? plan.summary : plan.summary.replace(QUESTION, '$1?'),
+    summary: plan.summary,
     changes: plan.needsConfirmation,
     // The step of a call would only repeat the summary, as a method and its input.
     ...(stepsOf(plan.steps, 'call').length === 0 && { graph: { kind: 'graph', title: 'Plan', steps } }),

@@ -1,3 +1,4 @@
+import { describeCron } from '#core/terminal/cron.ts';
 import { access, change, inOrderTo, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
 import { nodePolicy, type NodePolicy, NODES_KEY } from './records.ts';
 
@@ -6,7 +7,7 @@ export function describePolicy(
   nameOf: (node: string) => string,
 ): string {
   const nodes = on.map(nameOf).join(', ') || 'all nodes that do not sleep';
-  return `update the packages of ${nodes} at ${JSON.stringify(cron)} (${timezone}), ${mayReboot ? 'with' : 'without'} the reboots that this needs`;
+  return `update the packages of ${nodes} ${describeCron(cron)} (${timezone}), ${mayReboot ? 'with' : 'without'} the reboots that this needs`;
 }
 
 export const rules: readonly WriteRule[] = [

@@ -1,4 +1,5 @@
 /** Each schedule is a saved workflow with one step, and an approval for what that step may do. */
+import { describeCron } from '#core/terminal/cron.ts';
 import { AUTO_UPDATE_PREFIX } from '#agent/features/work/workflows/public/schedule-draft.ts';
 import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
@@ -58,7 +59,7 @@ export class Schedules {
     const before = (await this.#records.apps.get(name))?.value ?? UNCHECKED;
     const { cron = before.cron ?? DEFAULT_CRONS.app, minAgeMs = before.minAgeMs, timezone = systemTimeZone() } = input;
     const age = minAgeMs === 0 ? '' : `, once they are ${formatLimit(minAgeMs)} old`;
-    const description = `install the newer images of ${name} at ${JSON.stringify(cron)} (${timezone})${age}`;
+    const description = `install the newer images of ${name} ${describeCron(cron)} (${timezone})${age}`;
     const update = { call: 'autoupdate.run-app', with: { name, minAgeMs }, timeout: '20h' };
     const { tiedTo, ...saved } = await this.#save(
       { name: workflow, description, triggers: [{ cron, timezone }], steps: { update } },

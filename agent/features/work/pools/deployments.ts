@@ -8,7 +8,7 @@ import { isUnconfirmed } from '#agent/platform/peers/newcomers.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import { PATH } from '#agent/platform/sandbox/sandbox.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
-import { advise } from '#core/errors/advice.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
@@ -83,7 +83,7 @@ export class Deployments {
     if (!wanted.jsonLines) checkTemplate(wanted.command);
     if (termsOf(wanted.needs, members.list().map(factsOf)).some(({ what }) => what === 'trust'))
       throw new Fault(errors.poolRequestRefused, 'pools cannot need trust, because every member can read their jobs', {
-        next: 'Use `robonet run --needs trust=…`.',
+        next: inTerminal('Use `robonet run --needs trust=…`.'),
       });
     const deployment = { ...wanted, on: wanted.on.map((node) => members.find(node).aid) };
     const selected = members

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { features } from '#agent/features.ts';
 import { Pages } from '#agent/features/interfaces/ui/pages.ts';
-import { withReadableValues } from '#agent/features/interfaces/ui/panels/readable-values.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { formatPublicKey } from '#mesh/driver/operator-key.ts';
 import { inject } from '../faults.ts';
@@ -43,7 +42,7 @@ async function linesOf(action, pages): Promise<string[]> {
   );
   // A dialog that needs typed text shows an error instead of its plan.
   const plan = await action.preview?.(values).catch((error) => pages.failureOf(error).error);
-  const { steps = [], losses = [], warnings = [], details = [], message, next } = withReadableValues(plan ?? {});
+  const { steps = [], losses = [], warnings = [], details = [], message, next } = plan ?? {};
   const labels = fields.flatMap(({ label, hint, choices = [] }) => [label, hint, ...choices.map((each) => each.label)]);
   return [action.confirm, ...labels, ...losses, ...steps, ...warnings, ...details, message, next].filter(Boolean);
 }
@@ -68,7 +67,7 @@ function readPages(machine): Promise<Dialog[]> {
         if (section !== undefined && route.section === undefined)
           routes.set(`${place}/${section}`, { ...route, section });
       for (const notice of partsWith('notices', blocks).flatMap(({ notices }) => notices)) {
-        const { text, next, effects = [], details = [] } = place === 'approvals' ? notice : withReadableValues(notice);
+        const { text, next, effects = [], details = [] } = notice;
         // The last detail of a request is the ID that the terminal shows for it.
         const lines = [text, next, ...effects, ...details.slice(0, -1)];
         dialogs.set(lines.join(), { title: `${place}: notice`, lines });

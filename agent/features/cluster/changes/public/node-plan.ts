@@ -1,4 +1,5 @@
 /** The parts that every plan for a node shares. */
+import { withoutFullStop } from '#core/terminal/sentence.ts';
 import { sentenceOf } from '#agent/platform/contract/answers.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import type { Dependant } from '#agent/platform/authority/dependants.ts';
@@ -37,7 +38,7 @@ export function dependantWarnings(dependants: readonly Dependant[]): string[] {
   return dependants.map(({ what, ends, next }) => {
     const heading = ends ? 'This stops until an admin takes it over' : 'Check this afterwards';
     // `next` is a bare command, a clause, or whole sentences.
-    const advice = next.startsWith('robonet ') ? `run \`${next}\`` : next.replace(/\.$/, '');
+    const advice = next.startsWith('robonet ') ? `run \`${next}\`` : withoutFullStop(next);
     return `${heading}: ${what}. ${sentenceOf(advice)}`;
   });
 }

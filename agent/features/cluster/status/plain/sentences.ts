@@ -1,4 +1,5 @@
 /** Fills in the wording of problems that have one code. Pure. */
+import { withoutFullStop } from '#core/terminal/sentence.ts';
 import { type Located, namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Plain } from '#agent/platform/health/health.ts';
 import { UNKNOWN, type Wording } from './wording.ts';
@@ -29,7 +30,7 @@ export const appsOf = (problems: readonly Located[]): readonly string[] =>
   distinct(problems.flatMap(({ problem }) => problem.service ?? []));
 
 /** Joins names for a sentence, as in "notes, photos and wiki". */
-export const listOf = (names: readonly string[]): string => namesOf(names).replace(/, (\S+)$/, ' and $1');
+export const listOf = (names: readonly string[]): string => namesOf(names, ' and ');
 
 /**
  * Returns the plain headline, data statement and step for a group of problems with one code. `alike` is the group,
@@ -72,8 +73,7 @@ export function fill(template: string, values: Readonly<Record<string, readonly 
 function ownText({ problem, isNamed }: Located, nodes: readonly string[], apps: readonly string[]): string {
   const isShared = apps.length > 1 && problem.summary !== undefined;
   const whole = isShared ? `${listOf(apps)}: ${problem.summary}` : problem.text;
-  const text =
-    whole.length > TEXT_CHARACTERS_MAX ? `${whole.slice(0, TEXT_CHARACTERS_MAX)}…` : whole.replace(/\.$/, '');
+  const text = whole.length > TEXT_CHARACTERS_MAX ? `${whole.slice(0, TEXT_CHARACTERS_MAX)}…` : withoutFullStop(whole);
   if (isNamed === true || nodes.length === 0)
     return FIRST_WORD.test(text) ? text.charAt(0).toUpperCase() + text.slice(1) : text;
   return /^(?:its?|this) /.test(text) ? `${listOf(nodes)}: ${text}` : `On ${listOf(nodes)}, ${text}`;

@@ -86,9 +86,9 @@ export function uncheckedText(unchecked: readonly Unchecked[]): string | null {
   return groups.length === 0 ? null : `not checked: ${groups.join('; ')}`;
 }
 
-export function namesOf(names: readonly string[]): string {
+export function namesOf(names: readonly string[], beforeLast = ', '): string {
   return names.length <= NAMES_MAX + 1
-    ? names.join(', ')
+    ? [names.slice(0, -1).join(', '), ...names.slice(-1)].filter((part) => part !== '').join(beforeLast)
     : `${names.slice(0, NAMES_MAX).join(', ')} and ${String(names.length - NAMES_MAX)} more`;
 }
 

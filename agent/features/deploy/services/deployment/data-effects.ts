@@ -1,4 +1,5 @@
 /** What a change means for an app's data. */
+import { inTerminal } from '#core/errors/advice.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import { effectiveContainers } from '../public/containers.ts';
 import type { Effect } from '../public/deployment.ts';
@@ -71,7 +72,7 @@ function afterRemoval(draft: Draft, spec: ServiceSpec, existing: Existing): read
   const removed = lastSpecOf(draft);
   if (removed === undefined || existing.size === 0 || versionOf(removed) === versionOf(spec)) return [];
   if (removedVersion(draft.parts, name, spec) !== undefined) {
-    const text = `If this fails, the removed version (${versionOf(removed).slice(0, 7)}) returns with its data.`;
+    const text = `If this fails, the removed version returns with its data.`;
     return [{ kind: 'fallback', level: 'notice', subject: name, text }, ...withoutSnapshots(spec, existing)];
   }
   const text = `${name} was removed, so this change is not undone if it fails. \`robonet app up\` needs no \`app down\` before it.`;
@@ -116,7 +117,7 @@ function convertedData(draft: Draft, spec: ServiceSpec): readonly Effect[] {
   if (conversions.length > 0 && node !== undefined && !isGlobal(spec) && !isSelected(node, spec))
     throw refused(
       `${name} has data on ${node.name} that is in no volume yet, so it cannot leave that node in this change`,
-      `Deploy it once with \`--on ${node.name}\`, and move it afterwards.`,
+      inTerminal(`Deploy it once with \`--on ${node.name}\`, and move it afterwards.`),
     );
   return conversions.map(({ container, mount: { source, target } }) => ({
     kind: 'volume-filled',

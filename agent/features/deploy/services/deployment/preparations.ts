@@ -1,4 +1,5 @@
 /** Starts the operation of every deployment, and carries out its first step: the preparation and the commit. */
+import { inTerminal } from '#core/errors/advice.ts';
 import { randomUUID } from 'node:crypto';
 import type { StepContext } from '#agent/platform/feature.ts';
 import { isTransient } from '#agent/platform/operations/rules.ts';
@@ -230,6 +231,6 @@ function requireImports({ plan: { name }, draft }: Planned): void {
   if (missing !== undefined)
     throw refused(
       `the source cannot fill the volume ${missing.volume} from ${missing.path}`,
-      `Run \`robonet volume import ${name}/${missing.volume} ${missing.path}\` first.`,
+      inTerminal(`Run \`robonet volume import ${name}/${missing.volume} ${missing.path}\` first.`),
     );
 }

@@ -48,7 +48,7 @@ export async function planKeptData(
 export function planStartAfterFailure({ parts, name, effects }: Draft): void {
   const kept = parts.volumes.keptUpdateOf(name);
   if (kept?.hasFailed !== true) return;
-  const statement = `${name} will start on the data that a failed version (${kept.to.slice(0, 7)}) left.`;
+  const statement = `${name} will start on the data that a failed version left.`;
   const text = `${statement} To use the data from before that update, first run \`robonet volume restore ${name} --snapshot ${kept.snapshot}\`.`;
   effects.push({ kind: 'data-stays', level: 'confirm', subject: name, text, statement });
 }
@@ -63,7 +63,7 @@ export async function planRestoredData(draft: Draft, earlier: string, wanted: Se
   const snapshot = snapshotOf(earlier, await snapshotsOf(parts, name));
   if (snapshot === undefined)
     throw refused(
-      `no reachable node has a snapshot of the data of that version (${earlier.slice(0, 7)})`,
+      `no reachable node has a snapshot of the data of that version`,
       advise`Choose a version from ${appHistory(name)}. ${inTerminal('Or leave out --with-data.')}`,
     );
   if (wanted.replicas === 0)
@@ -106,11 +106,11 @@ async function planRestoredOnNodes(draft: Draft, earlier: string, wanted: Servic
   });
   if (sets.length === 0 || wanted.replicas === 0)
     throw refused(
-      `no node runs a later version of ${name} and has a snapshot of that version (${earlier.slice(0, 7)})`,
+      `no node runs a later version of ${name} and has a snapshot of that version`,
       inTerminal(`Choose a snapshot for each node from \`robonet volume snapshots ${name}@NODE\`.`),
     );
   draft.restore = earlier;
-  const text = `Everything written to ${sets.join(', ')} since that version (${earlier.slice(0, 7)}) ran there will be set aside as a snapshot. Other nodes keep their data.`;
+  const text = `Everything written to ${sets.join(', ')} since that version ran there will be set aside as a snapshot. Other nodes keep their data.`;
   effects.push({ kind: 'writes-set-aside', level: 'confirm', subject: name, text });
 }
 

@@ -63,15 +63,15 @@ function progressOf(view: ServiceView): string[] {
 
 function faultOf(status: RolloutStatus, deployment: Deployment, view: ServiceView): Fault {
   const { phase, reason, node = '', detail = '' } = status;
-  const { version, undo } = deployment;
+  const { undo } = deployment;
   const { name } = view;
   const unhealthy = (text: string, effect: string = errors.serviceUnhealthy.effect): Fault =>
     new Fault(errors.serviceUnhealthy, text, { effect, ...adviceFor(deployment, view, status) });
   if (reason === 'data-kept') return stoppedFault(deployment, view);
   if (undo !== undefined) {
-    const earlier = `The earlier version (${undo.version.slice(0, 7)})`;
+    const earlier = 'The earlier version';
     return unhealthy(
-      `the new version (${version.slice(0, 7)}) of ${name} failed: ${undo.reason}`,
+      `the new version of ${name} failed: ${undo.reason}`,
       phase === 'undone'
         ? `The update was undone. ${earlier} runs again.`
         : `${earlier} returned, but fails too: ${detail}.`,
@@ -90,11 +90,11 @@ function faultOf(status: RolloutStatus, deployment: Deployment, view: ServiceVie
 }
 
 /** Returns the error of a failed version whose data was kept, with the owner's choices. */
-function stoppedFault({ version, undo }: Deployment, { name, spec }: ServiceView): Fault {
+function stoppedFault({ undo }: Deployment, { name, spec }: ServiceView): Fault {
   const cause = undo === undefined ? '' : `: ${undo.reason}`;
   // Each node of a global app has its own snapshot, which that node's problem names.
   const withEarlierData = spec.mode === 'global' ? STATUS : goBack(name, true);
-  return new Fault(errors.serviceUnhealthy, `the new version (${version.slice(0, 7)}) of ${name} failed${cause}`, {
+  return new Fault(errors.serviceUnhealthy, `the new version of ${name} failed${cause}`, {
     effect: 'It may have exchanged data with the outside, so it was stopped, and its data was kept.',
     ...choiceOfData(goBack(name, false), withEarlierData),
   });

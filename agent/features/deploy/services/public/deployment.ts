@@ -87,6 +87,8 @@ const fieldDiff = z.object({
   key: z.string().optional().describe("a variable's name or a mount's target"),
   before: z.string().nullable().describe('as shown to a person; null if absent'),
   after: z.string().nullable(),
+  briefBefore: z.string().optional().describe('`before` without its digests, if it has any'),
+  briefAfter: z.string().optional(),
 });
 export type FieldDiff = z.infer<typeof fieldDiff>;
 

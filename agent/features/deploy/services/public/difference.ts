@@ -15,12 +15,15 @@ import {
 } from './field-texts.ts';
 import { withHiddenValues } from './hidden-values.ts';
 import { type ScheduleSpec, serviceSpec, type ServiceSpec } from './spec.ts';
+import { describeCron } from '#core/terminal/cron.ts';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 
 interface Fact extends Pick<FieldDiff, 'field' | 'key'> {
   readonly text: string;
   /** Compared in place of `text`, which may be rounded or leave out a generated name. */
   readonly exact?: string;
+  /** `text` without digests, for a sentence on the page. Absent if it has none. */
+  readonly brief?: string | undefined;
 }
 
 /** Returns a value as JSON, or the empty string if it is absent or empty. */
@@ -33,14 +36,16 @@ export function fieldDiffs(
   partly?: PartlyPrivate,
 ): FieldDiff[] {
   const idOf = ({ container, field, key }: FieldDiff): string => JSON.stringify([container, field, key]);
-  const textsOf = (spec: Partial<ServiceSpec> = {}): ReadonlyMap<string, string | null> =>
-    new Map(exactDiffs(undefined, withHiddenValues(spec, 'passwords'), partly).map((diff) => [idOf(diff), diff.after]));
+  const textsOf = (spec: Partial<ServiceSpec> = {}): ReadonlyMap<string, FieldDiff> =>
+    new Map(exactDiffs(undefined, withHiddenValues(spec, 'passwords'), partly).map((diff) => [idOf(diff), diff]));
   const old = textsOf(before);
   const wanted = textsOf(after);
   return exactDiffs(before, after).map((diff) => ({
     ...diff,
-    before: old.get(idOf(diff)) ?? null,
-    after: wanted.get(idOf(diff)) ?? null,
+    before: old.get(idOf(diff))?.after ?? null,
+    after: wanted.get(idOf(diff))?.after ?? null,
+    briefBefore: old.get(idOf(diff))?.briefAfter,
+    briefAfter: wanted.get(idOf(diff))?.briefAfter,
   }));
 }
 
@@ -77,6 +82,7 @@ function compare(before: readonly Fact[], after: readonly Fact[]): FieldDiff[] {
       key,
       before: old.get(id)?.text ?? null,
       after: wanted.get(id)?.text ?? null,
+      briefAfter: wanted.get(id)?.brief,
     }));
 }
 
@@ -109,7 +115,7 @@ function serviceFacts({
 
 function scheduleText({ cron, timezone, container, user, command, skipsMissed }: ScheduleSpec): string {
   const words = [command].flat().map((word) => valueText(word));
-  const details = [`at "${cron}"`, timezone && `(${timezone})`, `in ${container}`, user && `as ${user}`];
+  const details = [describeCron(cron), timezone && `(${timezone})`, `in ${container}`, user && `as ${user}`];
   return `${words.join(' ')} ${details.filter(Boolean).join(' ')}${skipsMissed === true ? ', never late' : ''}`;
 }
 
@@ -117,7 +123,9 @@ function containerFacts(container: ContainerSpec | undefined, partly?: PartlyPri
   if (container === undefined) return [];
   const { image, pin, environment = {}, mounts = [], ports = [], command, entrypoint, ...rest } = container;
   return [
-    { field: 'image', text: pin === undefined ? image : `${image} (${shortDigest(pin.digest)})` },
+    pin === undefined
+      ? { field: 'image', text: image }
+      : { field: 'image', text: `${image} (${shortDigest(pin.digest)})`, brief: image },
     ...Object.entries({ entrypoint, command }).flatMap(([field, words]) =>
       words === undefined ? [] : { field, text: fieldText(field, words, partly) },
     ),
@@ -127,7 +135,11 @@ function containerFacts(container: ContainerSpec | undefined, partly?: PartlyPri
       key,
       text: valueText(value, partly),
     })),
-    ...mounts.map((mount) => ({ field: 'mounts', key: mount.target, text: mountText(mount, partly) })),
+    ...mounts.map((mount) => {
+      const text = mountText(mount, partly, true);
+      const brief = mountText(mount, partly, false);
+      return { field: 'mounts', key: mount.target, text, brief: brief === text ? undefined : brief };
+    }),
     ...Object.entries(rest).flatMap(([field, value]) =>
       value === undefined ? [] : { field, text: fieldText(field, value, partly), exact: canonicalJson(value) },
     ),

@@ -132,7 +132,9 @@ export function portText({ address, host, container, count = 1, protocol }: Port
   return `${address === undefined ? '' : `${address}:`}${host === undefined ? 'any' : range(host)}:${range(container)}${protocol === 'udp' ? '/udp' : ''}`;
 }
 
-export function mountText(mount: ContainerMount, partly: PartlyPrivate): string {
+export function mountText(mount: ContainerMount, partly: PartlyPrivate, hasDigests: boolean): string {
+  const withDigest = (words: string, digest: string): string =>
+    hasDigests ? `${words} (${shortDigest(digest)})` : words;
   if (mount.type === 'tmpfs')
     return mount.sizeBytes === undefined ? 'tmpfs' : `tmpfs of ${formatBytes(mount.sizeBytes)}`;
   if (mount.type === 'text') return `file with ${valueText(mount.content, partly)}`;
@@ -141,14 +143,16 @@ export function mountText(mount: ContainerMount, partly: PartlyPrivate): string 
     return `${mount.fileSystem} share ${mount.server}:${mount.source} with ${valueText(mount.options, partly)}${access}`;
   }
   let source = `host path ${mount.source}`;
-  if (mount.type === 'files') source = `copied files (${shortDigest(mount.source)})`;
+  if (mount.type === 'files') source = withDigest('copied files', mount.source);
   if (mount.type === 'volume') source = volumeTitle(mount.source);
   const details = [
     mount.type === 'volume' &&
       mount.subpath !== undefined &&
       `${mount.isFile === true ? 'file' : 'folder'} ${mount.subpath}`,
-    mount.type === 'volume' && mount.files !== undefined && `your file (${shortDigest(mount.files)})`,
-    mount.type === 'volume' && mount.ownerFiles !== undefined && `your files (${mount.ownerFiles})`,
+    mount.type === 'volume' && mount.files !== undefined && withDigest('your file', mount.files),
+    mount.type === 'volume' &&
+      mount.ownerFiles !== undefined &&
+      (hasDigests ? `your files (${mount.ownerFiles})` : 'your files'),
     mount.type === 'host' && mount.propagation,
     mount.readOnly === true && 'read-only',
   ];

@@ -110,22 +110,36 @@ function fieldSentences({ change, fields }: DeploymentPlan): string[] {
  * Describes a main field of a new app for its plan, and returns undefined for other fields. Grants are listed among the
  * plan's effects.
  */
-function newFieldSentence({ container, field, key, after }: FieldDiff): string | undefined {
+function newFieldSentence(diff: FieldDiff): string | undefined {
+  const { container, field, key, after } = briefOf(diff);
   if (container === undefined || after === null) return undefined;
   if (field === 'image') return `Container ${container} runs ${after}.`;
   if (field === 'ports') return `Container ${container} publishes ${after}.`;
   return field === 'mounts' ? `Container ${container} gets ${key} from ${after}.` : undefined;
 }
 
-export function fieldSentence(diff: FieldDiff): string {
+const briefOf = (diff: FieldDiff): FieldDiff => ({
+  ...diff,
+  before: diff.briefBefore ?? diff.before,
+  after: diff.briefAfter ?? diff.after,
+});
+
+/** The longest values that a sentence quotes. A longer one, such as a script, is readable only in its file. */
+const VALUES_CHARACTERS_MAX = 160;
+
+export function fieldSentence(exact: FieldDiff): string {
+  const diff = briefOf(exact);
   const { field, before, after } = diff;
-  const withoutDigests = (value: string | null): string | undefined => value?.replace(/ \([\da-f]{12,}\)/g, '');
-  const looksAlike = after !== null && withoutDigests(before) === withoutDigests(after);
+  const looksAlike = after !== null && before === after;
   if (field === 'image' && looksAlike) return `Change ${subjectOf(diff)} to another build of ${after}.`;
   // The page shows the text of a file as a difference.
   const isFile = field === 'mounts' && [before, after].every((text) => text?.startsWith('file with ') ?? true);
   if (isFile && after !== null)
     return `${before === null ? 'Add' : 'Change'} the file ${diff.key} of ${diff.container}.`;
   if (field === 'mounts' && looksAlike) return `Change the files in ${subjectOf(diff)}.`;
+  const values = `${before ?? ''}${after ?? ''}`;
+  // `on` holds the IDs of nodes.
+  const isUnreadable = values.length > VALUES_CHARACTERS_MAX || field === 'on';
+  if (isUnreadable && after !== null) return `${before === null ? 'Set' : 'Change'} ${subjectOf(diff)}.`;
   return sentenceOf(fieldStep(diff));
 }

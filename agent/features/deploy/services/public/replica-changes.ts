@@ -41,7 +41,7 @@ export const setOnNode = defineChange({
   async run(_, context): Promise<Outcome<ServiceView>> {
     const { isDetached = false, ...request } = context.input;
     const { name, isPinned, isStopped } = request;
-    const { node, aid, pinned } = await context.callApproved('services.set-on-node', request);
+    const { node, aid } = await context.callApproved('services.set-on-node', request);
     const waits = isStopped !== undefined && !isDetached;
     const isConfirmed =
       !waits || (await (isStopped ? awaitStop : awaitStart)(name, await memberOf(context.api, aid), context));
@@ -51,7 +51,7 @@ export const setOnNode = defineChange({
       return { message: '', skipped: [`${node} has not confirmed it. It ${verb} ${name} when it is back.`], result };
     }
     const sentences: string[] = [];
-    if (isPinned === true) sentences.push(`${node} stays on its version (${pinned?.slice(0, 7) ?? ''}) of ${name}.`);
+    if (isPinned === true) sentences.push(`${node} stays on its version of ${name}.`);
     if (isPinned === false) sentences.push(`${node} follows the updates of ${name}.`);
     if (isStopped === true) sentences.push(`${name} ${waits ? 'is stopped' : 'stops'} on ${node}. Its data stays.`);
     if (isStopped === false) sentences.push(`${name} ${waits ? 'runs' : 'starts'} on ${node}.`);

@@ -56,7 +56,9 @@ export const definition = z.object({
 export type Definition = z.infer<typeof definition>;
 
 export const describeRestore = (spec: ServiceSpec, restore: string): string =>
-  isGlobal(spec) ? `each node's snapshot of an earlier version (${restore.slice(0, 7)})` : describeSnapshot(restore);
+  isGlobal(spec)
+    ? `each node's snapshot of an earlier version (${restore.slice(0, 7)})`
+    : `${describeSnapshot(restore)} (${restore})`;
 
 /**
  * One replica in a placement. Only a global service has `earlier`, `isMonitored`, `isPartlyTried` and `undone`, since

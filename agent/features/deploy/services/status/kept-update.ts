@@ -15,7 +15,7 @@ export function keptUpdateProblem(
   const set = volumes.setOf(name);
   const kept = volumes.keptUpdateOf(set);
   if (kept === undefined) return undefined;
-  const { snapshot, to } = kept;
+  const { snapshot } = kept;
   // A rollback with data would also take back the data of a global app's other nodes.
   const restore = records.isGlobal(name)
     ? remedy(
@@ -28,7 +28,7 @@ export function keptUpdateProblem(
   return {
     code: 'SERVICE_UPDATE_FAILED',
     severity: 'critical',
-    text: `service ${name} is stopped: its new version (${to.slice(0, 7)}) failed, and may have exchanged data with the outside since ${describeSnapshot(snapshot)}`,
+    text: `service ${name} is stopped: its new version failed, and may have exchanged data with the outside since ${describeSnapshot(snapshot)}`,
     ...choiceOfData(goBack(name, false, role), restore),
   };
 }

@@ -60,7 +60,7 @@ export function stallOf(
   if (spec.replicas === 0) return null;
   const refusal = permissions.refusal(name, spec, author, spec.replicas);
   if (refusal !== null) return { why: `it may not run: ${refusal}`, advice: advise`Run ${adoption(name)}.` };
-  const { failed, proven } = records.placementOf(name);
+  const { failed } = records.placementOf(name);
   const version = versionOf(spec);
   const options = { role: roleFor(parts, name) };
   const rollback = remedy('repairs', `service update ${name} --rollback`, ['services.rollback', { name }], options);
@@ -73,11 +73,11 @@ export function stallOf(
       options,
     );
     const advice = advise`Read ${logsOf(name)}. Then correct the service, try again with ${retry}, or run ${rollback}.`;
-    return { why: `the new version (${version.slice(0, 7)}) failed ${failures}`, advice };
+    return { why: `the new version failed ${failures}`, advice };
   }
   if (!failed.includes(version)) return null;
   return {
-    why: `the new version (${version.slice(0, 7)}) kept failing, so the last healthy version (${proven[0]?.slice(0, 7) ?? ''}) took its place`,
+    why: `the new version kept failing, so the last healthy version took its place`,
     advice: advise`Read ${logsOf(name)}. Then correct the service, or run ${rollback}.`,
   };
 }
@@ -300,7 +300,7 @@ export class Problems {
           code: 'SERVICE_STALLED',
           severity: 'warning',
           subject: name,
-          text: `the update of ${name} to a new version (${undone.version.slice(0, 7)}) was undone: ${undone.undo.reason}`,
+          text: `the update of ${name} to a new version was undone: ${undone.undo.reason}`,
           plain: {
             headline: `The update of ${name} failed, and was undone`,
             data: 'Nothing that it had received from outside is lost.',

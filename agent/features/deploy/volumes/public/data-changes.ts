@@ -34,6 +34,7 @@ export const restoreVolumes = methodChange({
     `stop ${restored.service}, and restore ${describeRestore(restored)}`,
     `set aside ${describeSetAside(restored.service, restored.isAbandoned)}`,
   ],
+  comparedBy: ({ service, snapshot, isAbandoned }) => [service, snapshot, isAbandoned],
   outcome(restored) {
     const { service, isAbandoned, undo } = restored;
     const message = `Restored ${describeRestore(restored)}.`;

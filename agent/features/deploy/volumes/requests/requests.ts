@@ -5,7 +5,7 @@ import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/cont
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { FileEntry } from '../public/schemas.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
-import { advise } from '#core/errors/advice.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { HOUR, MINUTE } from '#core/time/time.ts';
 import { nextForOrphaned, notFound, refused } from '../public/errors.ts';
@@ -94,7 +94,7 @@ export class Requests {
     // The holder may have failed since the policy listed the losses.
     const unaccepted = lostChangesOf({ ...result, lostSince: at }).find(({ id }) => !acceptLosses.includes(id));
     if (!acceptLoss && unaccepted !== undefined)
-      throw refused(unaccepted.text, `Bring ${result.from} back. Or add --accept-loss.`);
+      throw refused(unaccepted.text, advise`Bring ${result.from} back. ${inTerminal('Or add --accept-loss.')}`);
     if (dryRun) return { ...result, lostSince: at, behindMs, warnings };
     const lostSince = await this.#peers.rpc.call(to, 'volumes.take-over', { service, epoch: record.epoch });
     this.#record(`the volumes of ${service} were failed over to ${name}`);
@@ -103,7 +103,7 @@ export class Requests {
 
   async restore({ volume, at, snapshot: given, dryRun }: Input<'volumes.restore'>): Output<'volumes.restore'> {
     if ((at === undefined) === (given === undefined))
-      throw notFound('name a time or a snapshot', 'Add either --at TIME or --snapshot ID.');
+      throw notFound('name a time or a snapshot', inTerminal('Add either --at TIME or --snapshot ID.'));
     const found = await this.#current(volume);
     const { service, record } = found;
     const replicated = volumesOfKind(record, 'replicated');
@@ -112,7 +112,7 @@ export class Requests {
     if (replicated.some((name) => !found.names.includes(name)))
       throw refused(
         `the volumes of ${service} are restored together`,
-        `Run \`robonet volume restore ${service}\`, or export one from a snapshot and import it.`,
+        inTerminal(`Run \`robonet volume restore ${service}\`, or export one from a snapshot and import it.`),
       );
     const holder = this.#holderOf(found);
     const snapshot = given ?? (await this.#snapshotAt(found, at ?? 0));
@@ -159,7 +159,7 @@ export class Requests {
     const holder = existing === undefined ? newHolderOf(parts, service, chosen) : this.#holderOf(existing);
     const result = { ...input, node: nameOf(parts, holder), undo: null };
     if (chosen !== undefined && chosen !== holder)
-      throw refused(`the volumes of ${service} are on ${result.node}`, 'Leave out --on.');
+      throw refused(`the volumes of ${service} are on ${result.node}`, inTerminal('Leave out --on.'));
     if (dryRun) return result;
     await keepUndoPoint(this.#parts, service, this.#principal, 'data');
     const [outcome] = await Array.fromAsync(
@@ -207,7 +207,7 @@ export class Requests {
     let snapshot = at === undefined ? given : await this.#snapshotAt(found, at);
     if (path !== undefined && snapshot === undefined) {
       if (found.record.volumes[name] === 'local')
-        throw refused(`${volume} is local, and has no snapshots`, 'Use `robonet volume export`.');
+        throw refused(`${volume} is local, and has no snapshots`, inTerminal('Use `robonet volume export`.'));
       if (!dryRun) snapshot = await this.checkpoint({ volume });
     }
     const node = snapshot === undefined ? this.#holderOf(found) : await this.#nodeWith(found, snapshot);
@@ -286,13 +286,17 @@ export class Requests {
     if (Math.abs((report.wall ?? wall) - wall) > MINUTE)
       throw refused(
         `the clocks of ${holder} and this node differ, so the dates of snapshots may be wrong`,
-        `Correct the clock that \`robonet status\` names, or choose from \`robonet volume snapshots ${service}\` with --snapshot.`,
+        inTerminal(
+          `Correct the clock that \`robonet status\` names, or choose from \`robonet volume snapshots ${service}\` with --snapshot.`,
+        ),
       );
     const other = contradictionOf(snapshot, all, at, wall);
     if (other !== undefined)
       throw refused(
         `a clock was wrong: the dates of the snapshots ${snapshot.id} and ${other.id} (${formatTimestamp(other.at)}) leave open which is from that time`,
-        `Choose one from \`robonet volume snapshots ${service}\`, which lists them in order, and name it with --snapshot.`,
+        inTerminal(
+          `Choose one from \`robonet volume snapshots ${service}\`, which lists them in order, and name it with --snapshot.`,
+        ),
       );
     return snapshot.id;
   }

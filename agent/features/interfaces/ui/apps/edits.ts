@@ -11,7 +11,6 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { checkFiles } from './changes.ts';
 import { differencesOf, mountedDifferences } from './file-differences.ts';
-import { withoutLongValues } from './versions.ts';
 import { failoverField, setsFailover, withFailover } from './failover.ts';
 import { type InlineVariable, inlineVariables, withVariables } from './variables.ts';
 
@@ -84,7 +83,7 @@ export function editActions(
           ([path, text]) => [path, text ?? ''] as const,
         );
         return {
-          steps: stepSentences(plan).map(withoutLongValues),
+          steps: stepSentences(plan),
           differences: differencesOf(new Map(files), new Map([...files, ...edited])),
         };
       },

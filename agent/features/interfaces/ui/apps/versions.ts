@@ -18,9 +18,6 @@ const VERSION_STATES = {
   failed: { text: 'failed', tone: 'critical' },
 } as const;
 
-/** A long value, such as a script, is readable only in the difference of its file. */
-export const withoutLongValues = (text: string): string => text.replace(/ (?:from|to) (?:.{160,}|.*\brn1.*)/, '.');
-
 export async function versionsTable(request: PanelRequest, app: ServiceView): Promise<Table> {
   const { api } = request;
   const { name } = app;
@@ -62,7 +59,7 @@ function changeSentences(earlier: HistoryEntry | undefined, after: HistoryEntry 
   if (after?.spec == null || before === undefined) return [];
   const diffs = fieldDiffs(before, after.spec).filter(({ field }) => field !== 'generation');
   const all = diffs.map((each) => (/^secrets?$/.test(each.field) ? 'Store new private values.' : fieldSentence(each)));
-  if (all.length > 0) return [...new Set(all)].map(withoutLongValues);
+  if (all.length > 0) return [...new Set(all)];
   // Hidden values look alike.
   return [before.generation === after.spec.generation ? 'Change its variables.' : 'Restart it.'];
 }
@@ -117,7 +114,7 @@ function rollBackAction(
         const isOther = (text: string): boolean => !withData || text !== SET_ASIDE_SENTENCE;
         return {
           losses,
-          steps: stepSentences({ ...plan, details: details.filter(isOther).map(withoutLongValues) }),
+          steps: stepSentences({ ...plan, details: details.filter(isOther) }),
           warnings: lossesAndRisksOf(plan).warnings.filter(isOther),
           differences:
             (await changedFiles(api, name, present, version)) ?? mountedDifferences(spec, plan.resolved.spec),

@@ -1,4 +1,5 @@
 /** A node's holds, and the changes that wait for them, with their buttons. */
+import { capitalised } from '#core/terminal/sentence.ts';
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { cancelAction } from '#agent/features/cluster/changes/public/operation-actions.ts';
 import { overrideHolds } from '#agent/features/cluster/holds/public/changes.ts';
@@ -62,7 +63,7 @@ export async function holdParts(api: ApiCaller, fleet: Fleet, node: NodeView): P
       ...holds.map((hold) => ['Hold', `${describeHold(hold)} keeps a hold${describeState(hold)}.`] as const),
       ...waiting.map(
         ({ what, waitsFor }) =>
-          ['Waiting', { text: `${what.replace(/^the/, 'The')} waits for ${waitsFor}.`, tone: 'active' }] as const,
+          ['Waiting', { text: `${capitalised(what)} waits for ${waitsFor}.`, tone: 'active' }] as const,
       ),
       ['Window for unattended changes', window],
     ],

@@ -7,7 +7,7 @@ import { classAction, labelAction } from './naming-actions.ts';
 import { nodeList } from './node-list.ts';
 import { rolloutBlocks } from './rollouts.ts';
 import { systemScheduleAction } from './schedule-actions.ts';
-import { describeCron } from '../panels/dates.ts';
+import { describeCron } from '#core/terminal/cron.ts';
 
 const node = (name, more = {}, system = {}) => ({
   name,

@@ -6,7 +6,7 @@ import type { NodeSchedule } from '#agent/features/maintenance/autoupdate/contra
 import { DEFAULT_CRON, type UpdateStatus } from '#agent/features/maintenance/update/public/schemas.ts';
 import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import type { Action, Field, PanelRequest, Values } from '#agent/platform/contract/panel.ts';
-import { describeCron } from '../panels/dates.ts';
+import { describeCron } from '#core/terminal/cron.ts';
 
 const SYSTEM_CRONS = ['0 2 * * 0', '0 2 * * 3', '0 2 * * *'];
 const RELEASE_CRONS = [DEFAULT_CRON, '0 5 * * 3', '0 5 * * *'];

@@ -14,7 +14,7 @@ import { systemUpdateAction } from '../panels/system-update-action.ts';
 import { type Fleet, pendingUpdates, readFleet, systemUpdatedCell } from './fleet.ts';
 import { rolloutBlocks } from './rollouts.ts';
 import { releaseScheduleAction, systemScheduleAction } from './schedule-actions.ts';
-import { describeCron } from '../panels/dates.ts';
+import { describeCron } from '#core/terminal/cron.ts';
 
 const OWN_PROBLEMS = /^(?:UPDATE_(?:STOPPED|DELAYED|SKIPPED)|RELEASE_|AUTOUPDATE_|PACKAGE_UPDATE_)/;
 const OFF: Cell = { text: 'off', tone: 'muted' };

@@ -1,3 +1,4 @@
+import { withoutFullStop } from '#core/terminal/sentence.ts';
 import type { ComponentChildren, JSX } from 'preact';
 import type { Notice } from '#agent/platform/contract/panel.ts';
 import type { Message } from '../panels/protocol.ts';
@@ -55,7 +56,7 @@ export function Consequences({ lines = [] }: { lines: Notice['consequences'] }):
         {lines.map(({ text, next }, index) => (
           <li key={index}>
             <p>
-              <Prose text={next === '' ? text : `${text.replace(/\.$/, '')}. ${next}`} />
+              <Prose text={next === '' ? text : `${withoutFullStop(text)}. ${next}`} />
             </p>
           </li>
         ))}

@@ -1,4 +1,5 @@
 /** Uploads files into a folder of the store. */
+import { withoutFullStop } from '#core/terminal/sentence.ts';
 import type { JSX } from 'preact';
 import { useContext, useRef } from 'preact/hooks';
 import type { Outcome } from '../panels/protocol.ts';
@@ -54,7 +55,7 @@ async function uploadAll(prefix: string, files: readonly File[], progress: (text
       replacementText(replaced),
       untried.length === 0 ? '' : `Not uploaded: ${namesOf(untried)}.`,
     ];
-    const message = `The upload of ${failed} failed: ${text.replace(/\.$/, '')}.`;
+    const message = `The upload of ${failed} failed: ${withoutFullStop(text)}.`;
     throw new RequestError({ message, next: sentences.filter(Boolean).join(' ') }, 0);
   } finally {
     removeEventListener('beforeunload', ask);

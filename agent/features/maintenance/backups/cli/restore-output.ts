@@ -1,5 +1,5 @@
 /** Prints the plan and the result of a restore. */
-import { withoutSecretNames } from '#mesh/approvals/secret-titles.ts';
+import { itemWords } from '#mesh/approvals/secret-titles.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
 import { finish, finishDryRun } from '#agent/features/storage/objects/public/transfer-output.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -25,7 +25,7 @@ export function showPlan(summary: RestoreSummary, withSteps: boolean, { output }
   if (!withSteps || steps.length === 0) return;
   const lines = [
     ...planLines(summary),
-    ...failed.map(({ name, error }) => withoutSecretNames(`CANNOT restore ${name}: ${error}`)),
+    ...failed.map(({ name, error }) => `CANNOT restore ${itemWords(name)}: ${error}`),
   ];
   output.note('The plan:', ...lines.map((text) => printable(`  ${text}`)));
 }

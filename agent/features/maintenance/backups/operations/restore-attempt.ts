@@ -1,5 +1,5 @@
 /** One attempt of a restore: a worker that applies the items that earlier attempts have not applied. */
-import { withoutSecretNames } from '#mesh/approvals/secret-titles.ts';
+import { itemWords } from '#mesh/approvals/secret-titles.ts';
 import type { Call } from '#agent/platform/contract/operation.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform, StepContext } from '#agent/platform/feature.ts';
@@ -40,7 +40,7 @@ export function faultIn(result: readonly RestoreEvent[]): Fault | undefined {
   if (end.error !== undefined) return faultFromReport(end.error);
   const [first, ...others] = result.flatMap((event) => (event.kind === 'report' ? (event.part.failed ?? []) : []));
   const more = others.length > 0 ? `, and ${others.length} more` : '';
-  return first && new Fault(errors.restoreUnfinished, withoutSecretNames(`${first.name}: ${first.error}${more}`));
+  return first && new Fault(errors.restoreUnfinished, `${itemWords(first.name)}: ${first.error}${more}`);
 }
 
 /**

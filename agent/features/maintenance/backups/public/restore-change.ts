@@ -1,5 +1,6 @@
 /** The change that runs or continues a restore which a node has planned with `backups.plan-restore`. */
-import { withoutSecretNames } from '#mesh/approvals/secret-titles.ts';
+import { capitalised } from '#core/terminal/sentence.ts';
+import { itemWords } from '#mesh/approvals/secret-titles.ts';
 import * as z from 'zod';
 import { SESSION_MS, signSession } from '#agent/platform/authority/session.ts';
 import { defineChange } from '#agent/platform/changes/change.ts';
@@ -21,12 +22,14 @@ export const startRestore = defineChange({
     return {
       steps: [`restore from the backup of ${at === null ? 'an unknown date' : formatTimestamp(at)}`],
       details: [
-        ...[...planLines(summary), ...notes].map((line) => `${line.replace(/^restore/, 'Restore')}.`),
+        ...[...planLines(summary), ...notes].map(
+          (line) => `${line.startsWith('restore ') ? capitalised(line) : line}.`,
+        ),
         ...operators.map(({ name, role }) => `Let ${name} in again, as ${role}.`),
       ],
       warnings: [
         ...(newer === null ? [] : [`A newer backup is in ${newer.where}.`]),
-        ...failed.map(({ name, error }) => withoutSecretNames(`Cannot restore ${name}: ${error}`)),
+        ...failed.map(({ name, error }) => `Cannot restore ${itemWords(name)}: ${error}`),
       ],
       resolved: summary,
     };
@@ -53,7 +56,7 @@ export const startRestore = defineChange({
       },
       signal: new AbortController().signal,
     });
-    const details = failed.slice(0, 3).map(({ name, error }) => withoutSecretNames(`Not restored: ${name}: ${error}.`));
+    const details = failed.slice(0, 3).map(({ name, error }) => `Not restored: ${itemWords(name)}: ${error}.`);
     const message =
       failed.length === 0 ? 'The restore is complete.' : `The restore is incomplete (${failed.length} failed).`;
     return { message, details, hasFailed: failed.length > 0, result: { at: summary.at } };

@@ -1,5 +1,5 @@
 /** When each app was last backed up and last restored in a drill, and what a restore has left out. Pure. */
-import { withoutSecretNames } from '#mesh/approvals/secret-titles.ts';
+import { itemWords } from '#mesh/approvals/secret-titles.ts';
 import { type Advice, advise, inTerminal } from '#core/errors/advice.ts';
 import { quoteWord } from '#core/terminal/quoting.ts';
 import type { OverviewItem, Problem } from '#agent/platform/feature.ts';
@@ -176,13 +176,13 @@ export function restoreProblem(
   if (isFinished && names.length + more === 0) return [];
   const dismissed = { from, isSuccessor: false, isFinished: true, missing: [], more: 0 };
   const hidden = names.slice(NAMES_SHOWN).length + more;
-  const list = [...names.slice(0, NAMES_SHOWN), ...(hidden > 0 ? [`${hidden} more`] : [])].join(', ');
+  const list = [...names.slice(0, NAMES_SHOWN).map(itemWords), ...(hidden > 0 ? [`${hidden} more`] : [])].join(', ');
   return [
     {
       code: 'RESTORE_INCOMPLETE',
       severity: 'warning',
       scope: 'mesh',
-      text: `the restore from ${from} ${isFinished ? `left out ${withoutSecretNames(list)}` : 'has not finished'}`,
+      text: `the restore from ${from} ${isFinished ? `left out ${list}` : 'has not finished'}`,
       ...advise`${inTerminal('Run it again (in a script, with --yes).')} To do without the rest, run ${remedy('dismisses', 'backup restore --dismiss', ['backups.record-restore', dismissed], { role: 'admin-key' })}.`,
     },
   ];

@@ -1,5 +1,5 @@
 /** Plans and applies the restore of the features' state. It creates what the mesh lacks, and replaces only an app that is lost. */
-import { withoutSecretNames } from '#mesh/approvals/secret-titles.ts';
+import { itemWords } from '#mesh/approvals/secret-titles.ts';
 import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import { findNode } from '#agent/cli/find-node.ts';
@@ -298,7 +298,8 @@ export function substitutesOf(former: readonly string[], present: readonly strin
 
 function requireNeeds({ needs }: SavedItem, lost: readonly SavedItem[]): void {
   const missing = lost.find((other) => needs.includes(keyOf(other)));
-  if (missing !== undefined) throw new Error(`it needs the ${titleOf(missing)}`);
+  if (missing !== undefined)
+    throw new Error(`it needs ${wordsFor(missing) === titleOf(missing) ? 'the ' : ''}${wordsFor(missing)}`);
 }
 
 function failureOf(item: SavedItem, error: unknown, { signal }: WorkContext): RestorePlan['failed'][number] {
@@ -430,7 +431,7 @@ function withoutDeadline(client: AgentClient, context: WorkContext): ApiCaller {
 
 /** Names an item after a verb. Its title is also stored and compared, so that keeps a secret's generated name. */
 function wordsFor(item: SavedItem): string {
-  return withoutSecretNames(titleOf(item));
+  return itemWords(titleOf(item));
 }
 
 function keptNote(item: SavedItem): string {

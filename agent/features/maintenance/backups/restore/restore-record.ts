@@ -1,5 +1,5 @@
 /** Records in the mesh what `status` must report after a restore: that it is incomplete, or that it met damage. */
-import { withoutSecretNames } from '#mesh/approvals/secret-titles.ts';
+import { itemWords } from '#mesh/approvals/secret-titles.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
@@ -47,7 +47,7 @@ export async function recordDamage(
 ): Promise<void> {
   const [first, ...others] = failed.filter(({ error }) => isDamageText(error));
   if (first === undefined) return;
-  const text = `${withoutSecretNames(`${first.name} (${first.error})`)}${others.length > 0 ? `, and ${others.length} more` : ''}`;
+  const text = `${itemWords(first.name)} (${first.error})${others.length > 0 ? `, and ${others.length} more` : ''}`;
   try {
     await client.call('backups.record-damage', { ...(await placeOf(client, from)), text });
   } catch (error) {

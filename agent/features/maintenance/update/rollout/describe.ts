@@ -2,6 +2,7 @@
  * Descriptions of rollouts and release channels that several clients show. `describeRollout` and `describeChannel`
  * complete "Would …".
  */
+import { describeCron } from '#core/terminal/cron.ts';
 import { describeUpdate } from '#agent/features/cluster/holds/public/interruptions.ts';
 import type { Channel, Source } from '../public/schemas.ts';
 import type { Rollout } from './records.ts';
@@ -19,7 +20,7 @@ export function describeChannel(channel: Channel | null): string {
   const { url, cron, timezone } = channel;
   return cron === null
     ? `look for a new release of roboNet at ${url} once a day, and report it`
-    : `install each new release of roboNet from ${url} at ${JSON.stringify(cron)} (${timezone})`;
+    : `install each new release of roboNet from ${url} ${describeCron(cron)} (${timezone})`;
 }
 
 /**

@@ -1,5 +1,5 @@
 /** Words the plan and the outcome of a transfer, for every client. */
-import { withoutSecretNames } from '#mesh/approvals/secret-titles.ts';
+import { itemWords } from '#mesh/approvals/secret-titles.ts';
 import type { Outcome } from '#agent/platform/changes/change.ts';
 import { counted, listOf } from '#agent/platform/contract/answers.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
@@ -12,7 +12,7 @@ export function transferPlan(
   verb: string,
   failed: TransferReport['failed'],
 ): { readonly steps: readonly string[]; readonly exitCode: ExitCode } {
-  const failures = failed.map(({ name, error }) => withoutSecretNames(`fail to ${verb} ${name}: ${error}`));
+  const failures = failed.map(({ name, error }) => `fail to ${verb} ${itemWords(name)}: ${error}`);
   return { steps: [...steps, ...failures], exitCode: failed.length > 0 ? EXIT.partlyFailed : EXIT.ok };
 }
 
@@ -36,7 +36,7 @@ export function transferOutcome(report: TransferReport, verb: string, suffix = '
   if (only !== undefined && moved.length === 0) message = `${only} is unchanged`;
   return {
     message,
-    skipped: failed.map(({ name, error }) => withoutSecretNames(`failed: ${name}: ${error}`)),
+    skipped: failed.map(({ name, error }) => `failed: ${itemWords(name)}: ${error}`),
     result: report,
   };
 }

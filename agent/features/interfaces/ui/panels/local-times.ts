@@ -1,6 +1,5 @@
-/** Formats the timestamps and identifiers in the page's messages. Their sentences stay as they are. Pure. */
+/** Shows the timestamps in the page's messages in the reader's time zone. Their sentences stay as they are. Pure. */
 import { withLocalTimes } from '#core/node/command-line/timestamp.ts';
-import { withoutIdentifiers } from './identifiers.ts';
 
 /** The fields of a response that hold messages. Fields of forms, questions, logs and code are not among them. */
 const MESSAGE_FIELDS = new Set([
@@ -8,11 +7,10 @@ const MESSAGE_FIELDS = new Set([
   ...['steps', 'details', 'losses', 'warnings', 'cells', 'entries'],
 ]);
 
-export function withReadableValues(response: unknown, formatTime?: (at: number) => string): unknown {
+export function inLocalTime(response: unknown, formatTime?: (at: number) => string): unknown {
+  if (formatTime === undefined) return response;
   const local = (text: string): string =>
-    formatTime === undefined
-      ? text
-      : withLocalTimes(text, formatTime).replaceAll(' at today ', ' today ').replaceAll(' on today ', ' today ');
+    withLocalTimes(text, formatTime).replaceAll(' at today ', ' today ').replaceAll(' on today ', ' today ');
   const format = (value: unknown, key: string): unknown => {
     if (Array.isArray(value)) return value.map((item) => format(item, key));
     if (typeof value === 'object' && value !== null) {
@@ -21,7 +19,7 @@ export function withReadableValues(response: unknown, formatTime?: (at: number) 
       return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, format(each, name)]));
     }
     const isMessage = typeof value === 'string' && MESSAGE_FIELDS.has(key) && value.includes(' ');
-    return isMessage ? local(withoutIdentifiers(value)) : value;
+    return isMessage ? local(value) : value;
   };
   return format(response, '');
 }
