@@ -10,7 +10,8 @@ import { ENDS_BY_DISMISSAL, firstRemedyOf, WITHOUT_BUTTON } from './remedy-tests
 import type { World } from './world.ts';
 
 export const END_MS = 180_000;
-const ANNOUNCES_LOSS = /\blos[et]|\black|set aside|without its missing disk|Only a backup can bring/i;
+const ANNOUNCES_LOSS =
+  /\blos[et]|\black|set aside|earlier contents are in snapshot|without its missing disk|Only a backup can bring/i;
 
 const keyOf = ({ code, service, node }) => `${code} ${service} ${node}`;
 

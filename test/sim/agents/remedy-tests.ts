@@ -11,6 +11,7 @@ export const REMEDY_TESTS: Readonly<Record<string, readonly string[]>> = {
   [after('one of two nodes is dead')]: ['NODE_DOWN', 'VOLUME_WAITING'],
   [after('two of three nodes are dead')]: ['QUORUM_UNREACHABLE', 'VOLUME_CHANGES_LOST'],
   [after('a backup fails')]: ['BACKUP_DAMAGED'],
+  [after('a backup cannot read an app')]: ['BACKUP_FAILED'],
   [after('an update fails')]: ['SERVICE_STALLED', 'BACKUP_MISSING', 'ALERT_RECEIVER_MISSING'],
   [after('an update fails after it has fetched data')]: ['SERVICE_UPDATE_FAILED'],
   [after('all nodes have lost power')]: ['MESH_BLACKOUT'],
@@ -34,6 +35,9 @@ export const REMEDY_TESTS: Readonly<Record<string, readonly string[]>> = {
   'replacement: an app that failed over is offered the old copy, and a lost certificate authority is no failure': [
     'BOARD_REFLASHED',
   ],
+  'restore-operation: a stored restore finds a removed app on the disk of another node, and outlasts power cuts': [
+    'RESTORE_STOPPED',
+  ],
   'robots: the stick of a node that was shut down brings every write to the next node': ['VOLUME_DEVICE_APPEARED'],
   'whole-copies: a local volume leaves a failing disk': ['DATA_DISK_LOSS'],
   'whole-copies: a nested subvolume is in backups and exports, is reported, and survives each change of the subvolume around it':
@@ -56,7 +60,7 @@ export const WITHOUT_BUTTON = [
 /** The codes that a scenario may produce although none follows their remedy. Do not add to this list. */
 const UNTESTED = `
   AGENT_TOO_OLD ALERT_FIRING ALERT_RECEIVERS_SUSPENDED ALERT_RULES_NO_AUTHOR ALERT_SILENCE ALERT_UNDELIVERED
-  AUTOUPDATE_FAILED BACKEND_UNREACHABLE BACKGROUND_FAILING BACKUP_FAILED BACKUP_DATA_LOST BACKUP_DISK_FILLING
+  AUTOUPDATE_FAILED BACKEND_UNREACHABLE BACKGROUND_FAILING BACKUP_DATA_LOST BACKUP_DISK_FILLING
   BACKUP_DRILL_FAILED BACKUP_OVERDUE BACKUP_SHORT_HISTORY BACKUP_UNFINISHED BACKUP_WITHOUT_RESTIC CARD_SILENT
   CERTIFICATE_EXPIRING CERTIFICATE_EXPOSED COMMAND_PENDING CONFIG_REVERTED CONFIG_ROLLOUT ISOLATED LEDGER_FORKED
   LOG_BEHIND NAME_CONFLICT NEWCOMER_UNCONFIRMED NODE_UNPREPARED OBJECT_DAMAGED OBJECT_DISK OBJECT_REDUNDANCY
@@ -68,7 +72,7 @@ const UNTESTED = `
   UPDATE_SKIPPED UPDATE_STOPPED VOLUME_DISK_LOW VOLUME_LAGGING VOLUME_NEAR_LIMIT VOLUME_POOL_OUTDATED
   VOLUME_RESTART_NEEDED VOLUME_UNPROTECTED VOTER_OFTEN_OFF WORKFLOW_APPROVAL WORKFLOW_FAILED WORKFLOW_NO_AUTHOR
   WORKFLOW_TIED_TO_NODE
-  RESTORE_STOPPED VOLUME_FOUND
+  VOLUME_FOUND
 `.match(/\w+/g);
 
 const KNOWN = new Set([...Object.values(REMEDY_TESTS).flat(), ...UNTESTED]);

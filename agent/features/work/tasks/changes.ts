@@ -1,4 +1,5 @@
 /** The changes to tasks and to the grants of skills. */
+import { inTerminal } from '#core/errors/advice.ts';
 import * as z from 'zod';
 import type { HighRiskRequest } from '#agent/platform/calls/high-risk-commands.ts';
 import { defineChange, type Plan } from '#agent/platform/changes/change.ts';
@@ -60,7 +61,7 @@ export const revokeSkill = defineChange({
     const nodes = grants.filter(({ skill }) => skill === input.skill).map(({ node }) => node);
     if (nodes.length === 0)
       throw new Fault(ERROR_CODE.invalidTask, `no reachable node has a grant for skill '${input.skill}'`, {
-        next: 'Run `robonet task grants`.',
+        next: inTerminal('Run `robonet task grants`.'),
       });
     return {
       steps: [`revoke the grant of skill ${input.skill} on ${nodes.join(', ')}`],

@@ -19,6 +19,7 @@ const EXPECTED = {
   'one of three nodes is dead': ['NODE_DOWN', 'VOLUME_CHANGES_LOST'],
   'a disk is full': ['VOLUME_UNAVAILABLE'],
   'a backup fails': ['BACKUP_FAILED'],
+  'a backup cannot read an app': ['BACKUP_FAILED'],
   'an update fails': ['SERVICE_STALLED', 'BACKUP_MISSING', 'ALERT_RECEIVER_MISSING'],
   'an update fails after it has fetched data': ['SERVICE_UPDATE_FAILED'],
   'an app keeps crashing': ['SERVICE_FAILING'],

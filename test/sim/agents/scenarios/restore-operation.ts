@@ -7,6 +7,7 @@ import { App } from '../app.ts';
 import { resolveName } from '../browser.ts';
 import { workerTasks } from '../fakes/workers.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
+import { solve } from '../first-remedy.ts';
 import { sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
 import type { Scenario, World } from '../world.ts';
@@ -102,7 +103,7 @@ export const scenarios: Record<string, Scenario> = {
     assert.match((await a.api('backups.restores'))[0].failure, /more than a day/);
     b.wallOffsetMs = 0;
     await sleep(10_000);
-    assert(await owner.rewind(app, 'backup restore app1 --resume --yes'));
+    await solve(world, 'RESTORE_STOPPED');
     assert.notEqual(await imports(), switched);
   },
 

@@ -84,6 +84,15 @@ export const TROUBLES: Record<string, Trouble> = {
       });
   },
 
+  async 'a backup cannot read an app'(world) {
+    await Owner.setUp(world, 1, 1);
+    const { unreadableApps } = world.machines[0];
+    unreadableApps.add('app1');
+    await world.robonet('backup run /srv/backup --on a --every 1d --system-disk');
+    await sleep(10_000);
+    return () => unreadableApps.clear();
+  },
+
   async 'an update fails'(world) {
     const owner = await Owner.setUp(world, 1, 1);
     await owner.deploy(world.apps[0], 'exits');
