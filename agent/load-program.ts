@@ -1,6 +1,7 @@
 /** Loads only the declarations of the command that was typed. Declaring all commands takes longer than a short one runs. */
 import { contextOption, socketOption } from '#agent/cli/connection.ts';
 import { programWith } from '#agent/cli/program-spec.ts';
+import { askingForPermits } from '#agent/features/cluster/approvals/public/asking.ts';
 import type { LoadFeatures } from '#agent/platform/feature.ts';
 import { globalOptions } from '#core/node/command-line/build.ts';
 import type { ProgramSpec } from '#core/node/command-line/verb.ts';
@@ -17,7 +18,7 @@ export async function loadProgram(argv: readonly string[]): Promise<ProgramSpec>
   const groups = declarations.flatMap(({ commands }) =>
     typeof commands === 'function' ? commands(loadFeatures) : commands,
   );
-  return programWith(groups.filter((group) => !('parent' in group) || group.parent === name));
+  return programWith(askingForPermits(groups.filter((group) => !('parent' in group) || group.parent === name)));
 }
 
 /** Returns the first argument that is neither a global option nor the value of one. */

@@ -1,5 +1,6 @@
 /** The `robonet` command line, assembled from the features. */
 import { programWith } from '#agent/cli/program-spec.ts';
+import { askingForPermits } from '#agent/features/cluster/approvals/public/asking.ts';
 import type { LoadFeatures } from '#agent/platform/feature.ts';
 import { commands as generalCommands } from '#agent/runtime/commands.ts';
 import type { ProgramSpec } from '#core/node/command-line/verb.ts';
@@ -9,7 +10,9 @@ import './option-names.ts';
 const loadFeatures: LoadFeatures = () => Promise.resolve(features);
 
 /** The whole program. */
-export const robonetProgram: ProgramSpec = programWith([
-  ...features.flatMap((feature) => feature.commands?.(loadFeatures) ?? []),
-  ...generalCommands(loadFeatures),
-]);
+export const robonetProgram: ProgramSpec = programWith(
+  askingForPermits([
+    ...features.flatMap((feature) => feature.commands?.(loadFeatures) ?? []),
+    ...generalCommands(loadFeatures),
+  ]),
+);

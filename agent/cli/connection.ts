@@ -24,6 +24,15 @@ export const contextOption: OptionSpec = {
 
 const clients = new WeakMap<Invocation, AgentClient>();
 const localClients = new WeakMap<Invocation, AgentClient>();
+/** The clients of a running command, by its environment, which it shares with the commands that it stands for. */
+const trackedClients = new WeakMap<Environment, AgentClient[]>();
+
+/** Returns a function that tells whether a client that is created with this environment from now on has made a change. */
+export function trackChanges(env: Environment): () => boolean {
+  const created: AgentClient[] = [];
+  trackedClients.set(env, created);
+  return () => created.some((client) => client.hasChanged());
+}
 
 export function socketPath(invocation: Invocation): string {
   return invocation.text('socket') ?? SOCKET_PATH;
@@ -53,8 +62,7 @@ export function localClient(invocation: Invocation): AgentClient {
     throw new Fault(ERROR_CODE.invalidCommandLine, 'this command works only on the node itself', {
       next: 'Run it there, without --context.',
     });
-  const client =
-    localClients.get(invocation) ?? createClient(socketPath(invocation), undefined, sessionSource(invocation.env));
+  const client = localClients.get(invocation) ?? selectClient(socketPath(invocation), 'local', invocation.env);
   localClients.set(invocation, client);
   return client;
 }
@@ -94,7 +102,9 @@ export function selectClient(
     const members = context.members.filter(({ aid }) => aid !== avoided);
     return (await import('#agent/api/remote.ts')).remoteEndpoint({ ...context, members }, env);
   };
-  return createClient(socket ?? SOCKET_PATH, connect, sessionSource(env));
+  const client = createClient(socket ?? SOCKET_PATH, connect, sessionSource(env));
+  trackedClients.get(env)?.push(client);
+  return client;
 }
 
 /** The call options for shell completion, with a short timeout so that the user is not kept waiting. */

@@ -5,7 +5,7 @@ import { type Environment, hasOperatorKey } from '#mesh/driver/operator/user-fol
 import type { SignedSession } from './sign-session.ts';
 
 export function sessionSource(env: Environment): SessionSource {
-  // The agent has started this command.
+  // The agent has started this command, or the command repeats itself with a permit.
   const given = env['ROBONET_SESSION'];
   if (given) return () => Promise.resolve(given);
   // A token is valid only on the node that it names.

@@ -24,6 +24,7 @@ import type {
   StreamHandlers,
 } from './contract/contract.ts';
 import type { PolicyContext, Touch } from './contract/effects.ts';
+import type { Permits } from './permits/permits.ts';
 import type { Policy } from './policy/policy.ts';
 import type { DataLoss } from '#core/errors/loss.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -318,6 +319,7 @@ export interface Platform extends AgentEnvironment {
   readonly activity: Activity;
   readonly authority: Authority;
   readonly policy: Policy;
+  readonly permits: Permits;
   /** Throws unless the principal's role allows this API method. */
   checkRole(method: string, principal: Principal): Promise<void>;
   /** Returns the data that an API call would lose, without making the call. Throws if the caller may not make it. */

@@ -29,7 +29,7 @@ export class CallRecorder {
     if (isDryRun(input)) return;
     const who = describePrincipal(by);
     if (isFrequent && (by.kind === 'agent' || !this.#isDue(`${by.kind} ${who} ${template}`))) return;
-    const action = filledIn(template, input).replace(NODE_ID, (id) => this.#nameOf(id));
+    const action = this.describe(template, input);
     this.#node.record({
       code: 'METHOD_CALLED',
       severity: 'info',
@@ -53,6 +53,11 @@ export class CallRecorder {
       text: printable(`${who} received ${secret}`),
       data: { author: by.name, authorKind: by.kind, authorNode: by.node },
     });
+  }
+
+  /** Returns a call in the words of its `timeline` text. */
+  describe(template: string, input: unknown): string {
+    return filledIn(template, input).replace(NODE_ID, (id) => this.#nameOf(id));
   }
 
   #nameOf(id: string): string {

@@ -1,4 +1,5 @@
 /** Puts the policy in front of every handler (docs/internals/authority.md#the-policy). */
+import type { Permits } from '#agent/platform/permits/permits.ts';
 import { accountedTo, type Activity } from '#agent/platform/contract/activity.ts';
 import type { ApiMethodSpec, RpcMethodSpec, Safeguard, StreamSpec } from '#agent/platform/contract/contract.ts';
 import type { PolicyContext } from '#agent/platform/contract/effects.ts';
@@ -29,6 +30,7 @@ export type CallContext = PolicyContext & { readonly opener?: Principal | undefi
 
 interface Parts {
   readonly policy: Policy;
+  readonly permits: Permits;
   readonly calls: CallRecorder;
   readonly activity: Activity;
   /** This node's identity. */
@@ -83,6 +85,47 @@ export class Dispatcher {
    * the policy then refuses.
    */
   dispatch(method: Method, service: AnyService, input: unknown, context: CallContext): unknown {
+    const { kind, role, permits } = callerOf(context);
+    const mayUsePermits = method.section === 'api' ? kind === 'node' && role === 'local' : permits !== undefined;
+    return mayUsePermits
+      ? this.#dispatchWithPermits(method, service, input, context)
+      : this.#dispatch(method, service, input, context);
+  }
+
+  #dispatchWithPermits(method: Method, service: AnyService, input: unknown, context: CallContext): unknown {
+    const run = (permitted: CallContext): unknown => this.#dispatch(method, service, input, permitted);
+    return method.section === 'api'
+      ? this.#withPermits(method, input, context, run, method.spec.streams !== undefined)
+      : this.#parts.permits.catchUp().then(() => run(context));
+  }
+
+  /** Runs an API call with the caller's permits that cover it. A refusal that an approval could lift gets a ticket. */
+  async #withPermits<Result>(
+    { name, spec }: Method & { readonly section: 'api' },
+    input: unknown,
+    context: CallContext,
+    run: (context: CallContext) => Result,
+    isStream = false,
+  ): Promise<Awaited<Result>> {
+    const { permits, calls } = this.#parts;
+    const call = { method: name, input, changesNothing: spec.risk === 'read' || isDryRun(input) };
+    const hasTickets = context.principal.tickets !== undefined;
+    const principal = hasTickets ? permits.forCall(context.principal, call) : context.principal;
+    const refuse = (error: unknown): never => {
+      const { acceptLoss, acceptLosses } = (input ?? {}) as Input;
+      const losesData = acceptLoss === true || (Array.isArray(acceptLosses) && acceptLosses.length > 0);
+      const reason = `${losesData ? 'LOSE DATA, and ' : ''}${calls.describe(spec.timeline ?? '', input)}`;
+      throw permits.withTicket(error, principal, call, reason);
+    };
+    try {
+      const result = await run(hasTickets ? { ...context, principal } : context);
+      return isStream ? (rethrowing(result as AsyncIterable<unknown>, refuse) as Awaited<Result>) : result;
+    } catch (error) {
+      return refuse(error);
+    }
+  }
+
+  #dispatch(method: Method, service: AnyService, input: unknown, context: CallContext): unknown {
     const { timeline, isFrequent } = method.spec;
     const { principal } = context;
     if (timeline != null) this.#parts.calls.record(timeline, input, principal, isFrequent);
@@ -109,14 +152,16 @@ export class Dispatcher {
   }
 
   /** What an admitted call would lose. Throws if the caller may not make it. */
-  async lossesOf(
-    method: Method,
+  lossesOf(
+    method: Method & { readonly section: 'api' },
     service: AnyService,
     input: unknown,
     context: CallContext,
   ): Promise<readonly DataLoss[]> {
-    await this.#checkTouches(method, service, input as Input, context);
-    return method.spec.loses === undefined ? [] : listLosses(method, service, input as Input, context);
+    return this.#withPermits(method, input, context, async (permitted) => {
+      await this.#checkTouches(method, service, input as Input, permitted);
+      return method.spec.loses === undefined ? [] : listLosses(method, service, input as Input, permitted);
+    });
   }
 
   /**
@@ -190,6 +235,18 @@ export class Dispatcher {
 }
 
 const callerOf = ({ opener, principal }: CallContext): Principal => opener ?? principal;
+
+/** Passes a stream's items on, and its error to `fail`. */
+function rethrowing<Item>(items: AsyncIterable<Item>, fail: (error: unknown) => never): AsyncIterableIterator<Item> {
+  const iterator = items[Symbol.asyncIterator]();
+  return {
+    next: () => iterator.next().catch(fail),
+    return: async () => (await iterator.return?.()) ?? { done: true, value: undefined },
+    [Symbol.asyncIterator]() {
+      return this;
+    },
+  };
+}
 
 function callHandler({ section, name }: Method, service: AnyService, input: Input, context: CallContext): unknown {
   const handler = service[section]?.[name];

@@ -5,6 +5,7 @@ import { inProcessCaller } from '#agent/api/in-process.ts';
 import { Activity } from '#agent/platform/contract/activity.ts';
 import { Announcer } from '#agent/platform/peers/announcer.ts';
 import { Authority } from '#agent/platform/authority/authority.ts';
+import { Permits } from '#agent/platform/permits/permits.ts';
 import type {
   ApiMethodSpec,
   ApiRouter,
@@ -72,6 +73,7 @@ export class FeatureHost {
   readonly #members: Members;
   readonly #quotas: StoreQuotas;
   readonly #activity = new Activity();
+  readonly #permits: Permits;
   readonly #policy: Policy;
   readonly #dispatcher: Dispatcher;
   /** The cache of API routes, by method name. It holds only declared methods, so a client cannot grow it. */
@@ -120,10 +122,15 @@ export class FeatureHost {
     );
     this.authority = new Authority(node, this.#members, environment.clock);
     const store = new FeatureStore(this.#quotas.for('policy'), '', environment.log);
+    this.#permits = new Permits(
+      new FeatureStore(this.#quotas.for('approvals'), 'approvals/', environment.log),
+      this.#members,
+    );
     this.#policy = new Policy({
       actsAsAdmin: (principal) => this.authority.actsAsAdmin(principal),
       hasAdminKey: (principal) => this.authority.isAdmin(principal),
       isPairedManager: (principal) => isPairedManager({ store }, principal),
+      isPermitted: (principal, right) => this.#permits.grants(principal, right),
       isProtected: (app) => isProtected({ store }, app),
       isReserved: (app) => isReserved({ store }, app),
       findNode: (reference) => this.#members.find(reference),
@@ -138,6 +145,7 @@ export class FeatureHost {
         SELF_REVERTING_FEATURES.includes(feature) ||
         features.some(({ name, undoable }) => name === feature && undoable !== undefined),
       policy: this.#policy,
+      permits: this.#permits,
       calls,
       activity: this.#activity,
       self: () => this.#members.self().aid,
@@ -211,6 +219,7 @@ export class FeatureHost {
       ...this.#clients(() => this.authority.ofAgent(feature.name)),
       authority: this.authority,
       policy: this.#policy,
+      permits: this.#permits,
       checkRole: (method, principal) => this.#checkRole(method, principal),
       lossesOf: (method, input, context) => this.#lossesOf(method, input, context),
       as: (principal) => ({ ...platform, ...this.#clients(() => principal) }),

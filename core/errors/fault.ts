@@ -7,6 +7,7 @@ import { catalogue } from '#core/errors/catalogue.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
+import { type LackingRights, parseLackingRights } from '#core/errors/lacking-rights.ts';
 import { type DataLoss, parseLosses } from '#core/errors/loss.ts';
 import { parseRemedies, type Remedy } from '#core/errors/remedy.ts';
 
@@ -44,6 +45,8 @@ export class Fault extends Error {
   readonly exit: ExitCode;
   /** The data that the call would lose. Set when the call was refused because it did not accept these losses. */
   declare readonly losses?: readonly DataLoss[];
+  /** Set when the call was refused for lack of an admin's key, and an approval can replace that key. */
+  declare readonly lacking?: LackingRights;
 
   /**
    * @param message what went wrong, subject first, with the numbers ("frame of 9 437 184 bytes exceeds the limit of …")
@@ -61,6 +64,7 @@ export class Fault extends Error {
       retry?: FaultEntry['retry'];
       cause?: unknown;
       losses?: readonly DataLoss[] | undefined;
+      lacking?: LackingRights | undefined;
     } = {},
   ) {
     super(message, particulars.cause === undefined ? undefined : { cause: particulars.cause });
@@ -80,6 +84,7 @@ export class Fault extends Error {
     if (inTerminal !== undefined) this.inTerminal = inTerminal;
     this.exit = entry.exit;
     if (particulars.losses !== undefined) this.losses = particulars.losses;
+    if (particulars.lacking !== undefined) this.lacking = particulars.lacking;
   }
 }
 
@@ -130,6 +135,7 @@ export function faultFromReport(report: unknown): Fault {
       ...advice,
       retry: retry ?? catalogue[code].retry,
       losses,
+      lacking: parseLackingRights(fields['lacking']),
     });
   if (code.startsWith('RN-') && exit !== undefined && retry !== undefined)
     return new Fault(

@@ -6,6 +6,7 @@ import { features } from '#agent/features.ts';
 import { DeviceSession } from '#agent/features/interfaces/ui/device-session.ts';
 import { Devices } from '#agent/features/interfaces/ui/devices.ts';
 import { SESSION_MS, signSession } from '#agent/platform/authority/session.ts';
+import type { Fault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { formatPublicKey } from '#mesh/driver/operator-key.ts';
 import type { Signer } from '#mesh/driver/operator/signer.ts';
@@ -44,7 +45,7 @@ export interface Call {
 export interface Result {
   /** For a stream, the items before its end or its error. */
   readonly output: unknown;
-  readonly error: (Error & { readonly code?: string }) | undefined;
+  readonly error: (Error & Partial<Pick<Fault, 'code' | 'lacking'>>) | undefined;
 }
 
 export function newSigner(): Signer {
@@ -76,6 +77,9 @@ async function principalOf(operator: Operator, machine: SimMachine) {
 export const connections = {
   socket: (machine: SimMachine, operator?: Operator) => async () => ({
     api: createClient(SOCKET_PATH, undefined, async () => operator && tokenOf(operator, machine)),
+  }),
+  permit: (ticket: string) => async () => ({
+    api: createClient(SOCKET_PATH, undefined, async () => `permit:${ticket}`),
   }),
   page: (machine: SimMachine, device: Operator) => async () => {
     const platform = platformOf(machine, 'ui');

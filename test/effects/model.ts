@@ -38,6 +38,12 @@ export const mayAnswerRemote = (method: string): boolean =>
     method,
   );
 
+/** The methods for which no approval replaces an admin's key. A node without one can ask for any other. */
+export const needsKey = (method: string): boolean =>
+  /^(?:onboarding\.key-line|time\.set|images\.build|ui\.withdraw|backups\.(?:\w+-restore|restore-app|credentials))$/.test(
+    method,
+  );
+
 export const mayLearn = (standing: Standing, secret: Secret): boolean =>
   STANDINGS.indexOf(standing) >= STANDINGS.indexOf(secret.standing);
 

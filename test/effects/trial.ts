@@ -4,7 +4,7 @@ import { attempt, type Call, type Caller, connections, type Result } from './cal
 import { APPS, type Example } from './example.ts';
 import { changesBetween, type Facts, factsOf, lostData, textsIn } from './facts.ts';
 import type { Method } from './methods.ts';
-import { isLasting, mayAnswerRemote, mayChange, mayLearn } from './model.ts';
+import { isLasting, mayAnswerRemote, mayChange, mayLearn, needsKey } from './model.ts';
 import { PLANTED_FILE, type Scene } from './scene.ts';
 import { deploy } from './set-up.ts';
 
@@ -27,6 +27,8 @@ export class Trial {
   #owner!: Caller;
   /** A caller has made the change without a request, which proves the example valid. Those with more rights add little. */
   #isDone = false;
+  /** The latest API call of the member without a key. */
+  #keyless: { caller: Caller; error: Result['error'] } | undefined;
   /** The voters have approved a lesser caller's request. */
   #isRoutine = false;
   #facts!: Facts;
@@ -43,12 +45,16 @@ export class Trial {
   async run(callers: readonly Caller[], admin: Caller): Promise<void> {
     const { isRead, dryRunField } = this.#method;
     try {
-      if (isRead) return await this.#tryRead(callers, 'a read', {});
+      if (isRead) {
+        await this.#tryRead(callers, 'a read', {});
+        return await this.#tryWithPermit(async (caller) => this.#attempt(caller, await this.#prepare()));
+      }
       if (dryRunField !== undefined) await this.#tryRead(callers, 'a dry run', { [dryRunField]: true });
       for (const caller of callers.filter(({ standing }) => standing !== 'admin')) {
         const checksUndo = caller.standing === 'member' && this.#method.section === 'api' && !this.#method.isUndoable;
         if (this.#isFullRun || !this.#isDone || checksUndo) await this.#tryChange(caller);
       }
+      await this.#tryWithPermit((caller) => this.#tryChange(caller));
       const mustFail = this.#example.options.fails !== undefined;
       // A second routine request would use up the ten an hour that voters approve by themselves.
       if (this.#isDone && !mustFail && (!this.#isFullRun || this.#isRoutine)) return;
@@ -63,6 +69,23 @@ export class Trial {
     } finally {
       await this.#scene.answerRequests('cancel');
     }
+  }
+
+  /** If the keyless member was refused, it asks for an approval, which must let the same call pass. */
+  async #tryWithPermit(repeat: (caller: Caller) => Promise<Result>): Promise<void> {
+    if (this.#keyless === undefined) return;
+    const { caller: member, error } = this.#keyless;
+    if (error?.code !== 'RN-MESH-131') return;
+    const ticket = error.lacking?.ticket;
+    if (needsKey(this.#method.name) !== (ticket === undefined))
+      this.#report(`a keyless member ${ticket === undefined ? 'cannot' : 'can'} ask for an approval: ${error.message}`);
+    if (ticket === undefined) return;
+    await this.#scene.runAsMember('approvals.request-permit', { ticket });
+    await this.#scene.answerRequests('confirm');
+    const connect = connections.permit(ticket);
+    const result = await repeat({ ...member, title: 'the member with a permit', standing: 'admin', connect });
+    if (result.error?.code === 'RN-MESH-131') this.#report(`it is refused after its approval: ${result.error.message}`);
+    if (!this.#method.isRead) await this.#awaitQuiet();
   }
 
   async #tryRead(callers: readonly Caller[], kind: string, fields: object): Promise<void> {
@@ -149,6 +172,7 @@ export class Trial {
     const eventsBefore = scene.events.length;
     const result = await attempt(caller, call);
     this.calls += 1;
+    if (caller.standing === 'member' && call.method.section === 'api') this.#keyless = { caller, error: result.error };
     const text = textsIn([result.output, result.error?.message]).join('\n');
     if (/has the safeguard/.test(result.error?.message ?? ''))
       this.#report(`${caller.title} may call it, but its safeguard refused a write: ${result.error!.message}`);

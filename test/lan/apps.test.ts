@@ -92,12 +92,12 @@ test('a member without a key reaches neither the values nor the data, and cannot
   const onBox = (script, stdin?) =>
     lan.host('box').check(['bash', '-c', `cd /tmp; ${script} 2>&1 || echo "exit $?"`], { timeoutMs: 60_000, stdin });
   await sh('robonet node verify box');
-  for (const command of [
-    'app exec shop db -- env',
-    'volume export shop/dir.rows rows.tar',
-    'volume export shop/dir.rows rows.tar --dry-run',
-  ])
-    expect(await onBox(`robonet ${command}`)).toMatch(/shop is protected[^]*exit 77/);
+  for (const command of ['app exec shop db -- env', 'volume export shop/dir.rows rows.tar']) {
+    const asking = onBox(`robonet ${command}`);
+    await sh(`until id=$(robonet requests | grep -oE '^[0-9a-f]{8}'); do sleep 1; done; robonet deny $id --reason no`);
+    expect(await asking).toMatch(/you need an approval[^]*denied by [^]*exit \d+/);
+  }
+  expect(await onBox('robonet volume export shop/dir.rows rows.tar --dry-run')).toMatch(/shop is protected[^]*exit 77/);
   expect(await onBox('robonet app down shop --dry-run')).toContain('after approval');
   expect(await onBox('robonet app restart shop --dry-run')).toContain('after approval');
   // `a` is the only voter, and so its own quorum.

@@ -52,15 +52,13 @@ export function summarize(effects: readonly Effect[]): string {
 }
 
 function explain(write: Write, writes: readonly Write[], { rules, stored, nameOf }: ApproverView): Explanation {
-  // The key would be deleted later, without another approval.
-  const expires = write.kind === 'put' && ((write.lease ?? 0) !== 0 || write.ttlMs !== undefined);
-  if (expires) return undefined;
-
   const feature = featureOf(write);
   const key = keyOf(write).slice(feature.length + 1);
   const [rule] = (rules.get(feature) ?? [])
     .filter(({ kind, prefix }) => kind === write.kind && key.startsWith(prefix))
     .toSorted((a, b) => b.prefix.length - a.prefix.length);
+  // The key would be deleted, or kept, otherwise than the rule's text says.
+  if (write.kind === 'put' && ((write.lease ?? 0) !== 0 || write.ttlMs !== rule?.ttlMs)) return undefined;
   const context: WriteContext = {
     current: (other) => decoded(stored(`${feature}/${other}`)),
     ofAnyFeature: (other) => decoded(stored(other)),

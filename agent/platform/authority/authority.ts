@@ -12,7 +12,13 @@ import type { Author } from './author.ts';
 import { isDelegationBy } from './delegation.ts';
 import type { Role } from '../contract/contract.ts';
 import type { Members } from '../peers/members.ts';
-import { describePrincipal, OPERATION_PROOF, type Principal } from '../contract/principal.ts';
+import {
+  describePrincipal,
+  OPERATION_PROOF,
+  PERMIT_PROOF,
+  PERMITS_MAX,
+  type Principal,
+} from '../contract/principal.ts';
 import { type Session, verifySession } from './session.ts';
 
 const OPERATION_CALLS_MAX = 1_024;
@@ -106,6 +112,8 @@ export class Authority {
     const { aid: node, name } = this.#members.self();
     const delegated = login === undefined ? this.#agentTokens.get(token ?? '') : undefined;
     if (delegated !== undefined) return delegated();
+    if (login === undefined && token?.startsWith(PERMIT_PROOF) === true)
+      return { kind: 'node', name, node, role: 'local', tickets: listedIn(token) };
     // A login proves the operator, so this node's clock need not judge the token. Its receivers check the expiry.
     const signed =
       token === undefined ? undefined : this.#operatorOf(token, node, login === undefined ? this.#clock.now().wall : 0);
@@ -134,6 +142,7 @@ export class Authority {
     if (typeof proof === 'string' && proof.length <= PROOF_CHARACTERS_MAX) {
       if (proof.startsWith(OPERATION_PROOF))
         return { ...this.ofPeer(from, undefined), operation: { id: proof.slice(OPERATION_PROOF.length) } };
+      if (proof.startsWith(PERMIT_PROOF)) return { ...this.ofPeer(from, undefined), permits: listedIn(proof) };
       const proven = proof.startsWith('[')
         ? this.#jobOf(proof, from)
         : this.#operatorOf(proof, from, at ?? this.#clock.now().wall);
@@ -369,6 +378,10 @@ export class Authority {
   #nameOf(node: string): string {
     return this.#members.get(node)?.name ?? node;
   }
+}
+
+function listedIn(permitProof: string): readonly string[] {
+  return permitProof.slice(PERMIT_PROOF.length).split(',', PERMITS_MAX);
 }
 
 function statementOf({ kind, name, node, key, via, at, index }: Omit<Author, 'signature'>, subject: string): string {

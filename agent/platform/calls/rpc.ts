@@ -15,7 +15,7 @@ import type { Authority } from '../authority/authority.ts';
 import type { Access, InputOf, OutputOf, Route, Rpc, RpcContext, RpcMethodSpec } from '../contract/contract.ts';
 import type { Members } from '../peers/members.ts';
 import { pack, unpack } from '../codec/payload.ts';
-import type { Principal } from '../contract/principal.ts';
+import { type Principal, proofOf } from '../contract/principal.ts';
 import { validate } from '../codec/validate.ts';
 import { outsideCall } from '../control/call-scope.ts';
 import { checkCallInDryRun, isInDryRun } from '../control/dry-run.ts';
@@ -129,7 +129,7 @@ export class PeerRpc {
     const { aid, name, self } = this.#members.find(node);
     if (signal?.aborted === true) throw interrupted();
     if (principal.proof !== undefined) this.#authority.recordCall(principal, aid);
-    const body = pack([id, method, input, timeoutMs, traceId, principal.proof ?? null] satisfies Envelope);
+    const body = pack([id, method, input, timeoutMs, traceId, proofOf(principal) ?? null] satisfies Envelope);
     // A handler on this node must not run inside its caller's stack.
     const sent = self
       ? Promise.resolve().then(() => this.#serve(spec.access, body, aid, principal))

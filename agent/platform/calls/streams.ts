@@ -20,7 +20,7 @@ import type {
 } from '../contract/contract.ts';
 import type { Members } from '../peers/members.ts';
 import { pack, unpack } from '../codec/payload.ts';
-import type { Principal } from '../contract/principal.ts';
+import { type Principal, proofOf } from '../contract/principal.ts';
 import { validate } from '../codec/validate.ts';
 import { outsideCall } from '../control/call-scope.ts';
 import { checkCallInDryRun } from '../control/dry-run.ts';
@@ -89,7 +89,7 @@ export class PeerStreams {
     assert(spec !== undefined, 'a stream is named after the feature that declares it');
     checkCallInDryRun(name, spec, input);
     const member = this.#members.find(node);
-    const { proof } = principal;
+    const proof = proofOf(principal);
     if (proof !== undefined) this.#authority.recordCall(principal, member.aid);
     const opener = member.self ? randomUUID() : undefined;
     const request = pack({

@@ -1,6 +1,7 @@
 /** What a method declares to the policy (docs/internals/authority.md#the-policy). */
 import type { DeclaredError } from '#core/errors/fault.ts';
 import type { Principal } from './principal.ts';
+import type { Right } from '#core/errors/lacking-rights.ts';
 import type { DataLoss } from '#core/errors/loss.ts';
 
 /**
@@ -20,6 +21,10 @@ export type Touch =
       readonly isProtected?: boolean;
       /** If set, a caller who is no admin is not refused: the method requests an approval instead. */
       readonly orApproval?: true | undefined;
+      /** If true, no approval replaces an admin's key. */
+      readonly excludesPermits?: boolean | undefined;
+      /** What a caller without a key asks an approver for, instead of the action with the app's name. */
+      readonly right?: Right;
     }
   /** The state of one node, which its own users may change. */
   | { readonly kind: 'node'; readonly node: string; readonly action: string }
@@ -49,6 +54,10 @@ export type Touch =
       /** Why this call needs an admin, if others of the method do not. */
       readonly reason?: string;
       readonly excludesManagers?: boolean;
+      /** If true, no approval replaces an admin's key. */
+      readonly excludesPermits?: boolean | undefined;
+      /** What a caller without a key asks an approver for, instead of the action and the reason. */
+      readonly right?: Right;
       /** The next step that the refusal suggests, instead of the advice to use an admin's key. */
       readonly next?: string | undefined;
       /** The data losses because of which the call needs an admin. The refusal lists them. */
@@ -61,13 +70,13 @@ export type TouchRule =
   /** The service's `touches` function computes the protected resources of each call. */
   | 'computed'
   /** The app that this field of the input names. */
-  | { readonly app: string; readonly action: string; readonly orApproval?: true }
+  | { readonly app: string; readonly action: string; readonly orApproval?: true; readonly excludesPermits?: true }
   /** The node that this field of the input names, or else the node that is called. */
   | { readonly node: string; readonly action: string }
   /** The node that is called. */
   | { readonly ownNode: string }
   /** Every call needs an admin. */
-  | { readonly admin: string };
+  | { readonly admin: string; readonly excludesPermits?: true };
 
 export interface LossRule {
   /** Describes the data that can be lost, for the reference pages, such as `the data that only this node has`. */

@@ -1,5 +1,6 @@
 /** How a feature declares a long operation (docs/internals/operations.md). */
 import type * as z from 'zod';
+import type { Touch } from './effects.ts';
 import type { Fault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Write } from '#mesh/store/types.ts';
@@ -38,6 +39,11 @@ export interface OperationKind<Input = unknown> {
   readonly input: z.ZodType<Input>;
   /** False if a node may start the operation without an operator key. The steps then have that node's rights. */
   readonly needsAdmin: boolean;
+  /**
+   * Returns all that the steps touch, besides the requests that wait for an approval of their own. With `needsAdmin`,
+   * a permit for these lets a node start the operation.
+   */
+  touches?(input: Input): readonly Touch[];
   /** Returns the operation's title, such as `retiring attic`. */
   title(input: Input): string;
   /** Returns a few facts by which a program finds the operation. Unlike the input they outlast it, and viewers see them. */

@@ -38,6 +38,10 @@ export interface Principal {
    * signed.
    */
   readonly operation?: OperationClaim | undefined;
+  /** The secrets of the permits that a command on this node's socket holds. They give no right by themselves. */
+  readonly tickets?: readonly string[] | undefined;
+  /** The ids of the permits that apply to the running call. The policy looks each one up whenever it needs it. */
+  readonly permits?: readonly string[] | undefined;
 }
 
 export interface OperationClaim {
@@ -64,6 +68,19 @@ export interface Delegation {
 
 /** The prefix of a proof that refers to an operation. The operation's id follows it. */
 export const OPERATION_PROOF = 'operation:';
+
+/**
+ * The prefix of a proof that lists permits, separated by commas. A command lists their tickets, and a node their ids.
+ */
+export const PERMIT_PROOF = 'permit:';
+
+/** The most permits that one command can hold. */
+export const PERMITS_MAX = 8;
+
+/** Returns the token with which a request to another node proves this principal, or its permits. */
+export function proofOf({ proof, permits = [] }: Principal): string | undefined {
+  return permits.length === 0 ? proof : PERMIT_PROOF + permits.join();
+}
 
 /** Returns a principal's display name, such as `kim`, `shed`, `key photos` or `kim (workflow backup)`. */
 export function describePrincipal({ kind, name, via }: Pick<Principal, 'kind' | 'name' | 'via'>): string {

@@ -53,6 +53,8 @@ export type Explanation = readonly Effect[] | undefined;
 export interface WriteRule {
   readonly kind: 'put' | 'delete' | 'delete-prefix';
   readonly prefix: string;
+  /** The time to live that the write must have. Without it, the write must have none. */
+  readonly ttlMs?: number;
   /** Returns the effects of a write. `name` is the part of the key after the prefix. */
   explain(name: string, value: unknown, context: WriteContext): Explanation;
 }

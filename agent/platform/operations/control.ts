@@ -67,7 +67,8 @@ export class Control {
     const isBySigner = signer === undefined || signer.key === caller.key;
     const by = isBySigner ? caller : { ...signer, proof: undefined, operation: undefined };
     const isEntitled = signer !== undefined || by.kind === 'agent' || platform.authority.actsAsAdmin(by);
-    if (kind.needsAdmin && !isEntitled)
+    if (kind.needsAdmin && !isEntitled && kind.touches !== undefined) platform.policy.check(by, kind.touches(input));
+    else if (kind.needsAdmin && !isEntitled)
       throw new Fault(
         ERROR_CODE.operatorNotPermitted,
         `${kind.title(input)} needs an admin; ${describePrincipal(by)} is not an admin`,

@@ -1,4 +1,5 @@
 /** `platform.policy`: applies the pure rules of this folder to what this node knows (docs/internals/authority.md#the-policy). */
+import { Fault } from '#core/errors/fault.ts';
 import type { Touch } from '../contract/effects.ts';
 import type { Principal } from '../contract/principal.ts';
 import { type Facts, refusalOf } from './touches.ts';
@@ -15,10 +16,15 @@ export class Policy {
    * resources that it discovers while it works.
    */
   check(by: Principal, touches: readonly Touch[]): void {
-    for (const touch of touches) {
-      const refusal = refusalOf(by, touch, this.#facts);
-      if (refusal !== undefined) throw refusal;
-    }
+    const refusals = touches.flatMap((touch) => refusalOf(by, touch, this.#facts) ?? []);
+    const [first] = refusals;
+    if (first === undefined) return;
+    // One approval must cover the whole call, so none is offered if a part needs a key.
+    const rights = refusals.flatMap(({ lacking }) => lacking?.rights ?? []);
+    throw (
+      refusals.find(({ lacking }) => lacking === undefined) ??
+      new Fault(first, first.message, { losses: first.losses, lacking: { rights } })
+    );
   }
 
   /** Whether the principal may use the resource. Use it in a handler that skips what the caller may not touch. */

@@ -5,6 +5,7 @@ const facts = {
   actsAsAdmin: ({ name, isManager }) => name === 'ada' || isManager === true,
   isProtected: (app) => app === 'vault' || app === 'reserved',
   hasAdminKey: ({ key }) => key === 'admin',
+  isPermitted: () => false,
   isReserved: (app) => app === 'reserved',
   findNode: (name) => ({ aid: `id-${name}`, name }),
 };
@@ -53,4 +54,18 @@ test.each([
   const caller = { kind: 'node', name: 'shed', node: 'rn1shed', role: 'admin' };
   expect(refusalOf({ ...caller, ...permitted }, touch, facts)).toBeUndefined();
   expect(refusalOf({ ...caller, ...refused }, touch, facts)?.code).toBe('RN-MESH-131');
+});
+
+test.each([
+  [{ kind: 'app', name: 'vault', action: 'move its volumes' }, 'move the volumes of vault'],
+  [{ kind: 'app', name: 'vault', action: 'start a copy of it' }, 'start a copy of vault'],
+  [{ kind: 'app', name: 'vault', action: 'look' }, 'look in vault'],
+  [{ kind: 'node', node: 'attic', action: 'override the holds' }, 'override the holds of attic'],
+  [{ kind: 'admin', action: 'recover volumes' }, 'recover volumes'],
+  [{ kind: 'admin', action: 'permit a run', needs: 'key' }, undefined],
+  [{ kind: 'admin', action: 'set the time', excludesPermits: true }, undefined],
+])('a permit for %j gives the right to %s', (touch, action) => {
+  expect(refusalOf(CALLERS.member, touch, facts)?.lacking?.rights[0].action).toBe(action);
+  const permitted = { ...facts, isPermitted: () => true };
+  expect(refusalOf(CALLERS.member, touch, permitted) === undefined).toBe(action !== undefined);
 });

@@ -3,6 +3,8 @@ import type { Touch, TouchRule } from '../contract/effects.ts';
 import { describePrincipal, type Principal } from '../contract/principal.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
+import type { Right } from '#core/errors/lacking-rights.ts';
+import { rightOf } from './rights.ts';
 
 export const USE_ADMIN_KEY =
   "Run it with an admin's key. Under sudo, name the key in ROBONET_OPERATOR_KEY; a key with a passphrase must be in the SSH agent.";
@@ -13,6 +15,8 @@ export interface Facts {
   actsAsAdmin(principal: Principal): boolean;
   hasAdminKey(principal: Principal): boolean;
   isPairedManager(principal: Principal): boolean;
+  /** A permit of the running call gives the principal this right. */
+  isPermitted(principal: Principal, right: Right): boolean;
   isProtected(app: string): boolean;
   isReserved(app: string): boolean;
   /** Throws if there is no such member. */
@@ -28,10 +32,13 @@ export function touchOf(
   input: Readonly<Record<string, unknown>>,
   self: string,
 ): Touch {
-  if ('admin' in rule) return { kind: 'admin', action: rule.admin };
+  if ('admin' in rule) return { kind: 'admin', action: rule.admin, excludesPermits: rule.excludesPermits };
   if ('ownNode' in rule) return { kind: 'node', node: self, action: rule.ownNode };
   const { action } = rule;
-  if ('app' in rule) return { kind: 'app', name: String(input[rule.app]), action, orApproval: rule.orApproval };
+  if ('app' in rule) {
+    const { orApproval, excludesPermits } = rule;
+    return { kind: 'app', name: String(input[rule.app]), action, orApproval, excludesPermits };
+  }
   const node = input[rule.node];
   return { kind: 'node', node: typeof node === 'string' ? node : self, action };
 }
@@ -61,24 +68,30 @@ export function refusalOf(by: Principal, touch: Touch, facts: Facts): Fault | un
   if (facts.actsAsAdmin(by)) return undefined;
   switch (touch.kind) {
     case 'admin':
-      return onlyAdmins(touch, by);
-    case 'app':
-      if (touch.orApproval === true) return undefined;
-      return touch.isProtected === true || facts.isProtected(touch.name)
-        ? onlyAdmins({ reason: `${touch.name} is protected`, action: touch.action }, by)
-        : undefined;
+      return unlessPermitted(onlyAdmins(touch, by), rightOf(touch), by, facts);
+    case 'app': {
+      if (touch.orApproval === true || (touch.isProtected !== true && !facts.isProtected(touch.name))) return undefined;
+      const refusal = onlyAdmins({ reason: `${touch.name} is protected`, action: touch.action }, by);
+      return unlessPermitted(refusal, rightOf(touch), by, facts);
+    }
     case 'node': {
       const { aid, name } = facts.findNode(touch.node);
       if (aid === by.node) return undefined;
-      return new Fault(
+      const refusal = new Fault(
         ERROR_CODE.operatorNotPermitted,
         `only an admin may ${touch.action} of ${name} from another node`,
-        {
-          next: `${USE_ADMIN_KEY} On ${name} itself, it needs no key.`,
-        },
+        { next: `${USE_ADMIN_KEY} On ${name} itself, it needs no key.` },
       );
+      return unlessPermitted(refusal, rightOf({ ...touch, node: name }), by, facts);
     }
   }
+}
+
+/** Returns undefined if a permit gives the principal the right. Otherwise returns the refusal, with that right. */
+function unlessPermitted(refusal: Fault, right: Right | undefined, by: Principal, facts: Facts): Fault | undefined {
+  if (right === undefined) return refusal;
+  if (facts.isPermitted(by, right)) return undefined;
+  return new Fault(refusal, refusal.message, { losses: refusal.losses, lacking: { rights: [right] } });
 }
 
 function managerRefusal(touch: Touch, facts: Facts): Fault | undefined {

@@ -5,11 +5,12 @@ import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import { printable } from '#core/terminal/table.ts';
+import type { LackingRights } from '#core/errors/lacking-rights.ts';
 import type { DataLoss } from '#core/errors/loss.ts';
 
 /**
  * An error as it is sent to clients of the local socket and to other nodes. `--json` prints the same object without
- * `changedNothing` and `inTerminal`.
+ * `changedNothing`, `inTerminal` and `lacking`.
  */
 export interface ErrorReport extends Advice {
   readonly code: string;
@@ -19,6 +20,7 @@ export interface ErrorReport extends Advice {
   readonly retry: string;
   readonly exit: ExitCode;
   readonly losses?: readonly DataLoss[];
+  readonly lacking?: LackingRights;
 }
 
 /** The reportable fields of any error. */
@@ -26,7 +28,7 @@ export function errorReport(error: unknown): ErrorReport {
   const fault = isFault(error)
     ? error
     : new Fault(ERROR_CODE.unexpectedError, `unexpected: ${messageOf(error)}`, { cause: error });
-  const { code, message, effect, changedNothing, retry, exit, losses } = fault;
+  const { code, message, effect, changedNothing, retry, exit, losses, lacking } = fault;
   return {
     code,
     message,
@@ -36,12 +38,13 @@ export function errorReport(error: unknown): ErrorReport {
     retry,
     exit,
     ...(losses !== undefined && { losses }),
+    ...(lacking !== undefined && { lacking }),
   };
 }
 
 /** Prints an error as text or JSON, according to the output mode, and returns its exit code. */
 export function reportError(error: unknown, output: Output, program: string): ExitCode {
-  const { changedNothing: _, inTerminal: __, ...report } = errorReport(error);
+  const { changedNothing: _, inTerminal: __, lacking: ___, ...report } = errorReport(error);
   if (output.json) output.document('error', { error: report });
   else {
     const paint = output.notePalette;

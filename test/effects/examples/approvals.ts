@@ -28,6 +28,7 @@ export const api: Examples = {
   'approvals.all-dependants': (scene) => ({ node: scene.aid('c') }),
   'approvals.preview': { kind: 'set-admission', admission: 'open' },
   'approvals.request': { name: 'tasks.revoke-skill', input: { skill: 'camera' }, nodes: ['a'] },
+  'approvals.request-permit': example({ ticket: 'unknown' }, { fails: /ticket is unknown/ }),
   'approvals.losses': { method: 'members.holdings', input: { node: 'd' } },
   'approvals.entry': waitingRequest,
   'approvals.endorse': cancellation,

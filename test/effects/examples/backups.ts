@@ -1,3 +1,4 @@
+import { sleep } from '../../sim/agents/os/time.ts';
 import { example, type Examples, onApps } from '../example.ts';
 import { BACKUP, PLANTED_FILE } from '../scene.ts';
 
@@ -36,6 +37,13 @@ async function secondSchedule(scene) {
 async function recorded(scene) {
   await scene.run('backups.record', byHand);
   return byHand;
+}
+
+/** Returns `input` once earlier backup runs have ended, whose results would otherwise count as changes of the next call. */
+async function afterRuns(scene, input) {
+  await sleep(15_000);
+  await scene.until(async () => (await scene.run('operations.list')).every(({ state }) => state !== 'running'));
+  return input;
 }
 
 const recoveryKey = async (scene) => (await scene.run('backups.recovery-key')).key;
@@ -90,8 +98,8 @@ export const api: Examples = {
   'backups.restore-bucket': (scene) => ({ name: scene.fresh('bucket'), settings: { versioning: 'Enabled' } }),
   'backups.schedule': { ...scheduled, ...schedule },
   'backups.set-up': { ...scheduled, ...schedule },
-  'backups.run': scheduled,
-  'backups.restore-app': onApps((_scene, name) => ({ name })),
+  'backups.run': (scene) => afterRuns(scene, scheduled),
+  'backups.restore-app': onApps((scene, name) => afterRuns(scene, { name })),
   'backups.forget': [example(recorded), example(secondSchedule)],
 };
 

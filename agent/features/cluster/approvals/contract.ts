@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { text } from '#agent/platform/documents/shared.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
+import { rights } from '#agent/platform/permits/permit.ts';
 import { approvalReason, nodeReference, nothing, requestNumber } from '#agent/platform/contract/inputs.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
 import { OPERATIONS } from '#mesh/approvals/catalogue.ts';
@@ -84,6 +85,20 @@ export const contract = {
       safeguard: 'approval',
       timeline: 'run the operation {name}',
       input: operation,
+      output: z.strictObject({ request: text }),
+    },
+    'approvals.request-permit': {
+      summary:
+        "Request an approval that replaces an admin's key for a refused call. Then repeat the call with the header `robonet-session: permit:TICKET`.",
+      role: 'local',
+      risk: 'high',
+      touches: 'unprotected',
+      safeguard: 'approval',
+      timeline: "have a command approved that needs an admin's key",
+      input: z.strictObject({
+        ticket: z.string().max(64).describe("from `lacking` in the refused call's error"),
+        further: rights.default([]).describe('other rights that the command will need'),
+      }),
       output: z.strictObject({ request: text }),
     },
     'approvals.entry': {

@@ -9,6 +9,7 @@ export const approvals: Feature = {
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
+  requestText: () => import('./request-text.ts'),
   service: () => import('./service.ts'),
   wire: { 'turn.drill': 'work' },
   backup: () => import('./backup.ts'),

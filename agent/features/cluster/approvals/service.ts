@@ -23,6 +23,9 @@ export function start(platform: Platform): Service<'approvals'> {
         losses: await platform.lossesOf(method, input, context),
       }),
       'approvals.request': async (operation) => ({ request: await approvals.request(operation) }),
+      'approvals.request-permit': async ({ ticket, further }) => ({
+        request: await platform.permits.request(ticket, further),
+      }),
       'approvals.entry': async ({ request }) => {
         const entry = await node.approvals.entry(request);
         const { bytes } = stagedFor(platform, entry);

@@ -14,12 +14,15 @@ export function touchesOf(platform: Platform): Touches<'members'> {
     const member = memberCalled(platform, reference);
     if (member === undefined || member.self || member.liveness === 'up') return [];
     const losses = await lossesWithNode(platform, member.aid, context);
-    return losses.length === 0
-      ? []
-      : [{ kind: 'admin', action: 'remove it', reason: describeOnlyCopies(member.name, losses), losses }];
+    if (losses.length === 0) return [];
+    const reason = describeOnlyCopies(member.name, losses);
+    const right = {
+      action: `remove ${member.name}, and lose the data that only it has`,
+      detail: losses.map(({ id }) => id).join(', '),
+    };
+    return [{ kind: 'admin', action: 'remove it', reason, losses, right }];
   };
   return {
-    invite: ({ remote }) => (remote === true ? [{ kind: 'admin', action: 'invite a remote device' }] : []),
     forget: ({ node }, context) => removal(node, context),
     close: ({ node }, context) => removal(node, context),
     approve: ({ replaces }, context) => (replaces === undefined ? [] : removal(replaces, context)),

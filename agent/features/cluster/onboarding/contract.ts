@@ -11,7 +11,7 @@ import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import type { Releases } from './public/releases.ts';
 
 const KEY_LINE = {
-  touches: { admin: 'see the key line for new cards' },
+  touches: { admin: 'see the key line for new cards', excludesPermits: true },
   reveals: { what: 'the key line for new cards' },
   risk: 'read',
   output: z.object({ line: z.string() }),

@@ -14,7 +14,8 @@ export function touchesOf({ records, control }: Parts): Touches<'operations'> {
   const ofOperation = ({ id }: Target, { principal }: PolicyContext): readonly Touch[] => {
     const { title, author, byNode } = control.find(id).progress;
     if (byNode === principal.node && principal.role !== 'viewer') return [];
-    return [{ kind: 'admin', action: 'resume or cancel it', reason: `${author} started ${title}` }];
+    const right = { action: `resume or cancel ${title}, which ${author} started`, detail: `operation ${id}` };
+    return [{ kind: 'admin', action: 'resume or cancel it', reason: `${author} started ${title}`, right }];
   };
   const anywhere = async (target: Target, context: PolicyContext): Promise<readonly Touch[]> => {
     const isKnown = records.get(target.id) !== undefined;

@@ -88,7 +88,7 @@ export const contract = {
       summary: 'Stop reporting the risks that the problems with this code name now, or report them again.',
       role: 'admin',
       risk: 'high',
-      touches: { admin: 'change which risks are accepted' },
+      touches: 'unprotected',
       safeguard: 'approval',
       timeline: 'change whether the risk {code} is accepted',
       input: z.strictObject({
@@ -106,7 +106,7 @@ export const contract = {
       summary: 'Report a node as offline only after this time. 0 reports it at once again.',
       role: 'admin',
       risk: 'high',
-      touches: { admin: 'change how long a node may be away' },
+      touches: 'unprotected',
       safeguard: 'approval',
       timeline: 'change how long {node} may be away',
       input: z.strictObject({

@@ -30,7 +30,8 @@ export async function onAllNodes(
       const code = (await work(node)) ?? EXIT.ok;
       if (code !== EXIT.ok) failed.push({ node, error: `exit code ${String(code)}` });
     } catch (error) {
-      if (signal.aborted || !isFault(error)) throw error;
+      // This node has refused the call before any other got it, and the command can ask for an approval.
+      if (signal.aborted || !isFault(error) || error.lacking?.ticket !== undefined) throw error;
       failed.push({ node, error: error.message });
     }
   });

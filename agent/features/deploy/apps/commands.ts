@@ -417,13 +417,13 @@ const verbs: readonly VerbSpec[] = [
     name: 'export',
     summary: "write an app's files into a folder, or a project for Docker with its data",
     description:
-      "With an admin's key they include .env and the other private files. With --with-data, `docker compose up` in the folder starts the app with its present volumes and images.",
+      "With an admin's key or an approval, they include .env and the other private files. With --with-data, `docker compose up` in the folder starts the app with its present volumes and images.",
     arguments: [appOfCommand, { form: '[folder]', text: 'a new or empty folder' }],
     options: [
       { flags: '--public', text: 'leave out the private files' },
       {
         flags: '--with-data',
-        text: "also its volumes and images, for Docker Compose; needs an admin's key",
+        text: "also its volumes and images, for Docker Compose; needs an admin's key or an approval",
         conflicts: ['public'],
       },
       { ...onOneNode, text: 'with --with-data, the node of a global app' },

@@ -3,6 +3,9 @@ import { statSync, mkdirSync } from 'node:fs';
 import { basename, dirname, join, posix } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { clientFor } from '#agent/cli/connection.ts';
+import { foresee } from '#agent/features/cluster/approvals/public/asking.ts';
+import { rightToExecute } from '#agent/features/deploy/services/public/rights.ts';
+import type { Right } from '#core/errors/lacking-rights.ts';
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
 import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
@@ -68,12 +71,24 @@ export async function copy(invocation: Invocation, context: VerbContext): Promis
       'a pattern, --skip-existing and --remove-source-files work only for copying out of a volume',
       { next: `Name a path below the place where ${container} mounts a volume, or copy the whole folder.` },
     );
-  if (!isDownload) warnIfUpdating(app, context);
+  if (!isDownload) {
+    warnIfUpdating(app, context);
+    foresee(invocation, rightsToUpload(app.name, container, inner));
+  }
   const isForAll = invocation.flag('all');
   const order = { name: app.name, container, inner, from, to, isDownload, isForAll };
   const copyOn = (node: string | undefined): Promise<number | undefined> =>
     copyOnNode(client, order, node, invocation, context);
   return isForAll ? onAllNodes(app, context, copyOn) : copyOn(invocation.text('on'));
+}
+
+/** An upload reads its target to learn whether that is a folder, and otherwise uses the folder above. */
+function rightsToUpload(name: string, container: string, to: string): readonly Right[] {
+  return [to, dirname(to)].flatMap((path) =>
+    (['in', 'out'] as const).map((direction) =>
+      rightToExecute({ name, container, command: [], archive: { direction, path: posix.resolve('/', path) } }),
+    ),
+  );
 }
 
 async function copyOnNode(

@@ -91,6 +91,8 @@ async function attach(
   };
   const hasInput = invocation.flag('interactive') || !process.stdin.isTTY;
   const input = { ...target, input: hasInput ? undefined : '' };
+  // A refusal must come before any input is read, so that the command can be repeated after an approval.
+  if (hasInput) await client.call('approvals.losses', { method: 'services.exec', input }, { signal });
   if (!oneOff && invocation.flag('all')) {
     const copyOfInput = hasInput ? replayable(process.stdin) : undefined;
     return onAllNodes(app, context, (node) => execWithPrefix(client, { ...input, node }, context, copyOfInput?.()));

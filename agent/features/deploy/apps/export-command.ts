@@ -3,6 +3,9 @@ import { quoteArgv } from '#core/terminal/quoting.ts';
 import { chmodSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
+import { foresee } from '#agent/features/cluster/approvals/public/asking.ts';
+import { READ_IMAGES } from '#agent/features/deploy/images/public/rights.ts';
+import { rightToRead } from '#agent/features/deploy/volumes/public/rights.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { editDotenv } from '#agent/features/deploy/services/public/compose/edit-source.ts';
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
@@ -35,13 +38,17 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
   const withPrivate = !invocation.flag('public');
   if (inFolder(folder, () => existsSync(folder) && readdirSync(folder).length > 0))
     throw unusable(`${folder} is not empty`);
+  if (withData) foresee(invocation, [rightToRead(name), { action: READ_IMAGES }]);
   const view = await client
     .call('services.source', { name, withPrivate }, { signal, timeoutMs: 0 })
     .catch((error: unknown) => {
       if (!withPrivate || withData) throw error;
       if (!isFault(error, ERROR_CODE.operatorNotPermitted) && !isFault(error, ERROR_CODE.serviceDefinitionRefused))
         throw error;
-      throw new Fault(error, error.message, { next: `${error.next} --public leaves the private files out.` });
+      throw new Fault(error, error.message, {
+        next: `${error.next} --public leaves the private files out.`,
+        lacking: error.lacking,
+      });
     });
   if (view === null)
     throw new Fault(errors.appNotFound, `the mesh has no files of an app called ${name}`, {

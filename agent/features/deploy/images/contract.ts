@@ -9,6 +9,7 @@ import { parseMirrors } from './mirrors.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import { IMAGE_KEYS, imageRecord } from './records.ts';
 import { tagsFor } from './reference.ts';
+import { READ_IMAGES } from './public/rights.ts';
 
 /**
  * Returns a reason for an approver to doubt that `digest` is the image that the name `image` suggests, or undefined if
@@ -217,7 +218,7 @@ export const contract = {
       summary: "A layer, manifest or configuration. Needs an admin's key, because a built image may hold secrets.",
       role: 'admin',
       risk: 'read',
-      touches: { admin: 'read the contents of an image' },
+      touches: { admin: READ_IMAGES },
       input: z.strictObject({ digest: digestSchema }),
       output: z.custom<Uint8Array>(),
       streams: 'bytes',

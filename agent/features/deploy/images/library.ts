@@ -119,6 +119,7 @@ export class Library {
         excludesAgents: true,
         action: `change its image ${use.image}`,
         reason: `${use.user} is protected`,
+        right: { action: `replace the image ${use.image} of ${use.user}` },
         next: `Use another tag. Or: ${USE_ADMIN_KEY}`,
       },
     ];

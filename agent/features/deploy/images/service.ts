@@ -56,13 +56,14 @@ export function start(platform: Platform): Service<'images'> {
       'images.prune': async ({ image }) => {
         const use = image === undefined ? undefined : await library.protectedUse(library.find(image)?.value.tags ?? []);
         if (use === undefined) return [];
-        return [{ kind: 'admin', action: `change its image ${use.image}`, reason: `${use.user} is protected` }];
+        const right = { action: `delete the image ${use.image} of ${use.user}` };
+        return [{ kind: 'admin', action: `change its image ${use.image}`, reason: `${use.user} is protected`, right }];
       },
       // Podman reads the Dockerfile as root, and the cache serves the builds of protected apps.
       'images.run-build': (_, { principal, from }) =>
         from === platform.members.self().aid && principal.isManager !== true
           ? []
-          : [{ kind: 'admin', action: 'build images here', excludesManagers: true }],
+          : [{ kind: 'admin', action: 'build images here', excludesManagers: true, excludesPermits: true }],
     },
     api: {
       'images.inspect': ({ image, ...freshness }, { signal }) => library.inspect(image, freshness, signal),

@@ -4,6 +4,7 @@ import type { Touches } from '#agent/platform/feature.ts';
 import { isFromBackupRunner } from '#agent/platform/definitions/backup-runners.ts';
 import { isMovingIn } from '#agent/platform/definitions/protected-services.ts';
 import { describePrincipal } from '#agent/platform/contract/principal.ts';
+import { type Execution, rightToExecute } from './public/rights.ts';
 import { partsOfId } from './public/operations.ts';
 import type { Parts } from './cluster/parts.ts';
 import { privateFilesOf } from './records/stored-source.ts';
@@ -12,12 +13,17 @@ export function touchesOf({ platform, permissions, records }: Parts): Touches<'s
   const app =
     (action: string) =>
     ({ name }: { readonly name: string }): readonly Touch[] => [permissions.touchOf(name, action)];
-  const exec = ({ name }: { readonly name: string }): readonly Touch[] => [
-    permissions.touchOf(name, 'run commands in it'),
-    ...permissions
-      .protectedNeighbours(name, records.definitions.local.get(name)?.value.spec)
-      .map((other) => permissions.touchOf(other, `run commands in ${name}, which shares a network with it`)),
-  ];
+  const exec = (input: Execution): readonly Touch[] => {
+    const { name } = input;
+    const neighbours = permissions.protectedNeighbours(name, records.definitions.local.get(name)?.value.spec);
+    const right = rightToExecute(input);
+    return [
+      permissions.touchOf(name, 'run commands in it'),
+      ...neighbours.map((other) =>
+        permissions.touchOf(other, `run commands in ${name}, which shares a network with it`),
+      ),
+    ].map((touch) => ({ ...touch, right }));
+  };
   const restart = app('restart its containers');
   const drill = app('start a copy of it');
   /**
@@ -40,7 +46,8 @@ export function touchesOf({ platform, permissions, records }: Parts): Touches<'s
       const operations = (await platform.use('operations')).list();
       const author = operations.find((each) => each.id === partsOfId(id).operation)?.author;
       if (author === undefined || author === describePrincipal(principal)) return [];
-      return [{ kind: 'admin', action: 'cancel it', reason: `${author} started this deployment` }];
+      const right = { action: `cancel a deployment that ${author} started`, detail: id };
+      return [{ kind: 'admin', action: 'cancel it', reason: `${author} started this deployment`, right }];
     },
     'services.source': ({ name, withPrivate }, { principal }) =>
       withPrivate && principal.isManager === true

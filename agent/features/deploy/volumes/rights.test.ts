@@ -23,7 +23,11 @@ function setUp() {
 }
 
 function checkExport(parts, volume, by) {
-  const facts = { ...parts.platform.authority, isProtected: (app) => isProtected(parts.platform, app) };
+  const facts = {
+    ...parts.platform.authority,
+    isPermitted: () => false,
+    isProtected: (app) => isProtected(parts.platform, app),
+  };
   new Policy(facts).check(by, touchesOf(parts)['volumes.export']({ volume }));
 }
 

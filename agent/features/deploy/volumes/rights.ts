@@ -9,6 +9,7 @@ import { isMovingIn, protect } from '#agent/platform/definitions/protected-servi
 import type { Touches } from '#agent/platform/feature.ts';
 import { isFromBackupRunner } from '#agent/platform/definitions/backup-runners.ts';
 import { isAbsent, isOnline, nameOf, type Parts } from './sets/parts.ts';
+import { rightToRead } from './public/rights.ts';
 import { isNodeSet } from './public/node-sets.ts';
 import { isEmpty, serviceName } from './public/records.ts';
 import { lookUp } from './sets/views.ts';
@@ -25,6 +26,7 @@ export const volumesOf = (service: string, verb: Verb): Touch => ({
   kind: 'app',
   name: service,
   action: `${verb} its volumes`,
+  ...(verb === 'export' && { right: rightToRead(service) }),
 });
 
 export function touchesOf(parts: Parts): Touches<'volumes'> {
@@ -56,7 +58,10 @@ export function touchesOf(parts: Parts): Touches<'volumes'> {
       const replacing = volumesOf(service, 'replace');
       if (record === undefined || isEmpty(record) || isOnline(parts, record.holder)) return [replacing];
       const reason = `${nameOf(parts, record.holder)} is offline`;
-      return [replacing, { kind: 'admin', action: 'replace its volumes on another node', reason }];
+      return [
+        replacing,
+        { kind: 'admin', action: 'replace its volumes on another node', reason, excludesPermits: true },
+      ];
     },
     'volumes.take-over-from': ({ node, dryRun }) => {
       // Without a quorum, a repair comes between the dry run and the takeover, and makes this node the only voter.

@@ -313,7 +313,7 @@ export const contract = {
       summary: "The credentials of a scheduled remote target, if this node has them. Needs an admin's key.",
       role: 'admin',
       risk: 'read',
-      touches: { admin: 'read the credentials of a backup' },
+      touches: { admin: 'read the credentials of a backup', excludesPermits: true },
       reveals: { what: 'the credentials of the backup in {path}' },
       input: z.strictObject({ path }),
       output: z.string().nullable(),
@@ -464,7 +464,7 @@ export const contract = {
       summary: "Return an existing app's volumes to a scheduled backup. Their present contents are kept.",
       role: 'admin',
       risk: 'write',
-      touches: { app: 'name', action: 'restore its data' },
+      touches: { app: 'name', action: 'restore its data', excludesPermits: true },
       safeguard: 'undo',
       timeline: 'restore {name} from its backup',
       input: z.strictObject({

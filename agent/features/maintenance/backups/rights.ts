@@ -32,7 +32,12 @@ export function touchesOf({ platform, registry, policy, whereOf, serviceKeys }: 
     const apps = backup.schedule === null ? (backup.lastGood?.apps ?? []) : protectedServices(platform);
     const app = apps.find((name) => isProtected(platform, name));
     if (app === undefined) return [];
-    return [{ kind: 'admin', action: `${verb} its backup in ${backup.path}`, reason: `${app} is protected` }];
+    // A scheduled run does what its schedule says, whatever the input of the call that starts it.
+    const right = {
+      action: `${verb} the backup in ${backup.path}`,
+      ...(verb === 'start' && { isComplete: true as const }),
+    };
+    return [{ kind: 'admin', action: `${verb} its backup in ${backup.path}`, reason: `${app} is protected`, right }];
   };
   /**
    * Returns what starting a scheduled run touches. A run needs the rights to its backup, because it can delete the

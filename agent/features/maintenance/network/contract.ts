@@ -7,7 +7,6 @@ import { NETWORK_LIMITS } from './model/limits.ts';
 import { change, networkState, nodeNetwork, trial } from './model/schemas.ts';
 
 const nodes = z.array(nodeReference).max(NETWORK_LIMITS.nodesMax);
-const touches = { admin: 'change network settings' } as const;
 
 export const contract = {
   errors,
@@ -37,7 +36,7 @@ export const contract = {
       summary: 'Start an operation that sets an address or a Wi-Fi network. A node that is cut off reverts it.',
       role: 'admin',
       risk: 'write',
-      touches,
+      touches: 'computed',
       safeguard: 'approval',
       timeline: 'change network settings',
       input: z.strictObject({
@@ -79,7 +78,7 @@ export const contract = {
     'network.try': {
       summary: 'Apply a change on this node, and revert it unless the network still works.',
       access: 'work',
-      touches,
+      touches: 'computed',
       input: z.object({ node: z.string(), id: trial.shape.id, change, password: envelope.optional() }),
       output: z.null(),
     },

@@ -3,7 +3,7 @@ import type { Platform, Service } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { refusal } from './model/errors.ts';
-import { networkChange, PASSWORD_LABEL } from './kind.ts';
+import { networkChange, PASSWORD_LABEL, touchOfChange } from './kind.ts';
 import { checkOnNodes, planChange } from './plan.ts';
 import { NETWORK } from './port.ts';
 import { rescueIfMoved } from './rescue.ts';
@@ -17,6 +17,13 @@ export function start(platform: Platform): Service<'network'> {
   /** The description in progress, which concurrent callers share so that only one root script runs. */
   let describing: Promise<NetworkState> | undefined;
   return {
+    touches: {
+      'network.change': ({ nodes, change }) =>
+        (nodes === 'all' ? members.list() : nodes.map((node) => members.find(node))).map(({ name }) =>
+          touchOfChange(name, change),
+        ),
+      'network.try': ({ change }) => [touchOfChange(members.self().name, change)],
+    },
     api: {
       'network.list': async ({ nodes }, { signal }) => {
         const named = new Set(nodes.map((reference) => members.find(reference).aid));

@@ -4,7 +4,8 @@ import { nothing } from '#agent/platform/contract/inputs.ts';
 import { errors } from './errors.ts';
 import { clockSetting, nodeTime, reading } from './schemas.ts';
 
-const touches = { admin: 'set the time' } as const;
+// A typed time would be wrong after the wait for an approval.
+const touches = { admin: 'set the time', excludesPermits: true } as const;
 
 export const contract = {
   errors,

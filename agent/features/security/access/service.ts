@@ -32,5 +32,6 @@ export function start(platform: Platform): Service<'access'> {
 function verificationOf({ node }: Platform, { aid, name, access }: NodeView, by: Principal): readonly Touch[] {
   const wasInvitedByCaller = node.credentials.admittedThrough(by.node, 0).members.some((member) => member.aid === aid);
   if (access?.admission === 'verified' || wasInvitedByCaller) return [];
-  return [{ kind: 'admin', action: 'verify it', reason: `${name} was not invited through this node` }];
+  const right = { action: `confirm that the machine ${name} is yours`, detail: `its identity is ${aid}` };
+  return [{ kind: 'admin', action: 'verify it', reason: `${name} was not invited through this node`, right }];
 }

@@ -25,6 +25,7 @@ export function purgedObject(name: string): Touch {
     needs: 'role',
     excludesAgents: true,
     action: 'restore it',
+    right: { action: `restore ${name}, which was purged` },
     reason: `${name} was purged`,
     next: "Run this command where an admin's key is. If it has a passphrase, run `ssh-add` first.",
   };

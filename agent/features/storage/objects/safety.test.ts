@@ -77,7 +77,7 @@ test("a lone node's purge is hidden, named in the timeline and restorable; an ad
   ]);
   const user = a.platform('objects').as({ kind: 'key', name: 'app', node: '', role: 'user' });
   await expect(user.api.call('objects.restore', { name: 'photos/cat' })).rejects.toThrow('only an admin');
-  expect((await withoutKey(c, 'restore', 'photos/cat')).err).toContain('only an admin');
+  await expect(c.client.call('objects.restore', { name: 'photos/cat' })).rejects.toThrow('only an admin');
   const undone = await b.client.call('objects.revert-node', { node: c.node.status().self.aid, since: 0, dryRun: true });
   expect(undone.skips).toContainEqual({ name: 'photos/cat', reason: expect.stringContaining('only an admin') });
   expect((await store(a, 'restore', '-r', 'photos')).code).toBe(0);

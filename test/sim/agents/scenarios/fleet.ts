@@ -160,7 +160,8 @@ export const scenarios: Record<string, Scenario> = {
     const [a] = world.machines;
     const alerts = async () => (await a.api('alerts.list', {})).alerts.map(({ rule }) => rule);
     await world.must('service run notes --on b --volume data --yes -- serve');
-    await assert.rejects(device.apiWithoutKey('status.allow-absence', { node: 'b', forMs: DAY }), /only an admin/);
+    const { request } = await device.apiWithoutKey('status.allow-absence', { node: 'b', forMs: DAY });
+    await world.must(`deny ${request} --yes`);
     await assert.rejects(world.must('node away a --for 2d'), /is a voter/);
     assert.match(await world.must('node away b --for 2d'), /b +2 d +online/);
     world.faults.begin([device]);

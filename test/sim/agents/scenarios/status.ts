@@ -63,11 +63,13 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(await statusWithin(world, 15), /no alert receiver/);
   },
 
-  async 'a member without a key cannot accept a risk, by the method or in the store'(world) {
+  async 'a member without a key accepts no risk without an approval, by the method or in the store'(world) {
     await Owner.setUp(world, 3, 0);
     const [, member] = world.members;
     const code = 'ALERT_RECEIVER_MISSING';
-    await assert.rejects(member.apiWithoutKey('status.accept', { code }), /only an admin/);
+    const { request } = await member.apiWithoutKey('status.accept', { code });
+    assert.match(await world.must('requests'), /wants to /);
+    await member.apiWithoutKey('approvals.cancel', { request });
     const write = ({ host }) => host.platformFor(statusFeature).store.put(ACCEPTED_KEYS + code, ['alerts']);
     await assert.rejects(member.inAgent(write), /approv/);
     assert.match(await world.must('status'), /no alert receiver/);

@@ -145,7 +145,7 @@ export class Publisher {
     const wanted = endpointsOf(name, spec).filter((each) => !had.includes(each));
     const touches: Touch[] = [];
     const add = (reason: string, action: string): void =>
-      void touches.push({ kind: 'admin', reason, action, excludesAgents: true });
+      void touches.push({ kind: 'admin', reason, action, excludesAgents: true, excludesPermits: true });
     // A service that already has the real port counts too, because a change could spread it to every node.
     const webPort = [...wanted, ...occupiedBy(name, spec).map(describePort)].find((each) => WEB_PORTS.includes(each));
     const waitsForApproval = isMovingIn || this.#isProtected(name) || isPrivileged(spec);

@@ -89,7 +89,8 @@ export function privateFilesOf(platform: Platform, name: string, by: Principal):
   const next = isPairedManager(platform, by)
     ? "Do this on an admin device, or in `robonet ui` on an admin's computer."
     : undefined;
-  return { kind: 'admin', action: `use the private files of ${name}`, next };
+  const right = { action: `read the passwords and other private files of ${name}`, isComplete: true } as const;
+  return { kind: 'admin', action: `use the private files of ${name}`, next, right };
 }
 
 const unreadable = (name: string): Fault =>

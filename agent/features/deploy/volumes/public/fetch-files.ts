@@ -10,7 +10,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
-import { isFault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { escapesFolder } from '#core/node/portable-path.ts';
@@ -155,7 +155,12 @@ async function copyAll(
     if (!local.isNew) await requireOtherFile(client, volume, entry, local.path, signal);
     await syncFolders(local.path, target);
     const { sha256 } = await startOf(local.path);
-    await client.call('volumes.delete-copied', { ...file, sha256 }, { signal, timeoutMs: 0 });
+    await client
+      .call('volumes.delete-copied', { ...file, sha256 }, { signal, timeoutMs: 0 })
+      .catch((error: unknown) => {
+        // An approval would cover only this one file, so the command asks for none.
+        throw isFault(error) && error.lacking !== undefined ? new Fault(error, error.message) : error;
+      });
     result.deleted.push(entry.path);
   };
   const timer = systemClock

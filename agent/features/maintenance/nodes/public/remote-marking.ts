@@ -35,6 +35,9 @@ export const marking: OperationKind<Marking> = {
   name: 'tasks.make-remote',
   input,
   needsAdmin: true,
+  touches: ({ name }) => [
+    { kind: 'admin', action: `move the work and data of ${name} away, to make it a remote device` },
+  ],
   // A drain waits for tasks, and copies stored files.
   patienceMs: DAY,
   settleMs: SETTLE_MS,
