@@ -41,8 +41,10 @@ test('the role moves to a voter, which gives a blank machine Podman and admits i
   const keys = '/home/admin/.ssh/authorized_keys';
   const imager = (root) => appendFile(root + keys, `\n${publicKey}\n`);
   const porch = await lan.lab.addHost({ name: 'porch', kind: 'booted', alterations: [await podmanPackages(), imager] });
-  await until('porch was provisioned', ({ reports }) => reports.some((line) => /is a member|RN-/.test(line)));
-  expect((await roleOf()).reports.at(-1)).toContain('is a member');
+  // The laptop is tried too, and refuses the key.
+  const outcomeIn = ({ reports }) =>
+    reports.find((line) => line.includes(porch.address) && /is a member|RN-/.test(line));
+  expect((await until('porch was provisioned', outcomeIn)).value).toContain('is a member');
   expect(await robonetOk(laptop, ['node', 'porch'])).toMatchObject({ access: { admission: 'verified' } });
   // Only a confirmed node installs it unasked.
   await until('porch has Podman', () => porch.has('/usr/bin/podman'));
