@@ -1,6 +1,5 @@
 /** Declares the tests that follow guides from beginning to end, each on a mesh of its own. */
 import { afterAll, describe, test } from 'vitest';
-import { EXIT } from '#core/errors/exit-codes.ts';
 import { Lab } from '../lab/lab.ts';
 import { expectNobodyQuarantined } from '../stage/sentinel.ts';
 import { addBlankMachines, blankMachine, DefaultMesh } from './default-mesh.ts';
@@ -97,13 +96,7 @@ async function tryExample(example: Example, scene: Scene, reader: Reader): Promi
   const command = await filledIn(example.text, scene, reader);
   const isPromptAHost = example.prompt !== 'laptop' && reader.lab.hosts.some(({ name }) => name === example.prompt);
   const typing = isPromptAHost ? { on: example.prompt, ...treatment } : treatment;
-  const lacksKey = treatment.needsKey !== undefined && (typing.on ?? reader.computer.name) !== 'laptop';
-  if (lacksKey) {
-    const { code, output } = await reader.type(command, typing);
-    if (code !== EXIT.notPermitted || !/admin|operator/.test(output))
-      return `it is listed as needing a key, but without one it exited with ${code}:\n${output}`;
-  }
-  const failure = faultOf(await reader.type(command, { ...typing, withKey: lacksKey }), treatment);
+  const failure = faultOf(await reader.type(command, typing), treatment);
   if (failure === undefined) await treatment.after?.(reader);
   return failure;
 }

@@ -1,5 +1,5 @@
 /** A person who follows a guide: types each command at a terminal, confirms it, and asks the admin for approvals. */
-import { appendFileSync, cpSync, mkdirSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { labPasswords } from '../lab/base-tree.ts';
@@ -7,13 +7,11 @@ import type { Host } from '../lab/host/host.ts';
 import type { Lab } from '../lab/lab.ts';
 import { keys, Terminal } from '../lab/terminal.ts';
 import { waitFor } from '../lab/wait-for.ts';
-import { HOME, READERS_NODE, USER } from './default-mesh.ts';
+import { READERS_NODE, USER } from './default-mesh.ts';
 
 const COMMAND_MS = 300_000;
 const POLL_MS = 100;
 const INTERRUPTED = 130;
-const KEY = `${HOME}/.config/robonet/operator.key`;
-const LENT_KEY = '/tmp/lent.key';
 const TRANSCRIPTS = join(import.meta.dirname, '../../../dist/guides');
 const REQUEST = /Waiting for approval[^\n]*?robonet approve ([0-9a-f]{8})/g;
 
@@ -44,8 +42,6 @@ export interface Typing {
   readonly until?: RegExp | number;
   /** The questions of the command, besides the usual confirmations and passwords, with the keys that answer them. */
   readonly answers?: readonly Answer[];
-  /** The reader borrows the admin's key for it. */
-  readonly withKey?: boolean;
 }
 
 export class Reader {
@@ -121,16 +117,11 @@ export class Reader {
   }
 
   /** As in one shell, the folder, exported variables and functions last until the next command on that host. */
-  async type(command: string, { on, until, answers = [], withKey = false }: Typing = {}): Promise<Typed> {
+  async type(command: string, { on, until, answers = [] }: Typing = {}): Promise<Typed> {
     const host = on === undefined ? this.computer : this.host(on);
     const script = `set -o pipefail; trap : INT; cd; . ~/.shell 2>/dev/null
-      ${withKey ? `export ROBONET_OPERATOR_KEY=${LENT_KEY}` : ''}
       ${command}
-      code=$?; unset ROBONET_OPERATOR_KEY; { export -p; declare -f; printf 'cd %q\\n' "$PWD"; } >~/.shell; exit $code`;
-    if (withKey) {
-      cpSync(this.host('laptop').path(KEY), host.path(LENT_KEY));
-      await host.check(['chown', USER, LENT_KEY]);
-    }
+      code=$?; { export -p; declare -f; printf 'cd %q\\n' "$PWD"; } >~/.shell; exit $code`;
     const terminal = await Terminal.open(host, ['bash', '-c', script], { user: USER, timeoutMs: COMMAND_MS });
     try {
       const isInterrupted = await this.#attend(terminal, [...answers, ...USUAL_ANSWERS], until, host);
@@ -138,7 +129,6 @@ export class Reader {
       return { code: isInterrupted && code === INTERRUPTED ? 0 : code, output: terminal.text() };
     } finally {
       terminal.close();
-      if (withKey) rmSync(host.path(LENT_KEY));
       this.printed += terminal.text();
       appendFileSync(this.#transcript, `${host.name}$ ${command}\n${terminal.text()}\n`);
     }

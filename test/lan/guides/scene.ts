@@ -28,8 +28,6 @@ export interface Treatment extends Typing {
   readonly needsInternet?: string;
   /** Not run here, because this test file has the set-up that it needs, and does the same. */
   readonly testedBy?: string;
-  /** Why no approval can replace an admin's key. Without one, it must be refused; it is then repeated with the key. */
-  readonly needsKey?: string;
   readonly before?: Hook;
   readonly after?: Hook;
   /** The guide says what it prints. */

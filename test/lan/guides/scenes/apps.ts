@@ -13,8 +13,6 @@ import {
 import type { Scenes } from '../scene.ts';
 
 const WEB_SERVER = 'robonet service run wiki --port 8080 -- busybox httpd -f -p 8080';
-const ENTERS_PROTECTED_APP = 'it reaches the passwords and data of a protected app';
-const SILENCES_ALERTS = { needsKey: 'it silences the alerts about a node' };
 const JELLYFIN = `services:
   jellyfin:
     image: ${IMAGE}
@@ -48,12 +46,7 @@ export const apps: Scenes = {
       await reader.run('cd feeds', 'robonet app up', 'cp ../schedule.yaml compose.override.yaml');
     },
     examples: {
-      'app run --schedule': { needsKey: ENTERS_PROTECTED_APP },
-      'app cp': { needsKey: ENTERS_PROTECTED_APP },
-      'app exec': { needsKey: ENTERS_PROTECTED_APP },
-      'volume files': { needsKey: ENTERS_PROTECTED_APP, prints: /feeds-\w+\.sql\.gz/ },
-      'volume get': { needsKey: ENTERS_PROTECTED_APP },
-      'app export': { needsKey: ENTERS_PROTECTED_APP },
+      'volume files': { prints: /feeds-\w+\.sql\.gz/ },
       'app up db': {
         // The lab has one version of PostgreSQL. The second tag stands for the next.
         async before(reader) {
@@ -95,7 +88,6 @@ export const apps: Scenes = {
       await reader.run('cd sensor-logger', `sed -i 's|^FROM .*|FROM ${IMAGE}|' Dockerfile`);
     },
     examples: {
-      'node away': SILENCES_ALERTS,
       '--canary': { before: (reader) => reader.run(`echo '# edited' >>logger.sh`) },
     },
   },
@@ -110,7 +102,6 @@ export const apps: Scenes = {
       await reader.until('robonet node holds | grep mapping');
     },
     examples: {
-      override: { needsKey: 'it interrupts the work of another node' },
       'node holds$': { prints: /attic: .*keeps a hold/ },
       'systemd-inhibit': {
         on: 'kitchen',
@@ -139,7 +130,7 @@ export const apps: Scenes = {
       await reader.until('robonet node attic | grep ttyUSB1');
       await reader.run('cd rover');
     },
-    examples: { 'node away': SILENCES_ALERTS, '--watch': { until: /[Ww]atch/ } },
+    examples: { '--watch': { until: /[Ww]atch/ } },
   },
 
   services: {

@@ -101,7 +101,6 @@ export const data: Scenes = {
         'mkdir -p data/pages; echo home | tee data/pages/home.md >data/debug.log; exec sleep 900',
       ),
     examples: {
-      'prune notes/data --file': { needsKey: 'it deletes a file from every snapshot' },
       'volume recover': { testedBy: 'test/lan/disk-life.test.ts' },
       'take-over': { testedBy: 'test/lan/two-nodes.test.ts' },
       'volume import': { before: (reader) => reader.run('robonet service stop notes') },

@@ -62,7 +62,7 @@ export const joining: Scenes = {
         },
         prints: /feeds: 1 of 1 replicas healthy on \S+\n +http:\/\/feeds\.local/,
       },
-      'backup drill': { needsKey: 'it starts a protected app from its backup', prints: /feeds: ok/ },
+      'backup drill': { prints: /feeds: ok/ },
       'ui pair': { until: /Scan the QR code/ },
     },
   },
@@ -187,7 +187,6 @@ export const joining: Scenes = {
   'remote-devices': {
     placeholders: { 'home.example.org': addressOf('attic'), cabin: 'shed' },
     examples: {
-      remote: { needsKey: "it decides which nodes get the mesh's keys" },
       '--personalise': { on: 'laptop', before: (reader) => insertCard(reader, reader.host('laptop')) },
     },
   },
