@@ -22,7 +22,7 @@ export async function placeAdminStep(
   if (target !== undefined && !online.some(({ aid }) => aid === target.aid)) return `${target.name} is unreachable`;
   const origin = online.find(({ aid }) => aid === run.origin);
   for (const { aid } of preferredNodes(platform, run, origin, target)) {
-    if (aid === origin?.aid) break;
+    // The origin is asked too, because a node counts as online for some seconds after it has failed.
     const question = { run: run.id, activity };
     if (
       (await rpc.call(aid, 'workflows.may-start', question, { timeoutMs: ANSWER_MS_MAX }).catch(ignoreFault)) === true

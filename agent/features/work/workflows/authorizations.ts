@@ -37,6 +37,11 @@ export interface Permit {
   readonly inputs: Readonly<Record<string, string>>;
   /** The admin who allowed the workflow. Absent if an older agent recorded the permit. */
   readonly author?: Author | undefined;
+  /**
+   * Set if the voters have verified the author. The author's signature cannot be checked again once the node that made
+   * it has been removed, or on a node that has never been linked with it.
+   */
+  readonly isAuthorVerified?: boolean;
   /** The approval steps whose results this run reuses from the run that it retries. */
   readonly approved?: readonly string[] | undefined;
 }
@@ -110,7 +115,7 @@ export class Authorizations {
     if (!([2, 1] as const).some((rules) => isAsWritten(written, activity, { inputs, rules }))) return undefined;
     const { authority } = this.#platform;
     const principal = authority.ofAuthor(author, subjectOf(version), `workflow ${workflow.name}`);
-    if (author !== undefined && authority.rightsOf(author, subjectOf(version)).role !== 'admin')
+    if (author !== undefined && this.#roleOf(author, version, permit) !== 'admin')
       throw new Fault(
         ERROR_CODE.operatorNotPermitted,
         `this step needs the role admin, which ${author.name} no longer has`,
@@ -124,6 +129,13 @@ export class Authorizations {
         'this step needs the role admin, and no admin has signed the approval before it',
       );
     return { ...principal, role: 'admin' };
+  }
+
+  #roleOf(author: Author, version: string, { isAuthorVerified = false }: Permit): string | null | undefined {
+    const { authority, node } = this.#platform;
+    return isAuthorVerified
+      ? node.credentials.operator(author.key ?? '')?.role
+      : authority.rightsOf(author, subjectOf(version)).role;
   }
 
   /**

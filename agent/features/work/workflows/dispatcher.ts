@@ -3,6 +3,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
+import type { Millis } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { placeAdminStep } from './admin-placement.ts';
 import type { AttemptRequest } from './contract.ts';
@@ -24,6 +25,10 @@ const WAIT_MS = 2_000;
 const CALL_MS_MAX = 6_000;
 /** How long a repeatable step's node may be offline before the step starts elsewhere. */
 const LOST_MS = 2_000;
+/** How long any other step's node must be offline before the step gives way to the workflow's next run. */
+const GIVE_WAY_AFTER_MS = 30_000;
+/** How long before that next run the step gives way, so that its own run has ended by then. */
+const GIVE_WAY_EARLY_MS = 10_000;
 
 export class Dispatcher {
   readonly #platform: Platform;
@@ -34,7 +39,8 @@ export class Dispatcher {
     this.#platform = platform;
   }
 
-  async perform(run: RunRecord, work: Work, reason: string): Promise<Result> {
+  /** `nextRunAt` is the wall-clock time of the workflow's first scheduled run after this one, or Infinity. */
+  async perform(run: RunRecord, work: Work, reason: string, nextRunAt: Millis): Promise<Result> {
     const { key, number, step, role, timeoutMs, isOutputUsed } = work;
     const { attachments = {}, ...activity } = work.activity;
     const versions = { ...work.versions };
@@ -71,6 +77,7 @@ export class Dispatcher {
           isOutputUsed,
         },
         work,
+        () => this.#blocksNextRun(run, activity, nextRunAt),
       );
     } finally {
       endSpan();
@@ -161,10 +168,18 @@ export class Dispatcher {
     }
   }
 
+  /** Whether the workflow's next run is due, and another node could take this step of it. */
+  async #blocksNextRun(run: RunRecord, activity: Activity, nextRunAt: Millis): Promise<boolean> {
+    if (this.#platform.clock.wall() < nextRunAt - GIVE_WAY_EARLY_MS) return false;
+    const found = await this.#candidates(run, activity);
+    return typeof found !== 'string' && found.length > 0;
+  }
+
   async #follow(
     { aid, name }: Pick<NodeView, 'aid' | 'name'>,
     request: AttemptRequest,
     { update, annotate, signal, activity }: Work,
+    blocksNextRun: () => Promise<boolean>,
   ): Promise<Result> {
     const handleKey = (activity.action ?? activity.operation) === undefined ? 'task' : 'request';
     let told: string | null = null;
@@ -195,6 +210,8 @@ export class Dispatcher {
         return { error: `${name} became unreachable`, lost: true };
       else if (this.#platform.node.credentials.removal(aid) !== undefined)
         return { error: `${name} was removed from the mesh, so the outcome is unknown` };
+      else if (systemClock.mono() - onlineAt > GIVE_WAY_AFTER_MS && (await blocksNextRun()))
+        return { error: `${name} is still unreachable and the next run is due, so the outcome is unknown` };
       if (note !== told) await update({ state: note === null ? 'running' : 'waiting', note });
       told = note;
       if (note !== null) await systemClock.sleep(PAUSE_MS, { signal });

@@ -1,9 +1,11 @@
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { eventually, featuresWith, startAgents } from '#test/kit/agents.ts';
 import { runRobonet } from '#test/kit/command-line.ts';
+import { Authorizations } from './authorizations.ts';
 import { MeshPermits } from './mesh-permits.ts';
 import { Repository } from './repository.ts';
 
@@ -17,6 +19,7 @@ const features = featuresWith('images', ({ api }) => ({
     ...api,
     'images.prune': (input, context) => {
       calls.push({ name: input.image, node: context.principal.node, role: context.principal.role });
+      if (input.image === 'stuck:1' && callsOf('stuck').length === 1) return once(context.signal, 'abort');
       return api['images.prune']({ dryRun: true }, context);
     },
   },
@@ -103,6 +106,39 @@ test('a run that a node starts without a key gets no rights from the permit', as
   const { id } = await attic.client.call('workflows.run', { workflow: 'checked' });
   await eventually(() => expect(repositoryOf(attic).runs.get(id)).toBeDefined());
   expect(permitsOf(attic).ofRun(id)).toBeUndefined();
+});
+
+test("a permit lasts while its author is an admin, also if the signing node's keys are unknown", async () => {
+  const platform = attic.platform('workflows');
+  const { version, author } = repositoryOf(attic).saved.get('checked');
+  const workflow = repositoryOf(attic).definitions.get(version);
+  const request = { run: 'r', version, step: 'step', role: 'main', activity: workflow.steps.step };
+  const adminOf = (isAuthorVerified) =>
+    new Authorizations(platform, undefined, []).adminOf(request, { workflow, version, inputs: {}, author, isAuthorVerified });
+  const unknown = vi.spyOn(platform.authority, 'isSigned').mockReturnValue(undefined);
+  await expect(adminOf(false)).rejects.toThrow('needs the role admin');
+  expect(await adminOf(true)).toMatchObject({ role: 'admin', key: author.key });
+  const admin = platform.node.credentials.operator(author.key);
+  const operator = vi.spyOn(platform.node.credentials, 'operator').mockReturnValue({ ...admin, role: 'user' });
+  await expect(adminOf(true)).rejects.toThrow('needs the role admin');
+  operator.mockReturnValue(undefined);
+  await expect(adminOf(true)).rejects.toThrow('no longer an operator');
+  for (const spy of [unknown, operator]) spy.mockRestore();
+});
+
+test('a step whose node has failed gives way to the next scheduled run', async () => {
+  await apply('stuck', { every: '1m' });
+  while (callsOf('stuck').length === 0) await sleep(1_000);
+  const failed = mesh.agents.find(({ node }) => node.status().self.aid === callsOf('stuck')[0].node);
+  const other = mesh.agents.find((agent) => agent !== failed && agent !== laptop);
+  const list = () => other.client.call('workflows.list', { name: 'stuck' });
+  await failed.stop();
+  await sleep(35_000);
+  expect((await list()).runs).toMatchObject([{ state: 'running' }]);
+  await sleep(25_000);
+  await eventually(async () => expect((await list()).runs).toMatchObject([{ state: 'succeeded' }, { state: 'failed' }]));
+  await failed.start();
+  await laptop.robonet(['workflow', 'remove', 'stuck', '--yes']);
 });
 
 test("an admin's schedule from a laptop runs once each time on a node that stays on, also while the laptop is off", async () => {

@@ -50,11 +50,13 @@ export class MeshPermits {
     const saved = run && this.#repository.saved.get(run.workflow);
     if (run === undefined || saved?.version !== run.version || run.retry !== null || !this.has(run.workflow))
       return undefined;
-    const author = run.trigger.kind === 'manual' ? run.author : saved.author;
+    const isTriggered = run.trigger.kind !== 'manual';
+    const author = isTriggered ? saved.author : run.author;
     // A revoked author keeps the permit, so that the step fails with that reason.
-    if (run.trigger.kind === 'manual' && !this.#isAdminWithKey(author, run.version)) return undefined;
+    if (!isTriggered && !this.#isAdminWithKey(author, run.version)) return undefined;
     const workflow = this.#repository.definitions.get(run.version);
-    return workflow && { workflow, version: run.version, inputs: defaultsOf(workflow), author };
+    if (workflow === undefined) return undefined;
+    return { workflow, version: run.version, inputs: defaultsOf(workflow), author, isAuthorVerified: isTriggered };
   }
 
   /** Whether the voters would approve a permit for this record now. */

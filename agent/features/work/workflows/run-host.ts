@@ -19,6 +19,7 @@ import { runQuery } from './run-query.ts';
 import { isScheduleName } from './public/schedule-draft.ts';
 import { loadJson, storeText } from './stored-values.ts';
 import { setWallTimer } from './timers.ts';
+import { isTimed, nextAfter } from './public/timing.ts';
 
 const NOTIFICATION_CHARACTERS_MAX = 1_000;
 const STOP_MS_MAX = 5_000;
@@ -101,7 +102,17 @@ export class RunHost implements Host {
       this.#run,
       work,
       Buffer.from(reason).toString('utf8', 0, APPROVAL_LIMITS.reasonBytesMax - 2),
+      this.#nextRunAt(),
     );
+  }
+
+  /** Returns the first time after this run's start at which the saved workflow is due, or Infinity. */
+  #nextRunAt(): Millis {
+    const { repository } = this.#context.term;
+    const saved = repository.saved.get(this.#run.workflow);
+    if (saved === undefined) return Infinity;
+    const timed = (repository.definition(saved.version).triggers ?? []).filter(isTimed);
+    return Math.min(...timed.map((trigger) => nextAfter(trigger, this.#run.startedAt, saved.zone)));
   }
 
   async stop(work: Work): Promise<Outcome | undefined> {
