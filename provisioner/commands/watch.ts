@@ -22,6 +22,7 @@ import { adopted, keyOf, type Memory, reasonToWait, refused, seen, withoutPauses
 import { readMemory, writeMemory } from '#provisioner/watch/memory-file.ts';
 import { decide, DEFAULT_MAKERS, isMadeBy, WATCH_POLICIES, type Welcome } from '#provisioner/watch/policy.ts';
 import { type Proofs, readProofs } from '#provisioner/watch/proofs.ts';
+import { ADOPTION_BEGUN, SECRET_LEFT } from '#provisioner/watch/wording.ts';
 import { offlineMemberWith } from '#provisioner/fleet/replace.ts';
 import { findSponsor, parallelOf } from './colonize.ts';
 import type { NamedHost } from './reach.ts';
@@ -83,6 +84,8 @@ class Watch {
   readonly #welcome: Welcome<NamedHost>;
   readonly #path: string;
   readonly #said = new Map<string, string>();
+  /** The members that are known to have nothing left of the key line that this watch could remove. */
+  readonly #finished = new Set<string>();
   #memory: Memory;
   #proofs: Proofs;
 
@@ -150,7 +153,9 @@ class Watch {
   async #judge(row: HostRow, isKnownBoard: boolean): Promise<Chosen | null> {
     const key = keyOf(row);
     if (row.standing === 'pending') this.#say(key, row, 'pending', `${row.because}; \`robonet requests\` shows it`);
+    if (row.standing === 'member') return this.#judgeMember(row);
     if (row.standing !== 'candidate') return null;
+    this.#finished.delete(key);
     const reason = reasonToWait(this.#memory, key, Date.now(), isKnownBoard);
     if (reason !== undefined) {
       this.#say(key, row, 'left', reason);
@@ -184,6 +189,19 @@ class Watch {
     return null;
   }
 
+  /**
+   * A card keeps the secret if it, or the provisioning node, fails just after it has joined. Only a login shows that, so
+   * each member is tried until it has refused the key, has shown no proof, or has been finished.
+   */
+  #judgeMember(row: HostRow): Chosen | null {
+    const key = keyOf(row);
+    const mayHaveSecret = this.#proofs.cardSecret !== undefined && row.sshBanner !== null && !this.#finished.has(key);
+    const decision = decide(row, this.#welcome);
+    if (!mayHaveSecret || decision.kind !== 'adopt' || this.#invocation.flag('dryRun')) return null;
+    const alias = this.#run.reach.acceptsNewHostKeys && { hostKeyAlias: `new-${Date.now()}-${key}` };
+    return { row, host: decision.invited ?? { ...hostOfRow(row, null), ...alias }, chosenBy: 'policy' };
+  }
+
   async #adopt({ row, host, chosenBy }: Chosen, sponsor: Sponsor): Promise<void> {
     const key = keyOf(row);
     const invocation = this.#invocation;
@@ -192,7 +210,8 @@ class Watch {
       this.#say(key, row, 'would-adopt', 'would be provisioned');
       return;
     }
-    this.#say(key, row, 'adopting', 'is being provisioned');
+    const isMember = row.standing === 'member';
+    if (!isMember) this.#say(key, row, 'adopting', ADOPTION_BEGUN);
     let hostKey: string | undefined;
     const newcomer: Newcomer = {
       host: this.#run.reach.bind(host, ({ fingerprint }) => {
@@ -205,8 +224,8 @@ class Watch {
     const { outcome, isProven, leftovers } = await adopt(newcomer, {
       sponsor,
       proofs: this.#proofs,
-      needsProof: this.#welcome.policy === 'prepared',
-      trustsKnownHosts: invocation.flag('verify'),
+      needsProof: isMember || this.#welcome.policy === 'prepared',
+      trustsKnownHosts: !isMember && invocation.flag('verify'),
       removedKey: invocation.text('removeKey'),
       images: findAgentImages(invocation.text('agents') ?? null),
       found: null,
@@ -225,6 +244,12 @@ class Watch {
       signal,
     });
     const result = { ...outcomeDocument(outcome), hostKey, isProven, leftovers };
+    if (outcome.kind === 'failed' && isMember) {
+      const { message, code, retry } = outcome.fault;
+      if (isProven) this.#say(key, row, 'refused', `${SECRET_LEFT}: ${message}`, { ...result, leftovers: [SECRET_LEFT] });
+      else if (code === ERROR_CODE.hostUnproven || retry === 'never') this.#finished.add(key);
+      return;
+    }
     if (outcome.kind === 'failed') {
       const { message, next, code } = outcome.fault;
       const retry = this.#retryOf(outcome.fault, row);
@@ -233,6 +258,7 @@ class Watch {
       return;
     }
     this.#memory = adopted(this.#memory, key);
+    if (leftovers.length === 0) this.#finished.add(key);
     // On a provisioning node, the approval of `colonize on` already covers the machines that prove themselves.
     if (outcome.kind === 'joined' && isProven && env['ROBONET_COLONIZE_ROLE'] === undefined) {
       const refusal = await sponsor.confirm([outcome.fingerprint], signal);

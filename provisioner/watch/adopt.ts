@@ -12,6 +12,7 @@ import { asRoot } from '#provisioner/ssh/as-root.ts';
 import type { SshSession } from '#provisioner/ssh/session.ts';
 import { eraseSecret, showsSecret } from './card-proof.ts';
 import type { Proofs } from './proofs.ts';
+import { SECRET_LEFT } from './wording.ts';
 
 export interface Newcomer {
   readonly host: FleetHost;
@@ -91,7 +92,7 @@ async function adoptIn(session: SshSession, newcomer: Newcomer, options: AdoptOp
   const erase = async (): Promise<boolean> =>
     eraseSecret(session, asRoot(session, await findRootAccess(session, sudoPassword)));
   if (isCard && (await erase().catch(ignoreFault)) !== true)
-    leftovers.push('still has the secret of the key line, with which another machine could pose as yours');
+    leftovers.push(SECRET_LEFT);
   if (options.removedKey !== undefined && !(await removeKey(session, options.removedKey)))
     leftovers.push('still accepts the SSH key of the provisioning node');
   return { outcome, isProven, leftovers };
@@ -99,11 +100,18 @@ async function adoptIn(session: SshSession, newcomer: Newcomer, options: AdoptOp
 
 /**
  * Removes an authorized key, so that the provisioning node does not keep root access to every machine. Returns false if
- * the key remains.
+ * the key remains. Some versions of Imager put several keys on one line, so the others on that line are kept.
  */
 async function removeKey(session: SshSession, key: string): Promise<boolean> {
   const encoded = /AAAA[A-Za-z0-9+/]{40,}/.exec(key)?.[0];
   if (encoded === undefined) return false;
-  const argv = ['sed', '-i', `\\,${encoded},d`, '.ssh/authorized_keys'];
+  const own = encoded.replaceAll('+', '[+]');
+  const other = '(ssh|ecdsa|sk)-[^ ]+ +AAAA';
+  const script = [
+    `s,(${other}.*) +[^ ]+ +${own}=*( +robonet-[^ ]*)?,\\1,`,
+    `s,^.*${own}=*( +[^ ]+)? +(${other}),\\2,`,
+    `\\,${own},d`,
+  ];
+  const argv = ['sed', '-E', '-i', script.join(';'), '.ssh/authorized_keys'];
   return (await session.run({ argv }).catch(ignoreFault))?.exitCode === 0;
 }

@@ -21,7 +21,7 @@ import { readValue } from '#agent/lib/secrets/read-value.ts';
 import { DEFAULT_USER, sealPassword } from './colonize/changes.ts';
 import { exportAgents, tryOptions } from './colonize/appliance.ts';
 import { ARCHITECTURES, REPLACE_KEY, ROLE_REQUEST, type RoleView } from './public/assignment.ts';
-import { ASK_PASSWORD, recipientLines, takePassword, userOf, withDefaults } from './colonize/options.ts';
+import { ASK_PASSWORD, droppedOptions, isOnlyPassword, optionsAfter, recipientLines, takePassword, userOf, withDefaults } from './colonize/options.ts';
 import { netbootSteps } from './public/pcs.ts';
 
 const START_MS_MAX = 3 * MINUTE;
@@ -89,24 +89,23 @@ export async function assignRole(invocation: Invocation, context: VerbContext): 
   const client = clientFor(invocation);
   const status = await client.call('status', {}, { signal });
   const before = await readRole(client, signal);
-  const node = findMember(
-    membersOf(status),
-    invocation.text('on') ?? (invocation.flag('newKey') ? before?.node : undefined) ?? status.self.aid,
-  );
+  const newKey = invocation.flag('newKey');
+  // A new key or a new password changes nothing else.
+  const kept = newKey || isOnlyPassword(invocation.arguments) ? before : null;
+  const node = findMember(membersOf(status), invocation.text('on') ?? kept?.node ?? status.self.aid);
   const earlier = before?.options ?? [];
   const release = invocation.text('release') ?? before?.netboot?.release;
   const netboot = wantsNetboot(invocation)
     ? { release, installsEmpty: invocation.flag('installEmpty') }
-    : invocation.flag('newKey')
-      ? before?.netboot
-      : undefined;
+    : kept?.netboot;
   if (before?.netboot && !netboot) output.note('Without --netboot, network boots are no longer answered.');
-  const given = invocation.arguments.length > 0 ? invocation.arguments : earlier;
+  const given = optionsAfter(earlier, invocation.arguments);
   const words = withDefaults(given.length === 0 && !netboot ? ['--user', DEFAULT_USER] : given, !netboot);
-  const newKey = invocation.flag('newKey');
   const password = given === earlier ? undefined : takePassword(words);
   const options = password?.options ?? words;
   output.note(...recipientLines(options).map(printable));
+  const dropped = droppedOptions(earlier, options).join(' ');
+  if (dropped !== '') output.note(printable(`These earlier options no longer apply: ${dropped}`));
   const what = [
     `give ${node.name} the colonize role: provision --watch ${options.join(' ')}`,
     ...(newKey ? [REPLACE_KEY] : []),
@@ -117,6 +116,7 @@ export async function assignRole(invocation: Invocation, context: VerbContext): 
     approval: await client.call('approvals.preview', ROLE_REQUEST, { signal }),
   });
   const run = async (): Promise<undefined> => {
+    await client.checkRole('onboarding.set-role', signal);
     output.note('checking the options with a LAN scan that changes nothing');
     await tryOptions(selfCommand(), options, signal, { ...invocation.env, ROBONET_PROGRAM: 'provision' });
     const sudoPassword = password && (await sealPassword(client, node, await readPassword(password.file, signal)));

@@ -7,7 +7,7 @@ import type { Problem } from '#agent/platform/health/health.ts';
 import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { COLONIZE } from '#agent/platform/peers/colonize-skill.ts';
 import { type RootUnit, startRootUnit } from '#agent/platform/workloads/root-unit.ts';
-import { inTerminal } from '#core/errors/advice.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
@@ -36,12 +36,13 @@ import {
   type WantedRole,
 } from '../public/assignment.ts';
 import { isOwn, Materials } from './materials.ts';
-import { machineProblems } from './problems.ts';
+import { exposureOf, keyHoldersOf, recordKeyHolders } from './key-holders.ts';
+import { exposedLineProblem, machineProblems, REPLACE_LINE } from './problems.ts';
 import { requestConfirmation, requestRole } from './requests.ts';
 import { type Machine, WatchLog } from './watch-log.ts';
 import { ASK_PASSWORD, SUDO_SECRET, usesSecret } from './options.ts';
 import type { Consequence, NodeChange } from '#agent/platform/health/consequence.ts';
-import { roleConsequences } from './consequences.ts';
+import { keyLineConsequences, roleConsequences } from './consequences.ts';
 
 const CHECK_MS = 5 * SECOND;
 const FETCH_RETRY_MS = 60 * SECOND;
@@ -51,14 +52,22 @@ const keyMissing = (): Fault =>
     next: inTerminal('Start a voter, or make a new key with `robonet colonize on --new-key`.'),
   });
 
+/** The running provisioner, and what it was started with. */
+interface Watcher {
+  readonly unit: RootUnit;
+  readonly revision: number;
+  readonly password: string;
+  /** Whether the key line counts as a proof. */
+  readonly trustsLine: boolean;
+  failure?: Error;
+}
+
 export class MeshRole {
   readonly materials: Materials;
   readonly #platform: Platform;
   readonly #announce: (skills: readonly string[]) => void;
   readonly #loop: RunningLoop;
-  #watcher:
-    | { readonly unit: RootUnit; readonly revision: number; readonly password: string; failure?: Error }
-    | undefined;
+  #watcher: Watcher | undefined;
   #netboot: NetbootServer | undefined;
   readonly #log = new WatchLog();
   #confirmedHosts: { readonly text: string; readonly path: string } | undefined;
@@ -86,6 +95,9 @@ export class MeshRole {
   /** Returns the key line from this node, or else from another that has the key. That node checks `by` itself. */
   async keyLine(by: Principal): Promise<string> {
     const role = this.#confirmingRole();
+    const exposure = exposureOf(this.#platform, role);
+    if (exposure !== undefined)
+      throw new Fault(ERROR_CODE.colonizeRoleRefused, exposure, { next: advise`To get a new line, run ${REPLACE_LINE}.` });
     let failure: unknown = keyMissing();
     if (this.materials.keyOf(role.publicKey) !== undefined) return this.ownKeyLine();
     for (const { aid } of this.#sources(role)) {
@@ -122,7 +134,7 @@ export class MeshRole {
     );
     const { netbootObstacle = 'no node has taken the role', pcs = [] } = activity ?? {};
     return {
-      node: role.node,
+      node: members.get(role.node) === undefined ? holder?.aid : role.node,
       ...(role.netboot && { netboot: role.netboot, netbootObstacle, pcs }),
       holder: activity?.revision === role.revision ? (holder?.name ?? null) : null,
       standbys: standbys.map(({ name }) => name),
@@ -147,12 +159,23 @@ export class MeshRole {
   }
 
   problems(): readonly Problem[] {
-    return [...machineProblems(this.#platform, this.#machines()), ...(this.#netboot?.pcs.problems() ?? [])];
+    const role = this.#role();
+    const exposure = role !== undefined && confirmsProven(role) ? exposureOf(this.#platform, role) : undefined;
+    return [
+      ...(exposure === undefined ? [] : [exposedLineProblem(exposure)]),
+      ...machineProblems(this.#platform, this.#machines()),
+      ...(this.#netboot?.pcs.problems() ?? []),
+    ];
   }
 
   consequences(node: NodeView, change: NodeChange): readonly Consequence[] {
     const role = this.#role();
-    return role === undefined ? [] : roleConsequences(role, this.#platform.members.list(), node, change);
+    if (role === undefined) return [];
+    const holders = this.#trustsLine(role) ? keyHoldersOf(this.#platform, role) : [];
+    return [
+      ...roleConsequences(role, this.#platform.members.list(), node, change),
+      ...keyLineConsequences(holders, node, change),
+    ];
   }
 
   keyFor(aid: string): KeyPair | null {
@@ -181,6 +204,10 @@ export class MeshRole {
     });
   }
 
+  #trustsLine(role: Assignment): boolean {
+    return confirmsProven(role) && exposureOf(this.#platform, role) === undefined;
+  }
+
   /** The other online nodes that may have the SSH key and the agents. */
   #sources(role: Assignment): readonly NodeView[] {
     const online = this.#platform.members.list().filter(({ self, liveness }) => !self && liveness === 'up');
@@ -191,7 +218,11 @@ export class MeshRole {
     const { clock, members } = this.#platform;
     const isMember = (host: string): boolean =>
       members.list().some(({ address, liveness }) => liveness === 'up' && address?.startsWith(`${host}:`) === true);
-    return this.#watcher === undefined ? [] : this.#log.machines(clock.mono(), isMember);
+    if (this.#watcher === undefined) return [];
+    const machines = this.#log.machines(clock.mono(), isMember);
+    if (this.#watcher.trustsLine) return machines;
+    const text = 'it accepts the SSH key, but the present key line is no proof';
+    return machines.map((machine) => (machine.state === 'listed' ? { ...machine, text } : machine));
   }
 
   #isCandidate(role: Assignment, aid: string): boolean {
@@ -218,6 +249,8 @@ export class MeshRole {
       await this.#stopWatcher();
       return this.#announce([]);
     }
+    // Without a quorum the record waits for a later round. No node can be removed meanwhile.
+    await recordKeyHolders(this.#platform, role).catch(ignoreFault);
     const password = await this.#passwordFor(role);
     if (password === undefined) {
       await this.#stopWatcher();
@@ -234,7 +267,10 @@ export class MeshRole {
     if (this.#watcher === undefined) this.#announce([READY_SKILL]);
     const isHolder = holderOf(role, members.list())?.self === true;
     const failure = this.#watcher?.failure;
-    const isCurrent = this.#watcher?.revision === role.revision && this.#watcher.password === password;
+    const isCurrent =
+      this.#watcher?.revision === role.revision &&
+      this.#watcher.password === password &&
+      this.#watcher.trustsLine === this.#trustsLine(role);
     if (!isHolder || failure !== undefined || !isCurrent) await this.#stopWatcher();
     if (isHolder) this.#writeConfirmedHosts();
     if (isHolder && this.#watcher === undefined) await this.#startWatcher(role, key, password);
@@ -308,8 +344,9 @@ export class MeshRole {
     const { options, publicKey, revision } = role;
     const { materials } = this;
     for (const arch of ARCHITECTURES) await materials.packIfOwn(arch);
+    const trustsLine = this.#trustsLine(role);
     const proofs = [
-      ...['--card-key', materials.writePrivate('id_ed25519.line', keyLineOf(key))],
+      ...(trustsLine ? ['--card-key', materials.writePrivate('id_ed25519.line', keyLineOf(key))] : []),
       ...['--confirmed-hosts', this.#writeConfirmedHosts()],
     ];
     const command = [
@@ -327,7 +364,7 @@ export class MeshRole {
     ];
     const unit = await startRootUnit(command);
     unit.child.stdin?.end(password);
-    this.#watcher = { unit, revision, password };
+    this.#watcher = { unit, revision, password, trustsLine };
     createInterface({ input: unit.child.stdout }).on('line', (line) => this.#report(line));
     void unit.ended.then((error = new Error('the provisioner has exited')) => {
       if (this.#watcher?.unit !== unit) return;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { recipientLines, takePassword, usesSecret, withDefaults, withUser } from './options.ts';
+import { droppedOptions, optionsAfter, recipientLines, takePassword, usesSecret, withDefaults, withUser } from './options.ts';
 
 test.each([
   ['--ask-sudo-password', '-'],
@@ -29,4 +29,14 @@ test.each([
   ['--user=pi --accept-new --podman', '--policy prepared --accept-new --podman --user owner'],
 ])('%s gets the defaults and another user, and keeps its other options', (typed, expected) => {
   expect(withUser(withDefaults(typed.split(' ')), 'owner').join(' ')).toBe(expected);
+});
+
+test.each([
+  ['--ask-sudo-password', '--user pi --accept-new --ask-sudo-password', ['--sudo-password-file -']],
+  ['--sudo-password-file -', '--user pi --accept-new --sudo-password-file -', []],
+  ['--accept-new --podman', '--accept-new --podman', ['--user pi', '--sudo-password-file -']],
+])('after earlier options, %s results in %s', (typed, expected, dropped) => {
+  const earlier = '--user pi --sudo-password-file - --accept-new'.split(' ');
+  const next = optionsAfter(earlier, typed.split(' '));
+  expect([next.join(' '), droppedOptions(earlier, next)]).toEqual([expected, dropped]);
 });

@@ -52,9 +52,27 @@ function withoutOption(words: Words, option: string): Words {
   );
 }
 
+const withoutPassword = (words: Words): Words =>
+  withoutOption(words, PASSWORD_FILE).filter((word) => word !== ASK_PASSWORD);
+
+/** Whether the words give a sudo password, and nothing else. */
+export const isOnlyPassword = (words: Words): boolean => words.length > 0 && withoutPassword(words).length === 0;
+
+/** Returns the options that follow from those `typed`. No option, or a password alone, keeps the `earlier` ones. */
+export function optionsAfter(earlier: Words, typed: Words): Words {
+  if (typed.length === 0) return earlier;
+  return isOnlyPassword(typed) ? [...withoutPassword(earlier), ...typed] : typed;
+}
+
+/** Returns the `earlier` options, each with its value, that `next` lacks. */
+export function droppedOptions(earlier: Words, next: Words): Words {
+  const optionsOf = (words: Words): Words => (words.length === 0 ? [] : words.join(' ').split(/ (?=--?[a-z])/));
+  return optionsOf(earlier).filter((option) => !optionsOf(next).includes(option));
+}
+
 /** Returns the options, rewritten to take the sudo password from the mesh's secret. */
 export function withSecret(words: Words): Words {
-  return [...withoutOption(words, PASSWORD_FILE).filter((word) => word !== ASK_PASSWORD), PASSWORD_FILE, '-'];
+  return [...withoutPassword(words), PASSWORD_FILE, '-'];
 }
 
 /**

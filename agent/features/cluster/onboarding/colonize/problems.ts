@@ -7,6 +7,21 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { type Newcomer, questionsAbout } from './newcomers.ts';
 import type { Machine } from './watch-log.ts';
 
+export const REPLACE_LINE = remedy('repairs', 'colonize on --new-key', null, {
+  page: { title: 'New machines', panel: 'new-machines' },
+});
+
+export function exposedLineProblem(exposure: string): Problem {
+  return {
+    code: 'COLONIZE_FAILED',
+    subject: 'key line',
+    severity: 'warning',
+    scope: 'mesh',
+    text: `${exposure}, so new cards wait until you confirm them`,
+    ...advise`Run ${REPLACE_LINE}, and put the new line on the cards that have not joined yet.`,
+  };
+}
+
 export function machineProblems(platform: Platform, machines: readonly Machine[]): readonly Problem[] {
   return [...machines.flatMap(failureOf), ...questionsAbout(platform, machines.flatMap(listedOf))];
 }
@@ -14,21 +29,21 @@ export function machineProblems(platform: Platform, machines: readonly Machine[]
 function failureOf({ name, address, state, text, errorCode, isProven, leftovers = [] }: Machine): readonly Problem[] {
   const common = { code: 'COLONIZE_FAILED', scope: 'mesh', subject: address } as const;
   if (leftovers.length > 0) {
-    const next = advise`Replace the key line. ${inTerminal('To do that, run `robonet colonize on --new-key`.')}`;
+    const next = advise`To replace the key line, run ${REPLACE_LINE}.`;
     return [{ ...common, severity: 'warning', text: `the new node ${name} ${leftovers.join(', and ')}`, ...next }];
   }
   if (state !== 'failed') return [];
   const next =
     errorCode === ERROR_CODE.sudoPasswordRefused
-      ? advise`Give roboNet the password that you set in Imager. ${inTerminal('To do that, run `robonet colonize on` again, and add --ask-sudo-password to its options.')}`
+      ? advise`Give roboNet the password that you set in Imager. ${inTerminal('To do that, run `robonet colonize on -- --ask-sudo-password`.')}`
       : advise`Fix the cause on that machine. It is tried again by itself. ${inTerminal('`robonet colonize` shows the attempts.')}`;
   // Any machine on the LAN can fail on purpose, so only the owner's own raises a warning.
   const severity = isProven === true ? 'warning' : 'notice';
   return [{ ...common, severity, text: `the new machine ${name} has not joined: ${text}`, ...next }];
 }
 
-function listedOf({ id, name, address, state, hostKey }: Machine): readonly Newcomer[] {
+function listedOf({ id, name, address, state, text, hostKey }: Machine): readonly Newcomer[] {
   if (state !== 'listed' || hostKey === undefined) return [];
   const confirmation = remedy('repairs', `colonize confirm ${hostKey}`, ['onboarding.confirm', { hostKey }]);
-  return [{ id, text: `the new machine ${name} at ${address} lacks the secret of your key line`, confirmation }];
+  return [{ id, text: `the new machine ${name} at ${address} has not proved that it is yours: ${text}`, confirmation }];
 }

@@ -142,3 +142,23 @@ test('replacing the key line and ending the role keep the confirmed nodes, and t
   expect(await a.client.call('secrets.list', {})).toEqual([]);
   expect((await press('Turn on', { user: 'pi' })).code).toBe(next);
 });
+
+test('a key line that a removed node knew proves nothing until it is replaced', async () => {
+  const lineProblems = async () => (await problemsOf('COLONIZE_FAILED')).filter(({ text }) => text.includes('knew'));
+  const { code: known } = await press('Show the key line');
+  await a.robonet(['voters', 'add', 'b', '--yes']);
+  await eventually(async () => expect((await a.client.call('onboarding.role', {})).standbys).toContain('b'));
+  await a.robonet(['voters', 'remove', 'b', '--yes']);
+  await eventually(() => expect(viewOf(b).voter).toBe(false));
+  expect(await lineProblems()).toEqual([]);
+  await b.stop();
+  const { code, out, err } = await a.robonet(['node', 'forget', 'b', '--yes']);
+  expect(code, err).toBe(0);
+  expect(out + err).toContain('b knows the key line');
+  await eventually(() => expect(starts.at(-1)).not.toContain('--card-key'));
+  expect(await lineProblems()).toMatchObject([{ text: expect.stringContaining('b knew the key line') }]);
+  expect((await a.robonet(['colonize'])).out).not.toContain(known);
+  const { code: next } = await press('Replace the key line');
+  await eventually(() => expect(fileOf('--card-key')).toBe(next));
+  expect([await lineProblems(), isConfirmed(card)]).toEqual([[], true]);
+});

@@ -4,6 +4,7 @@ import { FAILURE_SHOWN_MS, MACHINES_SHOWN, REPORTS_SHOWN } from '#agent/features
 import { jsonOf } from '#core/bytes/json.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { printable } from '#core/terminal/table.ts';
+import { ADOPTION_BEGUN } from '#provisioner/watch/wording.ts';
 import { hostKeyFingerprint, type MachineView } from '../public/assignment.ts';
 
 const REPORT_CHARACTERS_MAX = 500;
@@ -21,6 +22,8 @@ const NOT_OURS: ReadonlySet<string> = new Set([
   ERROR_CODE.loginRefused,
   ERROR_CODE.hostInAnotherMesh,
 ]);
+
+const LOGIN_REFUSED = 'it refused the login: it has another user name, or lacks the key line';
 
 /** What the owner reads during a step of the provisioner. */
 const STEP_TEXTS: Readonly<Record<string, string>> = {
@@ -93,6 +96,10 @@ export class WatchLog {
     const event = watchEvent.safeParse(document).data;
     if (event !== undefined) this.#follow(event, now);
     if (event?.event === 'step') return undefined;
+    if (event?.outcome != null) {
+      const begun = shown(reportOf({ ...event, text: ADOPTION_BEGUN, outcome: null }));
+      this.#reports = this.#reports.filter((report) => report !== begun);
+    }
     const error = z.object({ error: failure }).safeParse(document).data?.error;
     const text = shown(event === undefined ? (error?.message ?? line) : reportOf(event));
     if (text === this.#reports.at(-1)) return undefined;
@@ -115,8 +122,9 @@ export class WatchLog {
 
   /** Returns the machines, latest first. An obstacle is dropped once its machine has joined in another way. */
   machines(now: number, isMember: (address: string) => boolean): readonly Machine[] {
-    for (const { id, at, address, state, fingerprint } of this.#machines.values()) {
-      const isObsolete = state !== 'installing' && fingerprint === undefined && isMember(address);
+    for (const { id, at, address, state, fingerprint, leftovers = [] } of this.#machines.values()) {
+      const isObstacle = state !== 'installing' && fingerprint === undefined && leftovers.length === 0;
+      const isObsolete = isObstacle && isMember(address);
       if (isObsolete || now - at > FAILURE_SHOWN_MS) this.#machines.delete(id);
     }
     return [...this.#machines.values()].reverse();
@@ -153,7 +161,7 @@ function newsOf(
       ? { ...member, state: 'installing', text: 'being confirmed', progress: 1 }
       : { ...member, state: 'joined', text: 'it has joined without proving that it is yours' };
   }
-  const failed = { hostKey, isProven, errorCode: error.code, text: error.message };
+  const failed = { hostKey, isProven, leftovers, errorCode: error.code, text: error.message };
   if (error.code === ERROR_CODE.hostUnproven && hostKey !== undefined)
     return {
       ...failed,
@@ -164,15 +172,17 @@ function newsOf(
     return {
       ...failed,
       state: 'skipped',
-      text: 'it refused the login: it has another user name, or lacks the key line',
+      text: LOGIN_REFUSED,
     };
   return { ...failed, state: NOT_OURS.has(error.code) && !isProven ? 'skipped' : 'failed' };
 }
 
 const shown = (text: string): string => printable(text).slice(0, REPORT_CHARACTERS_MAX);
 
-function reportOf({ event, address, name, maker, text }: WatchEvent): string {
+function reportOf({ event, address, name, maker, text, outcome }: WatchEvent): string {
+  // The provisioner's own advice names options that the role does not have.
+  const news = outcome?.error?.code === ERROR_CODE.loginRefused ? LOGIN_REFUSED : text;
   const details = [address, maker].filter((detail) => detail !== null).join(', ');
   const machine = address === null ? 'this machine' : `${name ?? address} (${details})`;
-  return `${machine}: ${event === 'left' ? 'not provisioned: ' : ''}${text}`;
+  return `${machine}: ${event === 'left' ? 'not provisioned: ' : ''}${news}`;
 }
