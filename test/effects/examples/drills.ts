@@ -6,5 +6,6 @@ export const api: Examples = {
 };
 
 export const peer: Examples = {
+  'drills.accepts': example({ node: 'unknown' }),
   'drills.observe': example({ id: '0'.repeat(32), fault: 'slow-disk' }, { isLast: true }),
 };

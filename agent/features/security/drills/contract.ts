@@ -38,6 +38,13 @@ export const contract = {
     },
   },
   rpc: {
+    'drills.accepts': {
+      summary: 'Whether this node is linked with a node, and no drill restricts that node here.',
+      access: 'read',
+      touches: 'unprotected',
+      input: z.object({ node: z.string().max(100) }),
+      output: z.boolean(),
+    },
     'drills.observe': {
       summary: 'Measure the drill that is about to begin on the caller.',
       access: 'read',

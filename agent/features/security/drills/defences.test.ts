@@ -49,6 +49,7 @@ test('H-65 a copied key is recognised and refused without a penalty, also after 
 
 test("Sentinel's drill passes all three stages and leaves no record", async () => {
   expect(await drill('sentinel')).toEqual(['alert', 'quarantine', 'disconnect', 'recovery']);
+  expect(mesh.agents[2]!.node.status().nodes.filter(({ self, link }) => !self && link !== 'open')).toEqual([]);
   await eventually(async () =>
     expect(await robonet('run', '--no-input', '--on', 'shed', '--', 'true')).toMatchObject({ code: 0 }),
   );

@@ -1,15 +1,17 @@
 /** Measures the drills of the mesh's defences from another node, by what that node itself does about the target. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Platform } from '#agent/platform/feature.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ignoreFault } from '#core/errors/fault.ts';
 import type { Plan } from './contract.ts';
 import { DRILL_LIMITS as LIMITS } from './limits.ts';
 import type { Times } from './observe.ts';
 
 /** Returns the milliseconds until `isMet`, or null if that takes longer than `msMax`. */
-async function timeUntil({ signal }: Platform, msMax: number, isMet: () => boolean): Promise<number | null> {
+async function timeUntil({ signal }: Platform, msMax: number, isMet: () => Promise<boolean> | boolean): Promise<number | null> {
   const begin = systemClock.mono();
-  while (!isMet()) {
+  while (!(await isMet())) {
     if (systemClock.mono() - begin > msMax) return null;
     await systemClock.sleep(LIMITS.probeMs, { signal });
   }
@@ -25,10 +27,23 @@ function isAsBefore({ node }: Platform, aid: string): () => boolean {
   };
 }
 
+/** Returns those of the nodes that are linked with the target, and do not restrict it for a drill. */
+async function accepting({ rpc }: Platform, nodes: readonly string[], target: string): Promise<readonly string[]> {
+  const options = { timeoutMs: LIMITS.leadMs };
+  const answers = await Promise.all(
+    nodes.map((aid) => rpc.call(aid, 'drills.accepts', { node: target }, options).catch(ignoreFault)),
+  );
+  return nodes.filter((_, index) => answers[index] === true);
+}
+
 export async function observeSentinel(platform: Platform, { node: { aid } }: Plan): Promise<Times> {
   const sentinel = await platform.use('sentinel');
-  const isBack = isAsBefore(platform, aid);
+  const isBackHere = isAsBefore(platform, aid);
   const begin = systemClock.mono() + LIMITS.leadMs;
+  const others = platform.members.online().filter((each) => !each.self && each.aid !== aid && !isRemote(each));
+  // Each node ends the drill at the end of a window of its own, so this node may be the first by some seconds.
+  const linked = await accepting(platform, others.map((each) => each.aid), aid);
+  const isBack = async (): Promise<boolean> => isBackHere() && (await accepting(platform, linked, aid)).length === linked.length;
   const times: Times = {};
   const hasEnded = (): boolean => {
     const stage = sentinel.drillStageOf(aid);
