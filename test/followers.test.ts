@@ -15,7 +15,7 @@ beforeAll(async () => {
 });
 afterAll(() => mesh.stop());
 
-test('run, workflow run, pool submit --wait and map finish with all their output after their agent has restarted', async () => {
+test('run, run --all, workflow run, pool submit --wait and map finish with all their output after their agent has restarted', async () => {
   const [attic, desk] = mesh.agents;
   const file = join(mesh.folder, 'slow.yaml');
   writeFileSync(file, JSON.stringify({ name: 'slow', steps: { wait: { sleep: '25s' } } }));
@@ -28,6 +28,7 @@ test('run, workflow run, pool submit --wait and map finish with all their output
   vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from([Buffer.from('x\n')]) as never);
   const commands = [
     ['run', '--no-input', '--on', 'attic', '--', 'sh', '-c', `echo before; ${wait}; echo after; exit 3`],
+    ['run', '--no-input', '--all', '--on', 'attic', '--', 'sh', '-c', `echo before; ${wait}; echo after`],
     ['workflow', 'run', file],
     ['pool', 'submit', 'echo', 'a', '--wait'],
     ['map', '--on', 'attic', '--', ...slowEcho],
@@ -35,7 +36,7 @@ test('run, workflow run, pool submit --wait and map finish with all their output
   await eventually(async () => {
     const { pools } = await attic!.client.call('pools.status', {});
     expect(pools.map(({ jobs }) => jobs.running)).toEqual([1, 1]);
-    expect(await attic!.client.call('tasks', {})).toMatchObject([{ state: 'running' }]);
+    expect(await attic!.client.call('tasks', {})).toMatchObject([{ state: 'running' }, { state: 'running' }]);
     expect((await attic!.client.call('workflows.list', {})).runs).toMatchObject([{ state: 'running' }]);
   });
   const { store } = attic!.platform('pools');
@@ -51,6 +52,7 @@ test('run, workflow run, pool submit --wait and map finish with all their output
   const err = expect.stringContaining('reconnecting');
   expect(await Promise.all(commands)).toMatchObject([
     { code: 3, out: 'before\nafter\n', err },
+    { code: 0, out: expect.stringMatching(/^--- attic: exit code 0.*\nbefore\nafter\n$/), err },
     { code: 0, out: expect.stringContaining('succeeded'), err },
     { code: 0, out: 'a\n', err },
     { code: 0, out: 'x\n', err },

@@ -9,7 +9,7 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { featuresFor } from '#agent/platform/feature-names.ts';
 
-export type Client = ApiCaller<ClientOptions> & Partial<Pick<AgentClient, 'checkRole'>>;
+export type Client = ApiCaller<ClientOptions> & Partial<Pick<AgentClient, 'checkRole' | 'reconnect'>>;
 
 /**
  * Returns the declared change with this name, loading only the feature that the name begins with. A name without a
@@ -65,10 +65,11 @@ export async function parseInput<Given, Input>({ input }: Change<Given, Input>, 
   return validate(input, given);
 }
 
-export function withoutTimeLimit(client: Client, signal?: AbortSignal): ApiCaller {
+export function withoutTimeLimit(client: Client, signal?: AbortSignal): ApiCaller & Pick<Client, 'reconnect'> {
   const fixed = { timeoutMs: 0, ...(signal && { signal }) };
   return {
     call: (method, input, options) => client.call(method, input, { ...fixed, ...options }),
     stream: (method, input, options) => client.stream(method, input, { ...fixed, ...options }),
+    ...(client.reconnect && { reconnect: client.reconnect }),
   };
 }

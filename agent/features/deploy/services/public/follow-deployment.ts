@@ -1,6 +1,6 @@
 /** Follows a deployment, for every client and operation. */
 import { stripVTControlCharacters } from 'node:util';
-import type { ClientOptions } from '#agent/api/client.ts';
+import type { AgentClient, ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Reporter } from '#agent/platform/contract/work-context.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -20,7 +20,8 @@ import type { ServiceView } from './schemas.ts';
 const PAUSE_MS = 300;
 const FAILURE_LINES = 10;
 
-type Client = ApiCaller<ClientOptions>;
+/** A caller inside the agent has no connection that it could lose. */
+type Client = ApiCaller<ClientOptions> & Partial<Pick<AgentClient, 'reconnect'>>;
 type Started = Pick<DeploymentView, 'name' | 'id'>;
 type Work = { readonly output: Pick<Reporter, 'note'>; readonly signal: AbortSignal };
 
@@ -73,7 +74,7 @@ export async function followDeployment(
   }
 }
 
-/** Waits until the deployment's state differs from `known`, or for some seconds. Outlasts a restart of the agent. */
+/** Waits until the deployment's state differs from `known`, or for some seconds. Outlasts a restart or failure of the agent. */
 async function nextState(
   client: Client,
   { name, id }: Started,
@@ -89,6 +90,7 @@ async function nextState(
       return deployment;
     } catch (error) {
       if (!isTransient(error) || systemClock.mono() > deadline) throw error;
+      client.reconnect?.();
     }
   }
 }

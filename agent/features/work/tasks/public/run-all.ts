@@ -162,8 +162,7 @@ async function runWave(
   { files, live, input, outputFolder = '.' }: WaveOptions,
 ): Promise<Progress> {
   const { tasks, refused } = await client.call('run-all', request, { signal, timeoutMs: START_MS_MAX });
-  const ids = tasks.map(({ id }) => id);
-  const outputOf = shareOutput(client, ids, signal);
+  const outputOf = shareOutput(client, tasks, { signal, output });
   const results = tasks.map(async (task) => {
     const copy = input?.() ?? null;
     // The copy is destroyed afterwards, so that a task which has stopped reading does not block the input of the other
