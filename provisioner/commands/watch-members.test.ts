@@ -14,7 +14,11 @@ vi.mock('#provisioner/agents/agent-images.ts');
 vi.mock('./colonize.ts', () => ({ findSponsor: async () => ({ meshId: 'mesh' }), parallelOf: () => 1 }));
 vi.mock('./targets.ts', () => ({ hostsOf: () => [] }));
 
-const failed = (code, isProven) => ({ outcome: { kind: 'failed', fault: new Fault(code, 'failed') }, isProven, leftovers: [] });
+const failed = (code, isProven) => ({
+  outcome: { kind: 'failed', fault: new Fault(code, 'failed') },
+  isProven,
+  leftovers: [],
+});
 const FINISHED = { outcome: { kind: 'already-member', fingerprint: 'F', warnings: [] }, isProven: true, leftovers: [] };
 
 test('a member that may still have the key line is tried until it is finished, and needs a proof', async () => {
@@ -27,7 +31,15 @@ test('a member that may still have the key line is tried until it is finished, a
   };
   const rows = Object.keys(answers).map((name) => {
     const unknown = { mac: null, maker: null };
-    return { ...unknown, name, address: name, addresses: [name], standing: 'member', sshBanner: 'SSH-2.0', sshPort: 22 };
+    return {
+      ...unknown,
+      name,
+      address: name,
+      addresses: [name],
+      standing: 'member',
+      sshBanner: 'SSH-2.0',
+      sshPort: 22,
+    };
   });
   const stop = new AbortController();
   lan.scan.mockImplementation(async () => {
@@ -38,8 +50,17 @@ test('a member that may still have the key line is tried until it is finished, a
   const lines = [];
   const texts = { policy: 'all', cardKey: 'line' };
   await watchLan(
-    { flag: () => false, value: (name) => (name === 'every' ? 1 : undefined), text: (name) => texts[name], texts: () => [] },
-    { signal: stop.signal, env: { HOME: home }, output: { line: (line) => lines.push(line), document: () => undefined } },
+    {
+      flag: () => false,
+      value: (name) => (name === 'every' ? 1 : undefined),
+      text: (name) => texts[name],
+      texts: () => [],
+    },
+    {
+      signal: stop.signal,
+      env: { HOME: home },
+      output: { line: (line) => lines.push(line), document: () => undefined },
+    },
     { reach: { acceptsNewHostKeys: true, sharedSudoPassword: async () => null, bind: (host) => host } },
   );
   expect(adopt.mock.calls.map(([, { needsProof }]) => needsProof)).toEqual(Array(5).fill(true));

@@ -246,7 +246,8 @@ class Watch {
     const result = { ...outcomeDocument(outcome), hostKey, isProven, leftovers };
     if (outcome.kind === 'failed' && isMember) {
       const { message, code, retry } = outcome.fault;
-      if (isProven) this.#say(key, row, 'refused', `${SECRET_LEFT}: ${message}`, { ...result, leftovers: [SECRET_LEFT] });
+      if (isProven)
+        this.#say(key, row, 'refused', `${SECRET_LEFT}: ${message}`, { ...result, leftovers: [SECRET_LEFT] });
       else if (code === ERROR_CODE.hostUnproven || retry === 'never') this.#finished.add(key);
       return;
     }

@@ -126,11 +126,15 @@ describe.skipIf(problem !== null)('a machine that provision --watch has found', 
   test.each([
     (line) => `${line} ssh-rsa AAAAown+/ owner@laptop`,
     (line) => `ssh-rsa AAAAown+/ owner@laptop ${line}\nno-pty ${line}`,
-  ])("the owner's key stays if it shares a line with the key line (%#)", async (joined) => {
-    writeFileSync(keysOf('both'), `${joined(keyLine)}\n`);
-    expect(await tryMachine(sshd.port)).toMatchObject({ isProven: true, leftovers: [] });
-    expect(readFileSync(keysOf('both'), 'utf8')).toBe('ssh-rsa AAAAown+/ owner@laptop\n');
-  }, 30_000);
+  ])(
+    "the owner's key stays if it shares a line with the key line (%#)",
+    async (joined) => {
+      writeFileSync(keysOf('both'), `${joined(keyLine)}\n`);
+      expect(await tryMachine(sshd.port)).toMatchObject({ isProven: true, leftovers: [] });
+      expect(readFileSync(keysOf('both'), 'utf8')).toBe('ssh-rsa AAAAown+/ owner@laptop\n');
+    },
+    30_000,
+  );
 
   test('a machine without the secret gets the sudo password once its host key is confirmed', async () => {
     authorize('both', 5007, publicKey);

@@ -91,8 +91,7 @@ async function adoptIn(session: SshSession, newcomer: Newcomer, options: AdoptOp
   const leftovers: string[] = [];
   const erase = async (): Promise<boolean> =>
     eraseSecret(session, asRoot(session, await findRootAccess(session, sudoPassword)));
-  if (isCard && (await erase().catch(ignoreFault)) !== true)
-    leftovers.push(SECRET_LEFT);
+  if (isCard && (await erase().catch(ignoreFault)) !== true) leftovers.push(SECRET_LEFT);
   if (options.removedKey !== undefined && !(await removeKey(session, options.removedKey)))
     leftovers.push('still accepts the SSH key of the provisioning node');
   return { outcome, isProven, leftovers };

@@ -21,7 +21,16 @@ import { readValue } from '#agent/lib/secrets/read-value.ts';
 import { DEFAULT_USER, sealPassword } from './colonize/changes.ts';
 import { exportAgents, tryOptions } from './colonize/appliance.ts';
 import { ARCHITECTURES, REPLACE_KEY, ROLE_REQUEST, type RoleView } from './public/assignment.ts';
-import { ASK_PASSWORD, droppedOptions, isOnlyPassword, optionsAfter, recipientLines, takePassword, userOf, withDefaults } from './colonize/options.ts';
+import {
+  ASK_PASSWORD,
+  droppedOptions,
+  isOnlyPassword,
+  optionsAfter,
+  recipientLines,
+  takePassword,
+  userOf,
+  withDefaults,
+} from './colonize/options.ts';
 import { netbootSteps } from './public/pcs.ts';
 
 const START_MS_MAX = 3 * MINUTE;

@@ -60,7 +60,7 @@ export class Schedules {
     const { cron = before.cron ?? DEFAULT_CRONS.app, minAgeMs = before.minAgeMs, timezone = systemTimeZone() } = input;
     const age = minAgeMs === 0 ? '' : `, once they are ${formatLimit(minAgeMs)} old`;
     const description = `install the newer images of ${name} ${describeCron(cron)} (${timezone})${age}`;
-    const update = { call: 'autoupdate.run-app', with: { name, minAgeMs }, timeout: '20h' };
+    const update = { call: 'autoupdate.run-app', with: { name, minAgeMs }, repeatable: true, timeout: '20h' };
     const { tiedTo, ...saved } = await this.#save(
       { name: workflow, description, triggers: [{ cron, timezone }], steps: { update } },
       dryRun,

@@ -9,7 +9,11 @@ import { DRILL_LIMITS as LIMITS } from './limits.ts';
 import type { Times } from './observe.ts';
 
 /** Returns the milliseconds until `isMet`, or null if that takes longer than `msMax`. */
-async function timeUntil({ signal }: Platform, msMax: number, isMet: () => Promise<boolean> | boolean): Promise<number | null> {
+async function timeUntil(
+  { signal }: Platform,
+  msMax: number,
+  isMet: () => Promise<boolean> | boolean,
+): Promise<number | null> {
   const begin = systemClock.mono();
   while (!(await isMet())) {
     if (systemClock.mono() - begin > msMax) return null;
@@ -42,8 +46,13 @@ export async function observeSentinel(platform: Platform, { node: { aid } }: Pla
   const begin = systemClock.mono() + LIMITS.leadMs;
   const others = platform.members.online().filter((each) => !each.self && each.aid !== aid && !isRemote(each));
   // Each node ends the drill at the end of a window of its own, so this node may be the first by some seconds.
-  const linked = await accepting(platform, others.map((each) => each.aid), aid);
-  const isBack = async (): Promise<boolean> => isBackHere() && (await accepting(platform, linked, aid)).length === linked.length;
+  const linked = await accepting(
+    platform,
+    others.map((each) => each.aid),
+    aid,
+  );
+  const isBack = async (): Promise<boolean> =>
+    isBackHere() && (await accepting(platform, linked, aid)).length === linked.length;
   const times: Times = {};
   const hasEnded = (): boolean => {
     const stage = sentinel.drillStageOf(aid);

@@ -96,7 +96,8 @@ export async function start(platform: Platform): Promise<Service<'drills'>> {
       },
     },
     rpc: {
-      'drills.accepts': ({ node: aid }) => node.memberView(aid)?.link === 'open' && sentinel.drillStageOf(aid) === 'normal',
+      'drills.accepts': ({ node: aid }) =>
+        node.memberView(aid)?.link === 'open' && sentinel.drillStageOf(aid) === 'normal',
       'drills.observe': ({ id, fault }, { from }) => {
         refuseSecond();
         const plan = planDrill(node.status(), sentinel.conditions(), fault, members.find(from));

@@ -114,7 +114,13 @@ test("a permit lasts while its author is an admin, also if the signing node's ke
   const workflow = repositoryOf(attic).definitions.get(version);
   const request = { run: 'r', version, step: 'step', role: 'main', activity: workflow.steps.step };
   const adminOf = (isAuthorVerified) =>
-    new Authorizations(platform, undefined, []).adminOf(request, { workflow, version, inputs: {}, author, isAuthorVerified });
+    new Authorizations(platform, undefined, []).adminOf(request, {
+      workflow,
+      version,
+      inputs: {},
+      author,
+      isAuthorVerified,
+    });
   const unknown = vi.spyOn(platform.authority, 'isSigned').mockReturnValue(undefined);
   await expect(adminOf(false)).rejects.toThrow('needs the role admin');
   expect(await adminOf(true)).toMatchObject({ role: 'admin', key: author.key });
@@ -136,7 +142,9 @@ test('a step whose node has failed gives way to the next scheduled run', async (
   await sleep(35_000);
   expect((await list()).runs).toMatchObject([{ state: 'running' }]);
   await sleep(25_000);
-  await eventually(async () => expect((await list()).runs).toMatchObject([{ state: 'succeeded' }, { state: 'failed' }]));
+  await eventually(async () =>
+    expect((await list()).runs).toMatchObject([{ state: 'succeeded' }, { state: 'failed' }]),
+  );
   await failed.start();
   await laptop.robonet(['workflow', 'remove', 'stuck', '--yes']);
 });

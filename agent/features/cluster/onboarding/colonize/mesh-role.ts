@@ -97,7 +97,9 @@ export class MeshRole {
     const role = this.#confirmingRole();
     const exposure = exposureOf(this.#platform, role);
     if (exposure !== undefined)
-      throw new Fault(ERROR_CODE.colonizeRoleRefused, exposure, { next: advise`To get a new line, run ${REPLACE_LINE}.` });
+      throw new Fault(ERROR_CODE.colonizeRoleRefused, exposure, {
+        next: advise`To get a new line, run ${REPLACE_LINE}.`,
+      });
     let failure: unknown = keyMissing();
     if (this.materials.keyOf(role.publicKey) !== undefined) return this.ownKeyLine();
     for (const { aid } of this.#sources(role)) {

@@ -1,5 +1,13 @@
 import { expect, test } from 'vitest';
-import { droppedOptions, optionsAfter, recipientLines, takePassword, usesSecret, withDefaults, withUser } from './options.ts';
+import {
+  droppedOptions,
+  optionsAfter,
+  recipientLines,
+  takePassword,
+  usesSecret,
+  withDefaults,
+  withUser,
+} from './options.ts';
 
 test.each([
   ['--ask-sudo-password', '-'],

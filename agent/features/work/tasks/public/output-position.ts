@@ -31,7 +31,8 @@ export class OutputPosition {
     const skipped = this.receivedBytes - this.#offset;
     this.#offset += Buffer.byteLength(item.output, 'base64');
     this.receivedBytes = Math.max(this.receivedBytes, this.#offset);
-    const output = skipped === 0 ? item.output : Buffer.from(item.output, 'base64').subarray(skipped).toString('base64');
+    const output =
+      skipped === 0 ? item.output : Buffer.from(item.output, 'base64').subarray(skipped).toString('base64');
     const { command, startedAt } = this.#first;
     return { ...item, output, ...(this.#isResumed && { task: { ...item.task, command, startedAt } }) };
   }
