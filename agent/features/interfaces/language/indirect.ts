@@ -314,11 +314,11 @@ const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = 
 const PATTERNS = CONSTRUCTIONS.map(([pattern, request]) => [new RegExp(`^(?:${pattern})$`), request] as const);
 
 const POLITE_WISH =
-  /^(?:can|could) (?:i|we) (?=(?:get|have) .+ (?:back on|back up|running again)$|(?:get|have) an? (?:reboot|restart) of )/;
+  /^(?:can|could) (?:i|we) (?=get .+ off \S+$|(?:get|have) .+ (?:back on|back up|running again)$|(?:get|have) an? (?:reboot|restart) of )/;
 const WANTED_STATE =
   /^have .+ (?:again|run on .+)$|^(?!wh|any)(?:the )?\S+ (?:can be \w+ed|needs re\w+ing|should (?:live|run) on .+)$/;
 const ORDER_WITH_ASKING_VERB =
-  /^(?:get \w+ backup \w+|get .+ (?:off|away from) .+|grab the new.+|(?:check|make sure) .*backups? (?:\w+ restorable|can be restored)|go (?:run|do) .+|do a (?:test restore|restore test) .+|do the \S+ up(?:grade|date)|have \S+ (?:host|run) .+|give \S+ its .+|auto\S* ?updates? off for .+)$/;
+  /^(?:get \w+ backup \w+|get .+ (?:off|away from) .+|(?:everything|all \w+) off .+|get \S+ \w+ed\b.*|(?:get|have|time for) an? (?:\w+ )?snapshot .+|grab the new.+|(?:check|make sure) .*backups? (?:\w+ restorable|can be restored)|go (?:run|do) .+|do a (?:test restore|restore test) .+|do the \S+ up(?:grade|date)|have \S+ (?:host|run) .+|give \S+ its .+|auto\S* ?updates? off for .+)$/;
 
 /**
  * Whether the sentence may ask for a state or a thing, although it has the words of a question about it: "I want the

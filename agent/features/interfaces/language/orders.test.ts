@@ -11,6 +11,10 @@ test.each([
   ['get immich running, it is down', 'start immich'],
   ['I need everything off nas, I have to swap its power supply', 'drain nas'],
   ['I have to swap the power supply of nas, get everything off it', 'drain nas'],
+  ['everything off nas, I need to swap a disk', 'drain nas'],
+  ['get nas drained, I need to swap a disk', 'drain nas'],
+  ['can we get everything off nas?', 'drain nas'],
+  ['get a snapshot of wiki, I need to swap a disk', 'snapshot wiki'],
   ['I need a restart of wiki, it is slow', 'restart wiki'],
 ])('an order whose words could be a question stays an order beside its reason: %s', async (sentence, plain) => {
   expect(await readOnNamedMesh(sentence)).toMatchObject({ kind: 'graph', graph: (await readOnNamedMesh(plain)).graph });

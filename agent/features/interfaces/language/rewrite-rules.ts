@@ -35,6 +35,7 @@ const GRAMMAR: readonly Rule[] = [
   // A light verb, with the action as a noun or a gerund.
   [`(?:${LIGHT_VERB}|send) ${THE}(${ACTION}) (?:of|on|for|to) (.+)`, '$1 $2'],
   ['(?:get|have|i want) an? (reboot|restart|shutdown) of (.+)', '$1 $2'],
+  ['(?:get|have|time for) (an? (?:\\w+ )?snapshot of APP)(?: taken| made)?', 'take $1'],
   ['(?:fetch|download|pull|get) and (install .+)', '$1'],
   [`(?!do NODE)${LIGHT_VERB} (?:an? )?(APP|NODE) (${ACTION})`, '$2 $1'],
   ['(?:start|begin) (drain|install|restart|reboot|scan|back|roll)n?ing (.+)', '$1 $2'],
@@ -176,7 +177,7 @@ const APPS: readonly Rule[] = [
 
 const NODES: readonly Rule[] = [
   [`${MOVE} (?:(?:all |all of )?NODE ${WORK}|${WORK} (?:on|from|off|of) NODE) ${ELSEWHERE}`, 'drain NODE'],
-  [`(?:${MOVE}|i want) ${WORK} (?:off|off of|out of|away from) NODE|${MOVE} ${WORK} from NODE`, 'drain NODE'],
+  [`(?:(?:${MOVE}|i want) )?${WORK} (?:off|off of|out of|away from) NODE|${MOVE} ${WORK} from NODE`, 'drain NODE'],
   [
     `(?:(?:i want|let) NODE (?:to )?be|NODE (?:should|must|has to) be|give NODE|(?:put|turn|switch) NODE (?:in|into|to)|class NODE as) ${THE}(?:class )?(edge|server|laptop)(?: class| node)?`,
     'set the class of NODE to $1',
