@@ -16,4 +16,5 @@ export const serviceAvailability = z.strictObject({
   service: text,
   survives: z.array(text).describe('names of the nodes of which any one may fail'),
   text: text.describe("the description that is printed after the service's name"),
+  reason: text.optional().describe('why it stops if its own node fails'),
 });

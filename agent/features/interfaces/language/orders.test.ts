@@ -142,7 +142,7 @@ test('an app that moves in a restart is said to stop in a failure, if status say
       consequences: [{ kind: 'app', name: 'wiki', impact: 'moves', text: 'wiki moves from nas to pi-attic' }],
       dependants: [],
     },
-    'status.availability': [{ service: 'wiki', survives: ['pi-attic'], text: 'stops if nas fails: it is busy' }],
+    'status.availability': [{ service: 'wiki', survives: ['pi-attic'], text: 'survives others', reason: 'it is busy' }],
   };
   expect(await answerTo('what happens if nas fails?', apps, results)).toBe(
     'Stops: wiki stops if nas fails: it is busy.',

@@ -30,9 +30,10 @@ export async function failureAnswer(apps: readonly ServiceView[], node: string, 
   return answerOf(apps, node, mergedConsequences(ofFailure));
 }
 
-function inFailure(ofRestart: Consequence, { service, survives, text }: Availability, node: string): Consequence {
+function inFailure(ofRestart: Consequence, { service, survives, text, reason }: Availability, node: string): Consequence {
   const { kind, name, impact } = ofRestart;
-  if (!survives.includes(node)) return { kind, name, impact: 'stops', text: `${service} ${text}` };
+  const fate = reason === undefined ? text : `stops if ${node} fails: ${reason}`;
+  if (!survives.includes(node)) return { kind, name, impact: 'stops', text: `${service} ${fate}` };
   if (impact !== 'stops') return ofRestart;
   return { kind, name, impact: 'moves', text: `${service} goes on, on another node` };
 }

@@ -98,7 +98,7 @@ async function describe(
     survives.length === 0
       ? ''
       : `survives the failure of ${survives.length > 1 ? 'another node' : survives.join()}, but `;
-  return { service, survives, text: `${others}stops if ${nodes.nameOf(host)} fails: ${why}` };
+  return { service, survives, text: `${others}stops if ${nodes.nameOf(host)} fails: ${why}`, reason: why };
 }
 
 /** Adds to the rules of a plan what the other nodes report now. */
