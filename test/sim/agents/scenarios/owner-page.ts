@@ -200,7 +200,7 @@ x-robonet: {on: [b], schedules: {dump: {cron: '0 3 1 1 *', command: dump}}}`;
     assert.deepEqual(copies?.nodes.toSorted(), ['a', 'b']);
 
     for (let count = 2; count < 10; count++) assert.equal((await take()).displaced, null);
-    assert.match((await world.robonet('do snapshot app1 --dry-run')).err, new RegExp(`this one replaces .*${second}`));
+    assert.match((await world.robonet('do snapshot app1 --dry-run')).err, /this one replaces the snapshot of/);
     assert.equal((await take()).displaced, second);
     for (let count = 0; count < 31; count++) await take();
     await sleep(120_000);

@@ -30,7 +30,11 @@ export async function failureAnswer(apps: readonly ServiceView[], node: string, 
   return answerOf(apps, node, mergedConsequences(ofFailure));
 }
 
-function inFailure(ofRestart: Consequence, { service, survives, text, reason }: Availability, node: string): Consequence {
+function inFailure(
+  ofRestart: Consequence,
+  { service, survives, text, reason }: Availability,
+  node: string,
+): Consequence {
   const { kind, name, impact } = ofRestart;
   const fate = reason === undefined ? text : `stops if ${node} fails: ${reason}`;
   if (!survives.includes(node)) return { kind, name, impact: 'stops', text: `${service} ${fate}` };

@@ -138,7 +138,9 @@ function containersTable(api: ApiCaller, { name: app, spec, replicas }: ServiceV
     const { image = '', ports = [] } = spec.containers?.[name] ?? {};
     const instances = replicas.flatMap(({ containers = [] }) => containers.filter((each) => each.name === name));
     const isStopped = spec.replicas === 0 || spec.stopped?.includes(name) === true;
-    const state = [...new Set(instances.map((each) => each.state))].join(', ') || (isStopped ? 'stopped' : 'unknown');
+    const awaitsChoice = replicas.some(({ awaitsChoiceAfter }) => awaitsChoiceAfter !== undefined);
+    const withoutReport = isStopped || awaitsChoice ? 'stopped' : 'unknown';
+    const state = [...new Set(instances.map((each) => each.state))].join(', ') || withoutReport;
     const published = ports.map(
       ({ host = 'any', container, protocol }) => `${host} → ${container}${protocol === 'udp' ? ' (UDP)' : ''}`,
     );
