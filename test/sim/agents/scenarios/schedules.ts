@@ -30,7 +30,7 @@ export const scenarios: Record<string, Scenario> = {
 
   async 'schedules go on after the node that saved them has lost power, and after it has been removed'(world) {
     const owner = await Owner.setUp(world, 3, 1);
-    const [a, , c] = world.machines;
+    const [a, b, c] = world.machines;
     if (world.apps[0].holder === c) await world.must('volume move app1 --to a');
     await world.must(['auto-update', 'app', 'app1', '--cron', '* * * * *', '--yes'], c);
     const name = 'auto-update-app-app1';
@@ -45,6 +45,11 @@ export const scenarios: Record<string, Scenario> = {
 
     await world.must('node forget c --yes', a);
     await owner.addNode();
+    // A running agent remembers that it has verified the schedule's signature.
+    for (const machine of [a, b]) {
+      await inject(world, 'agent-restart', machine, 1_000);
+      await sleep(30_000);
+    }
     const before = (await a.api('services.list', { name: 'app1' }))[0].version;
     await owner.pushImage(IMAGE, 'newer');
     const isUpdated = async () => (await a.api('services.list', { name: 'app1' }))[0].version !== before;
