@@ -2,8 +2,10 @@
 # Takes snapshots of several copies at once, so that they share btrfs transactions. Each has the six arguments of `take`.
 # Prints for each the copy, then `taken`, `unchanged`, `lost` or an error, then a zero byte.
 
+# After the fields, btrfs lists the pool's subvolumes, and reports an error if one is deleted meanwhile.
 field() {
-  btrfs subvolume show "$1" | sed -n "s/^[[:space:]]*$2:[[:space:]]*//p"
+  shown=$(btrfs subvolume show "$1" 2>&1) || true
+  printf '%s\n' "$shown" | sed -n "s/^[[:space:]]*$2:[[:space:]]*//p" | grep . || printf '%s\n' "$shown" >&2
 }
 
 take() {
