@@ -3,6 +3,7 @@ import { hash, randomBytes, randomInt } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { MINUTE } from '#core/time/time.ts';
+import { KeyedLock } from '../control/concurrency.ts';
 import { outputOf, type Spawned, spawnConfined } from '../sandbox/execution.ts';
 import { invocationOf, systemdRun } from '../sandbox/systemd-run.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
@@ -70,6 +71,8 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
   readonly #monitors = new Map<string, ContainerMonitor>();
   /** The removals that `removeLeftovers` has in progress, by service name. A start waits for its service's removal. */
   readonly #removals = new Map<string, Promise<unknown>>();
+  /** `inspect` stops a service that it finds ended, also while another stop is deleting its folder. */
+  readonly #stops = new KeyedLock();
   #oneOffs = randomInt(ONE_OFF_HOSTS.count);
 
   /** `root` holds a folder for each service. */
@@ -149,7 +152,11 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     throw new Error(failure);
   }
 
-  async stop(service: string, keepsContainers = false): Promise<void> {
+  stop(service: string, keepsContainers = false): Promise<void> {
+    return this.#stops.run(service, () => this.#stop(service, keepsContainers));
+  }
+
+  async #stop(service: string, keepsContainers: boolean): Promise<void> {
     const folder = this.#folderOf(service);
     upgradeRemoval(service, folder);
     if (keepsContainers && folder.exists) await this.#preventRemoval(service);
