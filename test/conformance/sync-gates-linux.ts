@@ -378,6 +378,7 @@ async function filesBesideMountedFile(): Promise<void> {
   await until(subject, syncOf('/app/below/state').hasReturned);
   assert.equal(await gates.findFileBeside('single'), '/app/below/state');
   await until(subject, job('single', `unlink('/app/app.db-wal')`).hasReturned);
+  await manager.stop('single', true);
   await start('single', { mounts, hostname: 'edited' });
   const [kept] = gates.keptContainers('single');
   await run(['podman', 'cp', `${kept}:/app/below/state`, '/root/gate/state']);

@@ -693,6 +693,7 @@ export const contract = {
     VOLUME_WAITING: 'the holder of a volume is unreachable, and no standby may take over by itself',
     VOLUME_SAVES_WAITING: "an app's syncs wait, because its node reaches neither its standbys nor a quorum",
     VOLUME_RESTART_NEEDED: 'an app started when it could not fail over, and needs a restart for that',
+    VOLUME_FILES_BESIDE: 'an app saves files beside a mounted file, and so cannot fail over',
     VOLUME_CONTAINER_KEPT: 'a node keeps a former container, which has files that an app saved beside a mounted file',
     VOLUME_UNAVAILABLE: 'the disk of the holder is missing or has failed, or has lost data of a volume',
     VOLUME_INCOMPLETE: 'an app has made a btrfs subvolume in its volume, which snapshots and standbys lack',

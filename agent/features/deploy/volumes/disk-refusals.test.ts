@@ -144,10 +144,8 @@ describe('a node', () => {
       ...{ ...writing, put: writing.transact, get: async () => stored && { value: stored, revision: 1 } },
       local: { get: () => local && { value: local }, list: () => ({ entries: [] }) },
     };
-    return {
-      volumes: new LocalVolumes({ platform, pool, sets, gates: { removeKeptContainers: async () => {} } }),
-      calls,
-    };
+    const gates = { removeKeptContainers: vi.fn() };
+    return { volumes: new LocalVolumes({ platform, pool, sets, gates }), calls, gates };
   }
 
   test.each([
@@ -175,6 +173,16 @@ describe('a node', () => {
     await volumes.deleteRemoved();
     await volumes.deleteRemoved();
     expect(calls).toEqual(['disk.deleteFolder']);
+  });
+
+  test.each([
+    ['deletes its kept containers', undefined, 1],
+    ['spares the kept containers of a later service with that name', RECORD, 0],
+  ])("the removal of a service's volumes %s", async (_, local, times) => {
+    const removed = [{ key: ID, value: { service: 'db', holder: 'a', volumes: ['data'] } }];
+    const { volumes, gates } = localVolumes({ removed, local });
+    await volumes.deleteRemoved();
+    expect(gates.removeKeptContainers).toHaveBeenCalledTimes(times);
   });
 
   test.each([true, false])('opens the pool for a removal only if the pool exists: %s', async (exists) => {

@@ -31,6 +31,8 @@ export class FakeSyncGates {
   readonly stopping = new Set<string>();
   /** The services whose containers have saved files beside a mounted file. They outlive a boot. */
   readonly withFilesBeside = new Set<string>();
+  /** Those of them whose files are within the limits for a copy into the volume, and whether a stop makes that copy. */
+  readonly storing = new Map<string, 'succeeds' | 'fails'>();
   /** The services whose next start gets the filter, and the runs that have started without it. */
   readonly #filtered = new Set<string>();
   readonly #unfilteredRuns = new WeakSet<object>();
@@ -60,7 +62,11 @@ export class FakeSyncGates {
         }),
       exempt: (service) => void this.#filtered.delete(service),
       isStopping: (service) => this.#host.call('gates.isStopping', 10, () => this.stopping.has(service)),
-      findFileBeside: async (service) => (this.withFilesBeside.has(service) ? '/app/app.db-wal' : undefined),
+      findFileBeside: async (service) => {
+        const isRunning = this.#services.runOf(service) !== undefined;
+        const isStored = isRunning ? this.storing.has(service) : this.storing.get(service) === 'succeeds';
+        return this.withFilesBeside.has(service) && !isStored ? '/app/app.db-wal' : undefined;
+      },
       keptContainers: () => [],
       removeKeptContainers: () => Promise.resolve(),
       hold: (service) => {

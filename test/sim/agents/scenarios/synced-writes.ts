@@ -283,18 +283,43 @@ export const scenarios: Record<string, Scenario> = {
     assert.deepEqual(await completeOn(holder), [standbys[1].name]);
   },
 
-  async 'an app that saves beside a mounted file stays on its node through a power cut, a reboot and a move'(world) {
+  async 'an app whose files beside a mounted one cannot be stored stays through a power cut, a reboot and a move'(
+    world,
+  ) {
     const { app, holder, standbys } = await savingApp(world);
     await new Promise((done) => holder.workloads.gates.syncBeside(app.name, done));
     assert.match(await statusOn(world, holder), /app1 .*beside a mounted file.* Mount the folder/);
+    const starts = app.starts.length;
     const { err } = await world.robonet(`volume move ${app.name} --to ${standbys[0].name}`);
     assert.match(err, /a move would leave them behind/);
+    await sleep(20_000);
+    assert.equal(app.starts.length, starts);
     await holder.shutDown();
     await sleep(20_000);
     holder.powerOn();
     assert(await world.until(() => world.serves(app)));
     assert(app.holder === holder);
     await expectWait(world, app);
+  },
+
+  async '`status` has a notice for an app that saves beside a mounted file'(world) {
+    const { app, holder } = await savingApp(world);
+    await new Promise((done) => holder.workloads.gates.syncBeside(app.name, done));
+    await sleep(10_000);
+    assert.match(await statusOn(world, holder), /app1 cannot fail over, because it saves files beside/);
+  },
+
+  async 'an app with files beside a mounted one moves only if its stop has stored them'(world) {
+    const { app, holder, standbys } = await savingApp(world);
+    holder.workloads.gates.storing.set(app.name, 'fails');
+    await new Promise((done) => holder.workloads.gates.syncBeside(app.name, done));
+    const { err } = await world.robonet(`volume move ${app.name} --to ${standbys[0].name}`);
+    assert.match(err, /a move would leave them behind/);
+    assert(await world.until(() => world.serves(app)));
+    assert(app.holder === holder);
+    holder.workloads.gates.storing.set(app.name, 'succeeds');
+    await world.must(`volume move ${app.name} --to ${standbys[0].name}`);
+    assert(await world.until(() => world.serves(app) && app.holder === standbys[0]));
   },
 
   async 'an app on two nodes has no filter'(world) {

@@ -64,6 +64,10 @@ export const DATA_WORDINGS: Wordings = {
     'If that node fails, {apps} {waits|wait} for it.',
     'Restart {apps}.',
   ],
+  VOLUME_FILES_BESIDE: [
+    '{apps} would not move to another node after a failure',
+    'Spare copies and backups lack some of the saved files.',
+  ],
   VOLUME_CONTAINER_KEPT: [
     '{nodes} {keeps|keep} a former container of {apps}',
     'It has saved files that are in no volume, copy or backup.',

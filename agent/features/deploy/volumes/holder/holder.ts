@@ -19,6 +19,7 @@ import { acceptsLoss, withCompleteStandbys } from '../lease/completeness.ts';
 import { isNodeSet } from '../public/node-sets.ts';
 import { HeldSyncs } from './held-syncs.ts';
 import { handedOver, needsNoLease } from '../lease/lease.ts';
+import type { Gap } from '#agent/platform/workloads/sync-gate/calls.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LocalSet } from '../sets/local-set.ts';
 import { canReplicate, isOnline, nameOf } from '../sets/parts.ts';
@@ -105,11 +106,10 @@ export class Holder {
     this.syncs.applyGate();
   }
 
-  /** Whether only a restart is missing for the service to get complete standbys. */
-  get needsRestart(): boolean {
+  /** The gap of a service that could otherwise get complete standbys. */
+  get gapBeforeFailover(): Gap | undefined {
     const { parts, workload } = this.#set;
-    if (!this.#isGated || !mayHaveCompleteStandby(this.#gating)) return false;
-    return parts.gates.state(workload).gap?.cause === 'started-ungated';
+    return this.#isGated && mayHaveCompleteStandby(this.#gating) ? parts.gates.state(workload).gap : undefined;
   }
 
   get #gating(): GatingFacts {
@@ -290,8 +290,8 @@ export class Holder {
     const file = await this.#set.findFileBeside();
     if (file === undefined) return;
     throw refused(
-      `${service} has saved files beside a mounted file, such as ${file}, and a move would leave them behind`,
-      `Run \`robonet app stop ${service}\`, at which a database takes those files in, and move it then. To let it move by itself, mount the folder instead of the file, or add \`:ro\` to a file that it only reads.`,
+      `${service} has saved files beside a mounted file that could not be copied into its volume, such as ${file}, and a move would leave them behind`,
+      `Mount a folder that contains ${file}. If you do not need that file, delete it with \`robonet app exec\`. After a crash, start the app once, and try again.`,
     );
   }
 

@@ -1,4 +1,4 @@
-/** The problems of this node's sync gate: saves that wait, apps that lack the filter, and containers that were kept. */
+/** The problems of this node's sync gate: saves that wait, apps that it keeps from failing over, and containers that were kept. */
 import type { Problem } from '#agent/platform/health/health.ts';
 import { advise, inTerminal } from '#core/errors/advice.ts';
 import { remedy } from '#agent/platform/health/remedy.ts';
@@ -8,11 +8,15 @@ import type { LocalSet } from '../sets/local-set.ts';
 import { roleFor } from './advice.ts';
 
 export function gateProblems(sides: readonly { set: LocalSet; holder?: Holder | undefined }[]): readonly Problem[] {
-  return sides.flatMap(({ set, holder }) => [
-    ...(holder !== undefined && areSavesWaiting(set, holder) ? [savesWaiting(set)] : []),
-    ...(holder?.needsRestart === true ? [restartNeeded(set)] : []),
-    ...keptContainers(set),
-  ]);
+  return sides.flatMap(({ set, holder }) => {
+    const gap = holder?.gapBeforeFailover;
+    return [
+      ...(holder !== undefined && areSavesWaiting(set, holder) ? [savesWaiting(set)] : []),
+      ...(gap?.cause === 'started-ungated' ? [restartNeeded(set)] : []),
+      ...(gap?.isBesideFile === true ? [filesBeside(set)] : []),
+      ...keptContainers(set),
+    ];
+  });
 }
 
 /** Whether a sync has outlasted the time after which a holder with a quorum releases it, or the next one would. */
@@ -48,6 +52,18 @@ function restartNeeded({ parts, service }: LocalSet): Problem {
     text: `${service} cannot fail over until it has restarted once`,
     summary: 'no automatic failover until the next restart',
     ...advise`Run ${restart}.`,
+  };
+}
+
+function filesBeside({ service }: LocalSet): Problem {
+  return {
+    code: 'VOLUME_FILES_BESIDE',
+    severity: 'notice',
+    subject: service,
+    service,
+    text: `${service} cannot fail over, because it saves files beside a mounted file, which its copies and backups lack while it runs`,
+    summary: 'no automatic failover, because of files beside a mounted file',
+    next: 'Mount a folder with those files instead of the single file.',
   };
 }
 
