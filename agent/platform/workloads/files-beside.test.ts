@@ -181,10 +181,18 @@ test('the volume has no copy of a WAL while the container runs', () => {
   expect(unstored(node)).toBe('/app/app.db-wal\n');
 });
 
+test('a WAL is given to a database whose time alone has changed', () => {
+  const { sh, container, read } = runningWith(WAL);
+  container('exited');
+  sh('touch -d tomorrow volume/app.db');
+  container('run');
+  expect(read('layer/own/app/app.db-wal')).toBe('commits');
+});
+
 test('a WAL is not given to a database that has changed since', () => {
   const { container, read, write } = runningWith(WAL);
   container('exited');
-  write({ 'volume/app.db': 'other pages' });
+  write({ 'volume/app.db': 'PAGES' });
   container('run');
   expect(read('layer/own/app/app.db-wal')).toBeUndefined();
   expect(read(`${STORE}/app.db.companions/unused.app.db-wal`)).toBe('commits');

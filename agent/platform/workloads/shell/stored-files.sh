@@ -17,9 +17,7 @@ read_layers() {
   [ -d "$own" ]
 }
 
-# select_file KIND TARGET VOLUME NAME...: sets the variables for the functions below. Companions apply only to the
-# mounted file as it was, because an old WAL would damage a newer database. Other files apply only to a container with
-# the same settings, because one that is replaced starts without them under Docker.
+# select_file KIND TARGET VOLUME NAME...: sets the variables for the functions below.
 select_file() {
   kind=$1 volume=$3
   target=$(resolve_in "$own:$image" "$2")
@@ -27,10 +25,19 @@ select_file() {
   subpath=$(IFS=/ && printf %s "$*")
   store=$(IFS=_ && printf %s "$*").$kind
   if [ "$kind" = companions ]; then
-    stamp=$(stat -c '%s %Y' "$volume/$subpath") prefix=$target stored=stored.${subpath##*/}
+    prefix=$target stored=stored.${subpath##*/}
   else
-    stamp=$SETTINGS prefix=${target%/*}/ stored=stored.
+    prefix=${target%/*}/ stored=stored.
   fi
+}
+
+# Companions apply only to the same contents of the mounted file, because an old WAL would damage another database. The
+# checksum covers its first 64 MiB, so that a stop stays short. Other files apply only to a container with the same
+# settings, because one that is replaced starts without them under Docker.
+print_stamp() {
+  [ "$kind" = companions ] || exec printf %s "$SETTINGS"
+  stat --printf='%s ' "$volume/$subpath" &&
+    dd if="$volume/$subpath" iflag=nofollow,nonblock bs=1M count=64 status=none | cksum
 }
 
 enter_store() {
@@ -53,6 +60,7 @@ store_kind() (
   enter_store
   # The container has not run since, and may have got only a part of those copies.
   [ ! -L stamp ] || exit 1
+  stamp=$(print_stamp) || exit
   rm -rf ./stored.*
   mount_root
   printf '%s\n' "$files" | while IFS= read -r line; do
@@ -96,6 +104,7 @@ delete_stored_companions() (
 restore_kind() (
   select_file "$@" || exit
   [ -L "$volume/.robonet-beside/$NAME/$store/stamp" ] || exit 0
+  stamp=$(print_stamp) || exit
   enter_store
   mount_root
   folder=$root${target%/*}
