@@ -80,7 +80,7 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
         for (const entry of readdirSync(folder)) rmSync(join(folder, entry), { recursive: true });
         throw isFault(error) || signal.aborted ? error : unusable(`cannot write ${folder}: ${fileTrouble(error)}`);
       });
-      const omitted = [...view.withheld, ...data.omitted];
+      const omitted = [...view.withheld, ...data.omitted()];
       output.document('app-export', { name, files: all, withheld: view.withheld, omitted, command });
       output.line(printable(`Wrote ${name} with its data to ${folder}. To start it, run \`docker compose up\` there.`));
       if (omitted.length === 0) return EXIT.ok;

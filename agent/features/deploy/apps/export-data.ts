@@ -14,7 +14,7 @@ import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import { child, entriesOf } from '#agent/lib/compose/field.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
+import { type ContainerSpec, mountsWritableFile } from '#agent/platform/workloads/container-spec.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -31,6 +31,7 @@ import {
   volumeFile,
   volumesOf,
 } from './docker-export.ts';
+import { besideRunning, besideStopped } from './export-files-beside.ts';
 import { containerNames, findApp } from './find-app.ts';
 
 /** Host paths that belong to the system, and hold none of an app's data. */
@@ -47,8 +48,8 @@ interface Order {
 
 export interface DataExport {
   readonly files: readonly string[];
-  /** What the app has, and the export lacks. */
-  readonly omitted: readonly string[];
+  /** What the app has, and the export lacks. Call it after `write`. */
+  readonly omitted: () => readonly string[];
   readonly write: () => Promise<void>;
 }
 
@@ -86,6 +87,7 @@ export async function planDataExport(client: AgentClient, order: Order, context:
     const seeds = [...volumesOf(spec), ...(container === running[0] ? ofInactive : [])];
     const image = await exportImage(client, spec.pin, signal);
     omitted.push(...foldersOutsideVolumes(container, spec, image));
+    if (app.spec.replicas > 0) omitted.push(...besideRunning(container, spec));
     const isInRegistry = listed.some((each) => each.digest === digest && !each.isPushed);
     if (isInRegistry)
       return {
@@ -122,6 +124,7 @@ export async function planDataExport(client: AgentClient, order: Order, context:
   });
   const save = (file: string, content: AsyncIterable<Uint8Array>): Promise<void> =>
     writeFile(join(dataFolder, file), withProgress(content, context, { bytes: 0 }), { mode: 0o600, flush: true });
+  const mountsFile = containers.some(({ spec }) => mountsWritableFile(spec));
   const write = async (): Promise<void> => {
     mkdirSync(dataFolder, { mode: 0o700 });
     // One snapshot has all replicated volumes as of the same instant.
@@ -132,6 +135,7 @@ export async function planDataExport(client: AgentClient, order: Order, context:
       output.note(printable(`Copying the volume ${volume}.`));
       const input = { volume: `${set}/${volume}`, snapshot: isLocal ? undefined : snapshot };
       await save(volumeFile(volume), client.stream('volumes.export', input, { signal }));
+      if (mountsFile) omitted.push(...(await besideStopped(join(dataFolder, volumeFile(volume)))));
       await save(ownerFile(volume), await topFolderOf(join(dataFolder, volumeFile(volume)), volume));
     }
     for (const [file, image] of embedded) await save(file, image.files());
@@ -139,7 +143,7 @@ export async function planDataExport(client: AgentClient, order: Order, context:
   };
   const archives = [...volumes.flatMap(({ volume }) => [volumeFile(volume), ownerFile(volume)]), ...embedded.keys()];
   const files = [...archives.map((file) => join(dataFolder, file)), ...texts.keys().map((path) => join(folder, path))];
-  return { files, omitted: [...new Set(omitted)], write };
+  return { files, omitted: () => [...new Set(omitted)], write };
 }
 
 function foldersOutsideVolumes(container: string, { mounts = [] }: ContainerSpec, image: ExportedImage): string[] {

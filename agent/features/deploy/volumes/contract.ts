@@ -456,7 +456,7 @@ export const contract = {
       access: 'read',
       forRemote: true,
       touches: 'unprotected',
-      input: ofService,
+      input: ofService.extend({ withFilesBeside: z.boolean().optional() }),
       output: report,
     },
     'volumes.measure': {

@@ -241,10 +241,11 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
         sizes.expire(local.get(input.service).set);
         return null;
       },
-      'volumes.report': ({ service }, { from }) => {
+      'volumes.report': async ({ service, withFilesBeside = false }, { from }) => {
         if (from !== members.self().aid && isRemote(members.get(from)))
           local.get(service).standby.receiver.requireHolder(from);
-        return local.report(service);
+        if (!withFilesBeside) return local.report(service);
+        return { ...local.report(service), hasFilesBeside: await local.get(service).set.hasFilesBeside() };
       },
       'volumes.measure': ({ service, timeoutMs }) => {
         const { set } = local.get(service);

@@ -79,6 +79,7 @@ export const moved = z.object({
   to: z.string(),
   lostSince: z.number().nullable().describe('null if nothing is lost'),
   behindMs: z.number().optional().describe('in a dry run, how long before `from` went offline `lostSince` was'),
+  mountsFile: z.boolean().optional().describe('true if files beside a mounted file may be lost, however old'),
 });
 export const restored = z.object({
   service: serviceName,
@@ -124,6 +125,8 @@ export const report = z.object({
   failure: z.string().nullable(),
   standbyAges: z.record(z.string(), ageMs),
   waitCause: waitCause.optional(),
+  /** Only on request, because the node looks into the service's containers for it. */
+  hasFilesBeside: z.boolean().optional(),
   standbyWindows: z.record(z.string(), windowMs).optional(),
 });
 export type Report = z.infer<typeof report>;

@@ -95,10 +95,11 @@ export class Requests {
     const unaccepted = lostChangesOf({ ...result, lostSince: at }).find(({ id }) => !acceptLosses.includes(id));
     if (!acceptLoss && unaccepted !== undefined)
       throw refused(unaccepted.text, advise`Bring ${result.from} back. ${inTerminal('Or add --accept-loss.')}`);
-    if (dryRun) return { ...result, lostSince: at, behindMs, warnings };
+    const mountsFile = servicePlanOf(parts, service)?.mountsFile || undefined;
+    if (dryRun) return { ...result, lostSince: at, behindMs, mountsFile, warnings };
     const lostSince = await this.#peers.rpc.call(to, 'volumes.take-over', { service, epoch: record.epoch });
     this.#record(`the volumes of ${service} were failed over to ${name}`);
-    return { ...result, lostSince };
+    return { ...result, lostSince, mountsFile };
   }
 
   async restore({ volume, at, snapshot: given, dryRun }: Input<'volumes.restore'>): Output<'volumes.restore'> {

@@ -176,11 +176,14 @@ export class LocalSet {
 
   /** Whether the service has saved files here that no snapshot has, so that snapshots cannot tell what it has lost. */
   async hasDataInContainers(): Promise<boolean> {
-    const { gates } = this.parts;
-    // The search may begin the gap. The kept containers come last, because a container may be renamed meanwhile.
-    if ((await this.findFileBeside()) !== undefined || gates.state(this.workload).gap?.isBesideFile === true)
-      return true;
-    return gates.keptContainers(this.workload).length > 0;
+    // The kept containers come last, because a container may be renamed meanwhile.
+    return (await this.hasFilesBeside()) || this.parts.gates.keptContainers(this.workload).length > 0;
+  }
+
+  /** Whether the service's containers here have saved files beside a mounted file. The search may begin the gap. */
+  async hasFilesBeside(): Promise<boolean> {
+    const file = await this.findFileBeside();
+    return file !== undefined || this.parts.gates.state(this.workload).gap?.isBesideFile === true;
   }
 
   get hasSystemd(): boolean {

@@ -21,14 +21,11 @@ test('a volume that is bound to devices names them as the reason, although it ha
   expect(whyPinned({}, 'db', { ...record, isPinned: false })).toBeNull();
 });
 
-test.each([
-  [{ kind: 'gap', gap: { cause: 'synchronous-writes', isBesideFile: true } }, true],
-  [{ kind: 'gap', gap: { cause: 'synchronous-writes' } }, false],
-  [undefined, false],
-])("whether the holder's report of %j means files beside a mounted file", async (waitCause, expected) => {
+test.each([true, false])('the holder is asked to look for files beside a mounted file, and finds %s', async (found) => {
+  const call = async (_node, _method, { withFilesBeside }) => ({ hasFilesBeside: withFilesBeside && found });
   const parts = {
     sets: { local: { get: () => ({ value: { holder: 'a' } }) } },
-    platform: { members: { online: () => [{ aid: 'a' }] }, rpc: { call: async () => ({ waitCause }) } },
+    platform: { members: { online: () => [{ aid: 'a' }] }, rpc: { call } },
   };
-  expect(await hasFilesBeside(parts, 'shop')).toBe(expected);
+  expect(await hasFilesBeside(parts, 'shop')).toBe(found);
 });

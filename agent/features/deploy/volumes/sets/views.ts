@@ -1,6 +1,6 @@
 /** Finds and describes volumes. It reads the local copy of the store, so it needs no quorum. */
 import * as z from 'zod';
-import { isFault } from '#core/errors/fault.ts';
+import { ignoreFault, isFault } from '#core/errors/fault.ts';
 import type { Inventory, Report, SnapshotView, Usage, VolumeView } from '../public/schemas.ts';
 import { notFound } from '../public/errors.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
@@ -163,8 +163,10 @@ export async function whyNoFailover(parts: Parts, service: string): Promise<stri
 
 export async function hasFilesBeside(parts: Parts, service: string): Promise<boolean> {
   const holder = parts.sets.local.get(service)?.value.holder;
-  const cause = holder === undefined ? undefined : (await reportOf(parts, holder, service))?.waitCause;
-  return cause?.kind === 'gap' && cause.gap.isBesideFile === true;
+  if (holder === undefined || !isOnline(parts, holder)) return false;
+  const input = { service, withFilesBeside: true };
+  const report = await parts.platform.rpc.call(holder, 'volumes.report', input).catch(ignoreFault);
+  return report?.hasFilesBeside === true;
 }
 
 export async function listVolumes(parts: Parts, reference: string | undefined): Promise<VolumeView[]> {

@@ -74,7 +74,7 @@ function keptContainers({ parts, service, workload }: LocalSet): readonly Proble
   return [
     {
       code: 'VOLUME_CONTAINER_KEPT',
-      severity: 'notice',
+      severity: 'warning',
       subject: service,
       service,
       text: `${service} lacks files that it had saved beside a mounted file; they are in the container ${names.join(' and ')}`,

@@ -38,16 +38,17 @@ export async function takeOverFrom(
       continue;
     }
     const to = nameOf(parts, copy.node);
+    const move = { service, from: lost.name, to, mountsFile: parts.plans.get(service)?.mountsFile || undefined };
     if (dryRun) {
       const { at, behindMs } = ageOfCopy(parts, service, record, copy);
-      result.moved.push({ service, from: lost.name, to, lostSince: at, behindMs });
+      result.moved.push({ ...move, lostSince: at, behindMs });
       continue;
     }
     const request = { service, epoch: record.epoch, isHolderOff: true };
     const lostSince = await platform.as(principal).rpc.call(copy.node, 'volumes.take-over', request);
     const text = `${lost.name} was declared off, and the volumes of ${service} were failed over to ${to}`;
     platform.authority.record(principal, { code: 'VOLUME_MOVED', text });
-    result.moved.push({ service, from: lost.name, to, lostSince });
+    result.moved.push({ ...move, lostSince });
   }
   return result;
 }
