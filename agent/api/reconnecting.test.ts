@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createServer } from 'node:http';
 import { once } from 'node:events';
+import { followOperation } from '#agent/features/cluster/operations/public/client.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { createClient } from './client.ts';
 import { callReconnecting } from './reconnecting.ts';
@@ -35,6 +36,16 @@ test('a follower connects anew after a lost connection, and asks for a new sessi
   const { client, connect } = await clientOfFlakyAgent(sessions);
   expect(await callReconnecting(client, () => client.call('status', {}), context)).toBe(3);
   expect([connect.mock.calls.length, new Set(sessions.mock.calls.flat()).size]).toEqual([2, 2]);
+});
+
+test('the follower of an operation chooses its node anew after a lost connection', async () => {
+  const { client, connect } = await clientOfFlakyAgent();
+  async function* stream() {
+    await client.call('status', {});
+    yield { kind: 'state', operation: { state: 'done' } };
+  }
+  expect(await followOperation({ ...client, stream }, { id: '3f9a' }, {})).toEqual({ state: 'done' });
+  expect(connect).toHaveBeenCalledTimes(2);
 });
 
 test('any other call fails, and the client stays with its node', async () => {

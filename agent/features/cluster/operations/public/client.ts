@@ -1,6 +1,6 @@
 /** Starts and follows an operation, for commands and for the page. */
 import { cancelOperation, operationProgress } from '#agent/platform/health/common-remedies.ts';
-import type { ClientOptions } from '#agent/api/client.ts';
+import type { AgentClient, ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type {
   Call,
@@ -22,7 +22,8 @@ import type { Signer } from '#mesh/driver/operator/signer.ts';
 /** How long the client keeps trying to reconnect. A step may restart the agent that the client talks to. */
 const RECONNECT_MS = 3 * MINUTE;
 
-type Client = ApiCaller<ClientOptions>;
+/** A caller inside the agent has no connection that it could lose. */
+type Client = ApiCaller<ClientOptions> & Partial<Pick<AgentClient, 'reconnect'>>;
 
 export interface Follower {
   readonly signal?: AbortSignal | undefined;
@@ -74,6 +75,8 @@ export async function followOperation(
     } catch (error) {
       lostAt ??= systemClock.mono();
       if (!isTransient(error) || systemClock.mono() - lostAt > RECONNECT_MS) throw error;
+      // The node that the client used may be off for good, or have another address now.
+      client.reconnect?.();
     }
     await systemClock.sleep(SECOND, { signal });
   }
