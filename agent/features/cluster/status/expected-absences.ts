@@ -4,11 +4,13 @@ import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/cont
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { ABSENCE_KEYS, allowedAbsenceOf, isAway, mayBeAway } from '#agent/platform/peers/absence.ts';
+import { classOf } from '#agent/platform/peers/node-class.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { HOUR, type Millis } from '#core/time/time.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 
 /**
  * The share of its allowed time that an absence must last before its start is stored. Shorter absences are not stored,
@@ -16,6 +18,9 @@ import { HOUR, type Millis } from '#core/time/time.ts';
  */
 const UNSTORED_SHARE = 0.1;
 const UNSTORED_MS_MAX = HOUR;
+
+/** Whether the node has just got the class `edge`, and has yet to lose its vote. */
+const givesUpVote = (node: NodeView): boolean => node.voter && !node.witness && classOf(node) === 'edge';
 
 export class ExpectedAbsences {
   readonly #platform: Platform;
@@ -43,6 +48,18 @@ export class ExpectedAbsences {
     }));
   }
 
+  /** Like `list`, with the absences that apply once their node has given up its vote. */
+  listWithUpcoming(): OutputOf<Api['status.absences']> {
+    const upcoming = this.#platform.members
+      .list()
+      .filter(givesUpVote)
+      .flatMap(({ aid, name }) => {
+        const forMs = this.#allowed.local.get(aid)?.value;
+        return forMs === undefined ? [] : [{ aid, node: name, forMs, awayMs: null }];
+      });
+    return [...this.list(), ...upcoming];
+  }
+
   /**
    * Returns the IDs of the nodes that may be away and have not stayed away too long, including those that are online.
    */
@@ -67,12 +84,14 @@ export class ExpectedAbsences {
     { node, forMs, dryRun }: ParsedInputOf<Api['status.allow-absence']>,
     principal: Principal,
   ): Promise<OutputOf<Api['status.allow-absence']>> {
-    const { aid: key, name, voter } = this.#platform.members.find(node);
-    if (voter && forMs > 0)
+    const member = this.#platform.members.find(node);
+    const { aid: key, name } = member;
+    const staysVoter = member.voter && !givesUpVote(member);
+    if (staysVoter && forMs > 0)
       throw new Fault(ERROR_CODE.invalidCommandLine, `${name} is a voter, so the mesh depends on it`, {
         next: inTerminal(`Run \`robonet voters remove ${name}\` first.`),
       });
-    const stored = voter ? 0 : (this.#allowed.local.get(key)?.value ?? 0);
+    const stored = staysVoter ? 0 : (this.#allowed.local.get(key)?.value ?? 0);
     if (dryRun || forMs === stored) return { node: name, request: null };
     const write = forMs === 0 ? ({ kind: 'delete', key } as const) : ({ kind: 'put', key, value: forMs } as const);
     const { request } = await this.#allowed.as(principal).requestApproval({ writes: [write] }, 'expect an absence');

@@ -239,7 +239,7 @@ export function start(platform: Platform): Service<'status'> {
         );
       },
       'status.allow-absence': (input, { principal }) => expected.set(input, principal),
-      'status.absences': () => expected.list(),
+      'status.absences': () => expected.listWithUpcoming(),
       'status.difference': ({ nodes, adopts }, { signal }) => differenceOf(platform, nodes, adopts, signal),
       'status.consequences': async ({ node: reference, change, alsoOff = [] }, { signal }) => {
         const edits = [
