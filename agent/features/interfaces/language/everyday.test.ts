@@ -79,6 +79,15 @@ test.each(['install Uptime Kuma', "I'd like to try uptime-kuma, can you set it u
   },
 );
 
+test('finds a deleted file by its folder when that folder has no other file', async () => {
+  const listing = { objects: [{ name: 'photos/beach.jpg' }], folders: ['photos/'] };
+  const api = { ...namesApi, call: async (method) => (method === 'objects.list' ? listing : namesApi.call(method)) };
+  const sentence = 'bring back the file I deleted from docs';
+  expect(await interpret(sentence, { lexicon: namedLexicon, now: NOW }, features, api)).toMatchObject({
+    graph: [{ method: 'objects.restore', input: { name: 'docs/deed.txt' } }],
+  });
+});
+
 test.each([
   ['stop immich', 'scale immich to 0'],
   ['stop immich on nas', 'scale immich to 0'],

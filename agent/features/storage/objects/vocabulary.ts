@@ -52,6 +52,14 @@ const FOLDER: NameType = {
   unlisted: /^[^/.].*\/$|^[^/.][^.]*\/[^.]*$/,
 };
 const TOP_FOLDER: NameType = { nouns: FOLDER.nouns, list: (api) => FOLDER.list(api), isExact: true };
+/** A folder is no longer listed once its last file is deleted. */
+const PRESENT_OR_EMPTIED_FOLDER: NameType = {
+  ...TOP_FOLDER,
+  list: async (api) => {
+    const emptied = (await deletedNames(api, '')).flatMap((file) => file.match(/^[^/]+(?=\/)/) ?? []);
+    return [...new Set([...(await FOLDER.list(api)), ...emptied])];
+  },
+};
 const name = { type: FILE, isRequired: true, after: 'file, object' } as const;
 
 const FILE_ORDERS = {
@@ -420,7 +428,7 @@ export const vocabulary: Vocabulary = {
       verbs: 'restore, recover, undelete, bring back, get back, put back, undo',
       nouns: ['=deleted, =removed, =deletion, last delete'],
       also: 'file, document, that, what, whatever, i, was, got, last, from, accidentally, by accident, by mistake',
-      slots: { folder: { type: TOP_FOLDER } },
+      slots: { folder: { type: PRESENT_OR_EMPTIED_FOLDER } },
       restate: ({ folder }) => ({
         sentences: async (api) =>
           (await deletedNames(api, listInput({ folder }).prefix)).map((name) => `restore the file ${name}`),
