@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { Fault } from '#core/errors/fault.ts';
 import { withDockerVolumes } from './docker.ts';
 import { nodesFor } from './placement.ts';
 import { readSource } from '../public/compose/read-source.ts';
@@ -24,6 +25,19 @@ test("an image's volume is imported, and stays through later deployments and a r
   expect(Object.keys(moved.volumes)).toEqual(['anon.web.data', 'anon._web.state']);
   for (const later of [draftWith({ current: moved }), draftWith({}, [{ spec: moved }, { spec: null }])])
     expect(withDockerVolumes(later, spec, [])).toEqual(moved);
+});
+
+test('the plan names the nodes that refused to look for a host path which this node lacks', async () => {
+  const nodes = ['a', 'b'].map((name) => ({
+    name,
+    aid: name,
+    liveness: 'up',
+    capabilities: { skills: ['containers'] },
+  }));
+  const call = async (node) => (node === 'a' ? ['/mnt/films'] : Promise.reject(new Fault('RN-MESH-131', 'refused')));
+  const draft = draftWith({ acting: { members: { list: () => nodes }, rpc: { call } } });
+  await nodesFor(draft, spec);
+  expect(draft.effects.map(({ text }) => text)).toContainEqual(expect.stringMatching(/^Not checked on b:.*--on NODE/));
 });
 
 test('an app does not move to a node that lacks its host path', async () => {

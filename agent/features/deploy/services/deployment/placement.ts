@@ -99,6 +99,11 @@ export async function nodesFor(
     });
   if (missing.length > 0)
     notice(`Not found on ${where}: ${missing.join(', ')}. A missing folder is created empty, as in Docker.`);
+  const unasked = online.filter((_, index) => answers[index] === undefined).map((node) => node.name);
+  if (on.length === 0 && missing.length > 0 && unasked.length > 0)
+    notice(
+      `Not checked on ${listOf(unasked)}: another node answers only an admin. If the paths are there, add --on NODE.`,
+    );
   const devices = isTied ? [] : (online.find((node) => node.name === best.name)?.capabilities?.devices ?? []);
   for (const { path, stableNames } of devices)
     if (devicesOf(spec).includes(path) && stableNames[0] !== undefined)
