@@ -1,7 +1,5 @@
 /** FORGE with the real llama-server and the official client. The other use cases need a set pace and are in the journey. */
-import { execFileSync } from 'node:child_process';
-import { copyFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { condaProgram, LLAMA_CPP } from '#scripts/toolchain/conda.ts';
 import { tinyModel } from '#test/kit/tiny-model.ts';
@@ -9,6 +7,7 @@ import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { useLan } from './stage/lan.ts';
 import { adopt, found, waitForMembers } from './stage/mesh.ts';
+import { installLlamaServer, TINY_MODEL_OPTIONS } from './stage/models.ts';
 import { robonetProgram } from './stage/programs.ts';
 import { expectNobodyQuarantined } from './stage/sentinel.ts';
 
@@ -169,20 +168,14 @@ test('FORGE-08 an OpenAI client chats and streams, requests spread, and they go 
 
 test('forge serve copies a model through the store and runs llama-server as a service', async () => {
   const nas = lan.host('nas');
-  // The library that large batches need is not copied.
-  const serve = 'robonet forge serve /root/tiny.gguf --on nas -- --threads 1 --ubatch-size 16 --chat-template chatml';
+  const serve = `robonet forge serve /root/tiny.gguf --on nas -- ${TINY_MODEL_OPTIONS}`;
   expect(await sh('! robonet forge serve /etc/passwd --on nas 2>&1')).toContain('not in GGUF format');
   expect(await sh(`! ${serve} 2>&1`)).toContain('robonet node verify nas');
   await sh('robonet node verify nas');
   await eventually('robonet forge serve /root/tiny.gguf --on nas --dry-run');
   expect(await sh(`! ${serve} 2>&1`)).toContain('llama-server is not installed');
   await sh('robonet forge remove tiny-nas');
-  const libraries = [...execFileSync('ldd', [llama], { encoding: 'utf8' }).matchAll(/=> (\S+)/g)].map(
-    ([, path]) => path,
-  );
-  for (const path of libraries.filter((each) => each.startsWith(dirname(llama))))
-    copyFileSync(path, nas.path(`/usr/local/lib/${basename(path)}`));
-  copyFileSync(llama, nas.path('/usr/local/bin/llama-server'));
+  installLlamaServer(nas);
   expect(await sh(serve)).toMatch(/nas +tiny-nas +ready +tiny +4096/);
   expect(await sh('robonet forge ask Hello --on nas')).toBe(SENTENCE);
   await sh('robonet forge remove tiny-nas');

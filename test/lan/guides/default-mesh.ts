@@ -17,7 +17,7 @@ export const HOME = `/home/${USER}`;
 export const IMAGE = 'localhost/tiny:1';
 
 const WITHIN_MS = 600_000;
-const PROGRAMS = { rclone: '/usr/bin/rclone', restic: '/usr/bin/restic', minisign: '/usr/bin/minisign' };
+const PROGRAMS = { rclone: '/usr/bin/rclone', restic: '/usr/bin/restic' };
 const LAPTOP: HostOptions = { name: 'laptop', kind: 'booted' };
 const EMPTY_REPOSITORY = `mkdir -p srv/repo; touch srv/repo/Packages; rm -f etc/apt/sources.list.d/*
 echo 'deb [trusted=yes] file:/srv/repo ./' >etc/apt/sources.list`;
@@ -60,7 +60,7 @@ export class DefaultMesh {
       ...nodes.map((node) => ({
         ...nodeOptions(node.name),
         copyOf: node,
-        programs: node.name === READERS_NODE ? onReadersNode : {},
+        programs: node.name === READERS_NODE ? onReadersNode : PROGRAMS,
       })),
     ]);
     await untilSettled(lab);

@@ -43,6 +43,7 @@ async function follow(name: string, seat: Seat, mesh: DefaultMesh): Promise<void
   const failures: string[] = [];
   try {
     await (scene.createsMesh === true && seat === 'laptop' ? addBlankMachines(lab) : mesh.copyInto(lab));
+    reader.note('the machines are up');
     await lab.addHosts(((await scene.hosts?.()) ?? []).map((options) => blankMachine(reader.host('laptop'), options)));
     for (const [path, content] of Object.entries(scene.files ?? {}))
       await reader.write(
@@ -54,11 +55,16 @@ async function follow(name: string, seat: Seat, mesh: DefaultMesh): Promise<void
       const failure = await tryExample(example, scene, reader).catch(
         (error: Error) => `its set-up failed: ${error.message}`,
       );
-      if (failure !== undefined) failures.push(`docs/guides/${name}.md:${example.line}: ${example.text}\n${failure}`);
+      if (failure === undefined) continue;
+      failures.push(`docs/guides/${name}.md:${example.line}: ${example.text}\n${failure}`);
+      reader.note(`FAILED: ${failure.split('\n')[0]}`);
     }
     if (failures.length > 0)
       throw new Error(`\n${failures.join('\n\n')}\n\nThe transcript is dist/guides/${name}.${seat}.log.\n`);
     await expectNobodyQuarantined({ lab });
+  } catch (error) {
+    reader.note(`The hosts' logs:\n${await lab.evidence()}`);
+    throw error;
   } finally {
     await reader.cleanUp.disposeAsync();
     await lab.down();

@@ -1,4 +1,5 @@
 /** What several guides assume that their reader has. */
+import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { debianImages } from '../lab/debian-images.ts';
@@ -10,6 +11,7 @@ import { blankMachine, HOME, IMAGE, NODES, READERS_NODE, USER } from './default-
 import type { Reader } from './reader.ts';
 
 const EXAMPLES = join(import.meta.dirname, '../../../docs/examples');
+const MINISIGN = '/usr/bin/minisign';
 const WITHIN_MS = 120_000;
 
 /** The Compose file of a web server with one volume at `/data`. */
@@ -50,6 +52,12 @@ export async function pushFeedsImages(reader: Reader): Promise<void> {
 
 export async function onEachNode(reader: Reader, script: string): Promise<void> {
   for (const node of NODES) await reader.root(node, script);
+}
+
+/** Copies minisign, and the library that a host lacks for it, to the reader's computer. */
+export function installMinisign({ computer }: Reader): void {
+  const library = /\/\S+\/libsodium\S+/.exec(execFileSync('ldd', [MINISIGN], { encoding: 'utf8' }))![0];
+  for (const file of [MINISIGN, library]) cpSync(file, computer.path(file), { dereference: true });
 }
 
 /** Stands in for a program of the guide's reader, which the guide only names. */
@@ -100,6 +108,11 @@ export async function bootAgain(reader: Reader, name: string): Promise<void> {
   const host = reader.host(name);
   if ((await host.followDown(WITHIN_MS)) === 'off') await host.powerOn();
   await reader.until(`robonet run --on ${name} -- true`);
+}
+
+/** Without an admin's key, the first backup creates no recovery key. The reader then does what it advises. */
+export async function completeFirstBackup(reader: Reader): Promise<void> {
+  if (reader.seat === 'node') await reader.run('robonet backup key', 'robonet backup run');
 }
 
 export const RECOVERY_KEY = '~/.config/robonet/recovery-*.key';

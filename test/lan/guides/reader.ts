@@ -10,7 +10,11 @@ import { waitFor } from '../lab/wait-for.ts';
 import { READERS_NODE, USER } from './default-mesh.ts';
 
 const COMMAND_MS = 300_000;
+const SET_UP_MS = 120_000;
 const POLL_MS = 100;
+/** How long the screen may end in a question that the reader cannot answer, or in an approval that nobody will give. */
+const STUCK_MS = 30_000;
+const QUESTION = /(?:[:?\]] |◆[^◇]*└\s*)$/;
 const INTERRUPTED = 130;
 const TRANSCRIPTS = join(import.meta.dirname, '../../../dist/guides');
 const REQUEST = /Waiting for approval[^\n]*?robonet approve ([0-9a-f]{8})/g;
@@ -52,6 +56,7 @@ export class Reader {
   /** Run when the guide ends, before its hosts are removed. */
   readonly cleanUp = new AsyncDisposableStack();
   readonly #transcript: string;
+  readonly #startedAt = performance.now();
 
   constructor(lab: Lab, seat: Seat, guide: string) {
     this.lab = lab;
@@ -70,6 +75,11 @@ export class Reader {
     const host = this.lab.hosts.find((each) => each.name === name);
     if (host === undefined) throw new Error(`no host ${name} on this LAN`);
     return host;
+  }
+
+  /** Adds to the transcript, with the seconds since the guide's machines were switched on. */
+  note(text: string): void {
+    appendFileSync(this.#transcript, `[${Math.round((performance.now() - this.#startedAt) / 1_000)} s] ${text}\n`);
   }
 
   /** The first group of the pattern's last match in what has been printed. */
@@ -111,9 +121,10 @@ export class Reader {
     return output.trim();
   }
 
-  /** Waits until a script succeeds on the admin's laptop. */
-  async until(script: string): Promise<string> {
-    return (await waitFor(script, { withinMs: COMMAND_MS, everyMs: 2_000 }, () => this.admin(script))).value;
+  /** Waits until a script succeeds, on the admin's laptop or as root on another host. */
+  async until(script: string, on?: string): Promise<string> {
+    const look = () => (on === undefined ? this.admin(script) : this.root(on, script));
+    return (await waitFor(script, { withinMs: SET_UP_MS, everyMs: 2_000 }, look)).value;
   }
 
   /** As in one shell, the folder, exported variables and functions last until the next command on that host. */
@@ -122,6 +133,7 @@ export class Reader {
     const script = `set -o pipefail; trap : INT; cd; . ~/.shell 2>/dev/null
       ${command}
       code=$?; { export -p; declare -f; printf 'cd %q\\n' "$PWD"; } >~/.shell; exit $code`;
+    this.note(`${host.name}$ ${command}`);
     const terminal = await Terminal.open(host, ['bash', '-c', script], { user: USER, timeoutMs: COMMAND_MS });
     try {
       const isInterrupted = await this.#attend(terminal, [...answers, ...USUAL_ANSWERS], until, host);
@@ -130,7 +142,7 @@ export class Reader {
     } finally {
       terminal.close();
       this.printed += terminal.text();
-      appendFileSync(this.#transcript, `${host.name}$ ${command}\n${terminal.text()}\n`);
+      appendFileSync(this.#transcript, `${terminal.text()}\n`);
     }
   }
 
@@ -143,6 +155,7 @@ export class Reader {
       typeof until === 'number' ? performance.now() - startedAt > until : until?.test(screen) === true;
     let answeredUpTo = 0;
     let isInterrupted = false;
+    let lastChange = { length: 0, at: startedAt };
     while (!(await Promise.race([ended, sleep(POLL_MS, false)]))) {
       const screen = terminal.text();
       const unanswered = screen.slice(answeredUpTo);
@@ -154,14 +167,18 @@ export class Reader {
         isInterrupted = true;
         terminal.type(keys.interrupt);
       }
+      if (screen.length !== lastChange.length) lastChange = { length: screen.length, at: performance.now() };
       // The admin's own commands must not need anybody else.
-      if (host.name === 'laptop') continue;
+      const isAdmins = host.name === 'laptop';
+      const waitsForPerson = QUESTION.test(unanswered) || (isAdmins && unanswered.search(REQUEST) >= 0);
+      if (waitsForPerson && performance.now() - lastChange.at > STUCK_MS) terminal.close();
+      if (isAdmins) continue;
       for (const [, id] of screen.matchAll(REQUEST)) {
         if (approved.has(id!)) continue;
         approved.add(id!);
         // This fails if the voters have approved a routine request meanwhile. Otherwise the command's end shows it.
         const said = await this.admin(`robonet approve ${id} --yes 2>&1 || true`);
-        appendFileSync(this.#transcript, `(the admin approves ${id}: ${said})\n`);
+        this.note(`the admin approves ${id}: ${said}`);
       }
     }
     return isInterrupted;

@@ -1,5 +1,4 @@
 /** The guides that a new user follows first. */
 import { followGuides } from '../guides/follow.ts';
 
-followGuides(['getting-started'], ['laptop']);
-followGuides(['pools']);
+followGuides(['getting-started', 'apps', 'pools']);

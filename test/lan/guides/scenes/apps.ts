@@ -69,7 +69,7 @@ export const apps: Scenes = {
   catalogues: {
     files: { 'CasaOS-AppStore/Apps/Jellyfin/docker-compose.yml': JELLYFIN },
     prepare: (reader) => reader.root('attic', 'mkdir /mnt/usb/media'),
-    examples: { 'app search': { prints: /jellyfin/ } },
+    examples: { 'app search': { prints: /jellyfin/ }, MEDIA_FOLDER: { prints: /healthy on attic/ } },
   },
 
   containers: {

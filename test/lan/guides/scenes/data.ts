@@ -1,10 +1,19 @@
 /** The guides to stored data, disks and backups. */
 import { s3Server } from '../../stage/backup-site.ts';
 import { UsbDisk } from '../../stage/usb-disk.ts';
-import { bootAgain, deployApp, installProgram, RECOVERY_KEY, SCHEDULE_BACKUP } from '../preconditions.ts';
+import {
+  bootAgain,
+  completeFirstBackup,
+  cutPower,
+  deployApp,
+  installProgram,
+  RECOVERY_KEY,
+  SCHEDULE_BACKUP,
+} from '../preconditions.ts';
 import type { Reader } from '../reader.ts';
 import type { Scenes } from '../scene.ts';
 
+const BUCKET = 's3://bucket/home';
 const DISK_MEGABYTES = 4_096;
 const disks = new WeakMap<Reader, UsbDisk>();
 
@@ -26,6 +35,15 @@ async function startS3(reader: Reader): Promise<void> {
   );
 }
 
+/** The admin restores an app over a line so slow that the restore is still running when the next command starts. */
+async function startSlowRestore(reader: Reader): Promise<void> {
+  await reader.admin(`robonet app exec photos web -- sh -c 'head -c 2000000 /dev/urandom >/data/film.mp4'`);
+  await reader.admin(`robonet backup run ${BUCKET}`);
+  const restore = `robonet backup restore photos --as photos-copy --from ${BUCKET} --bandwidth 100K --yes`;
+  await reader.background(restore, reader.host('laptop'));
+  await reader.until('robonet backup restore --resume --dry-run');
+}
+
 export const data: Scenes = {
   backups: {
     files: { 'documents/tax.txt': 'paid' },
@@ -41,6 +59,10 @@ export const data: Scenes = {
       );
     },
     examples: {
+      '--at 03:00': { after: completeFirstBackup },
+      // As the guide says, only a restore with an admin's key runs on a node.
+      '--resume': { on: 'laptop', before: startSlowRestore },
+      '--cancel': { on: 'laptop' },
       'backup drill': { prints: /notes: ok: healthy on/ },
       'backup get': { after: (reader) => reader.run('grep sand beach.jpg') },
       '--from /mnt/usb/backup': { testedBy: 'test/lan/whole-restore.test.ts' },
@@ -50,7 +72,9 @@ export const data: Scenes = {
   'debian-release': {
     async prepare(reader) {
       await deployApp(reader, 'notes');
-      await reader.run(SCHEDULE_BACKUP, `cp ${RECOVERY_KEY} recovery.key`);
+      await reader.run(SCHEDULE_BACKUP);
+      await completeFirstBackup(reader);
+      await reader.run(`cp ${RECOVERY_KEY} recovery.key`);
     },
     examples: { shutdown: { after: (reader) => bootAgain(reader, 'attic') } },
   },
@@ -95,14 +119,29 @@ export const data: Scenes = {
     },
     files: { 'imported/notes.db': 'imported' },
     prepare: (reader) =>
-      installProgram(
-        reader,
-        'notes-server',
-        'mkdir -p data/pages; echo home | tee data/pages/home.md >data/debug.log; exec sleep 900',
-      ),
+      installProgram(reader, 'notes-server', 'mkdir -p data/pages; echo home >data/pages/home.md; exec sleep 900'),
     examples: {
+      'prune wiki/data --file': {
+        async before(reader) {
+          await deployApp(reader, 'wiki');
+          await reader.run('robonet app exec wiki -- touch /data/debug.log', 'robonet app stop wiki');
+        },
+      },
       'volume recover': { testedBy: 'test/lan/disk-life.test.ts' },
-      'take-over': { testedBy: 'test/lan/two-nodes.test.ts' },
+      'take-over': {
+        // With three nodes, only a service without automatic failover waits for this command.
+        async before(reader) {
+          await reader.admin('robonet service run db --volume data --failover manual -- sleep 900');
+          await reader.until('robonet volume move db --to attic');
+          await cutPower(reader, 'attic');
+          await reader.until('robonet node take-over attic --dry-run');
+        },
+        async after(reader) {
+          await reader.until('robonet service list db --check');
+          await reader.host('attic').powerOn();
+          await reader.until('robonet run --on attic -- true');
+        },
+      },
       'volume import': { before: (reader) => reader.run('robonet service stop notes') },
     },
   },

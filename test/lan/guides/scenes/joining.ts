@@ -1,12 +1,13 @@
 /** The guides that add machines to a mesh, or give them a new system. */
-import { readFileSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { IMAGER_CARD, writeBootFolder } from '#test/kit/raspberry-pi-os.ts';
 import { maintainerIn } from '#test/kit/release-folder.ts';
 import { keys } from '../../lab/terminal.ts';
 import { laptopPrograms, provisionProgram, robonetProgram } from '../../stage/programs.ts';
-import { HOME, USER } from '../default-mesh.ts';
+import { blankMachine, HOME, USER } from '../default-mesh.ts';
 import {
   addOperator,
+  completeFirstBackup,
   copyExample,
   cutPower,
   onEachNode,
@@ -62,6 +63,7 @@ export const joining: Scenes = {
         },
         prints: /feeds: 1 of 1 replicas healthy on \S+\n +http:\/\/feeds\.local/,
       },
+      'backup run': { after: completeFirstBackup },
       'backup drill': { prints: /feeds: ok/ },
       'ui pair': { until: /Scan the QR code/ },
     },
@@ -94,13 +96,19 @@ export const joining: Scenes = {
   },
 
   operators: {
+    createsMesh: true,
     hosts: () => [{ name: 'cellar' }, { name: 'workshop' }, { name: 'kims-laptop', programs: laptopPrograms() }],
+    prepare(reader) {
+      if (reader.seat === 'node') return;
+      for (const [name, file] of Object.entries(laptopPrograms()))
+        cpSync(file, reader.computer.path(`/usr/local/bin/${name}`));
+    },
     placeholders: {
       KEY: async (reader) => `'${await reader.root('kims-laptop', 'robonet operator key')}'`,
-      REQUEST: (reader) => waitingRequest(reader),
+      REQUEST: (reader) => waitingRequest(reader, 'sudo robonet drill --yes'),
     },
     examples: {
-      '--found': { testedBy: CREATES_DEFAULT_MESH },
+      '--found': { on: 'laptop' },
       'operator add': {
         after: (reader) => reader.root('kims-laptop', `${reader.lastSeen(/(robonet context add .*)/)}; robonet nodes`),
       },
@@ -128,12 +136,14 @@ export const joining: Scenes = {
   },
 
   provisioning: {
-    hosts: () => [...['porch', 'garage', 'cellar', 'barn'].map((name) => ({ name, kind: 'full' as const }))],
-    files: { '.ssh/config': 'Host cellar\n  HostName cellar.local\n  User pi\n' },
+    hosts: () => ['porch', 'garage', 'barn'].map((name) => ({ name, kind: 'full' })),
+    files: { '.ssh/config': 'Host shed\n  HostName barn.local\n  User pi\n' },
     placeholders: {
       'pi@attic.local pi@shed.local': 'pi@porch.local pi@garage.local',
-      'shed --dry-run': 'cellar --dry-run',
+      '--found home pi@attic.local': '--found cottage pi@loft.local',
     },
+    // Otherwise a scan from a node would offer the laptop first.
+    prepare: (reader) => reader.root('laptop', 'systemctl stop ssh'),
     examples: {
       '--scan': { answers: SCAN },
       'join --token-file': {
@@ -144,7 +154,10 @@ export const joining: Scenes = {
         },
       },
       'npm install': { testedBy: 'test/bin/npm-install.long.test.ts' },
-      '--found': { testedBy: CREATES_DEFAULT_MESH },
+      '--found': {
+        on: 'laptop',
+        before: (reader) => reader.lab.addHost(blankMachine(reader.host('laptop'), { name: 'loft' })),
+      },
     },
   },
 
@@ -162,7 +175,7 @@ export const joining: Scenes = {
       'node restore': {
         async before(reader) {
           const { address } = await replaceCard(reader, 'shed', 'raspberrypi');
-          await reader.admin(`rm .ssh/known_hosts; provision --podman ${USER}@${address} --accept-new --yes`);
+          await reader.admin(`rm -f .ssh/known_hosts; provision --podman ${USER}@${address} --accept-new --yes`);
         },
       },
       // provision has moved the next keys of the other nodes to the escrow.
@@ -178,7 +191,13 @@ export const joining: Scenes = {
       },
       'rotate --next-key /media': { on: 'spare' },
       'provision escrow': { on: 'laptop' },
-      'node forget': { before: (reader) => cutPower(reader, 'raspberrypi', 'shed') },
+      'node forget': {
+        // The ban has cost attic its vote, and two voters cannot lose one.
+        async before(reader) {
+          await reader.until('robonet voters add attic || true; robonet status | grep "can lose 1"');
+          await cutPower(reader, 'raspberrypi', 'shed');
+        },
+      },
       'settle shed --restored': { testedBy: 'test/lan/chain-tampering.test.ts' },
       'settle shed --copy': { testedBy: 'test/lan/cloned-identity.test.ts' },
     },

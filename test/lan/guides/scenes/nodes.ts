@@ -3,7 +3,15 @@ import { readFileSync } from 'node:fs';
 import { startReceiver } from '../../stage/monitoring.ts';
 import { startRouter } from '../../stage/router.ts';
 import { REPOSITORY } from '../../stage/sample-package.ts';
-import { addOperator, bootAgain, composeFile, deployApp, onEachNode, waitingRequest } from '../preconditions.ts';
+import {
+  addOperator,
+  bootAgain,
+  composeFile,
+  deployApp,
+  installMinisign,
+  onEachNode,
+  waitingRequest,
+} from '../preconditions.ts';
 import type { Scenes } from '../scene.ts';
 
 const WIRED = 'images/common/files/etc/systemd/network/20-wired.network';
@@ -92,13 +100,13 @@ export const nodes: Scenes = {
   },
 
   upgrading: {
+    prepare: installMinisign,
     examples: {
       'update start': { testedBy: 'test/lan/release.test.ts' },
       'update follow': { needsInternet: 'the web address of a release' },
       '--rollback': { testedBy: 'test/lan/update.test.ts' },
       'update --self': { testedBy: 'test/lan/robots.test.ts' },
       'update --file': { testedBy: 'test/lan/update.test.ts' },
-      'provision --upgrade': {},
       'file put release.pub': { before: (reader) => reader.run('minisign -G -W -p release.pub -s first.key') },
       'minisign -G': { before: (reader) => reader.run('rm release.pub') },
       'minisign -S': {

@@ -1,8 +1,9 @@
 /** The guides to tasks, pools, workflows, plugins, models, sentences and voice. */
 import { encodeWav } from '#agent/features/interfaces/voice/audio/wav.ts';
 import { speak } from '#test/kit/speech.ts';
+import { tinyModel } from '#test/kit/tiny-model.ts';
 import { speechTree } from '../../lab/base-tree.ts';
-import { startPacedModel } from '../../stage/models.ts';
+import { installLlamaServer, startPacedModel, TINY_MODEL_OPTIONS } from '../../stage/models.ts';
 import { robonetProgram } from '../../stage/programs.ts';
 import { furnish } from '../../stage/voice.ts';
 import { NODES, USER } from '../default-mesh.ts';
@@ -31,25 +32,34 @@ export const work: Scenes = {
     files: { 'data.csv': 'a\nb\n' },
     placeholders: {
       'valley.example.net': (reader) => reader.host('valley').address,
-      CARD: (reader) => reader.lastSeen(/^(rn\w+\.\S+)$/m),
-      FINGERPRINT: (reader) => reader.lastSeen(/\b((?:[A-Z0-9]{4}-){3,}[A-Z0-9]{4})\b/),
+      CARD: (reader) => reader.lastSeen(/(rnsite1-[\w-]{20,})/),
+      FINGERPRINT: (reader) => reader.lastSeen(/federation add ((?:[A-Z0-9]{4}-){3,}[A-Z0-9]{4})/),
     },
     prepare: (reader) => reader.type('sudo robonet init valley', { on: 'valley' }),
-    examples: { 'run --on valley': { prints: /2 data\.csv/ } },
+    examples: {
+      'robonet federation$': { before: (reader) => reader.until('robonet federation | grep home', 'valley') },
+      'run --on valley': {
+        before: (reader) => reader.until('robonet run --on valley -- true'),
+        prints: /2 data\.csv/,
+      },
+    },
   },
 
   forge: {
     files: { 'reviews.txt': 'good\nbad\n', 'notes.txt': 'water at six\n' },
     async prepare(reader) {
-      for (const node of NODES) {
+      for (const node of ['shed', 'kitchen']) {
         const { child } = await startPacedModel(reader.host(node), 11434, { text: 'yes' });
         reader.cleanUp.defer(() => void child.kill());
       }
-      for (const node of ['attic', 'kitchen'])
-        await reader.admin(`robonet forge add localhost:11434 --on ${node} --yes`);
+      await reader.admin('robonet forge add localhost:11434 --on kitchen');
+      await reader.write('qwen3-4b.gguf', tinyModel('yes'));
+      installLlamaServer(reader.host('attic'), '/usr/local/bin/real-llama-server');
+      await installProgram(reader, 'llama-server', `exec real-llama-server "$@" ${TINY_MODEL_OPTIONS}`);
     },
     examples: {
-      'forge serve': { testedBy: 'test/lan/forge.test.ts' },
+      'sky blue': { prints: /yes/ },
+      '--private': { before: (reader) => reader.admin('robonet node allow shed private-prompts --yes') },
     },
   },
 
@@ -139,7 +149,10 @@ export const work: Scenes = {
       );
       await reader.admin(`${SCHEDULE_BACKUP} --yes`);
     },
-    examples: { rebot: { answers: [[/press Enter to cancel: $/, '\r']], prints: /1\. reboot shed/, exit: 130 } },
+    examples: {
+      'deleted from docs': { prints: /docs\/tax\.txt/ },
+      rebot: { answers: [[/press Enter to cancel: $/, '\r']], prints: /1\. reboot shed/, exit: 65 },
+    },
   },
 
   'task-grants': {
@@ -156,9 +169,7 @@ export const work: Scenes = {
   },
 
   voice: {
-    hosts: async () => [
-      { name: 'office', kind: 'booted', base: await speechTree(), programs: { robonet: robonetProgram() } },
-    ],
+    hosts: async () => [{ name: 'office', kind: 'booted', base: await speechTree() }],
     async prepare(reader) {
       const office = reader.host('office');
       await reader.admin(`provision ${USER}@${office.address} --accept-new --yes`);
