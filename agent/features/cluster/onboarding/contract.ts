@@ -142,6 +142,7 @@ export const contract = {
       'a node refused a release that is for another architecture, truncated or altered; nothing was changed',
     COLONIZE_BEGAN: 'this node watches the LAN and provisions the new machines that its policy allows',
     COLONIZE_FAILED: 'a new machine accepted the key of the colonize role, but provisioning it failed',
+    KEY_LINE_EXPOSED: 'a node that knew the key line was removed, so new cards are not confirmed; replace the line',
     NEWCOMER_UNCONFIRMED: 'a new machine has not proved that it is yours; confirm it if it is',
     PC_INSTALLED: 'a PC has installed itself from the network, and was admitted',
     PC_INSTALL_FAILED: 'a PC could not install itself from the network, or has not joined afterwards',

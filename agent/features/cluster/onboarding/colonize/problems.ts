@@ -13,8 +13,7 @@ export const REPLACE_LINE = remedy('repairs', 'colonize on --new-key', null, {
 
 export function exposedLineProblem(exposure: string): Problem {
   return {
-    code: 'COLONIZE_FAILED',
-    subject: 'key line',
+    code: 'KEY_LINE_EXPOSED',
     severity: 'warning',
     scope: 'mesh',
     text: `${exposure}, so new cards wait until you confirm them`,

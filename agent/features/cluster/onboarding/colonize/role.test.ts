@@ -144,7 +144,7 @@ test('replacing the key line and ending the role keep the confirmed nodes, and t
 });
 
 test('a key line that a removed node knew proves nothing until it is replaced', async () => {
-  const lineProblems = async () => (await problemsOf('COLONIZE_FAILED')).filter(({ text }) => text.includes('knew'));
+  const lineProblems = () => problemsOf('KEY_LINE_EXPOSED');
   const { code: known } = await press('Show the key line');
   await a.robonet(['voters', 'add', 'b', '--yes']);
   await eventually(async () => expect((await a.client.call('onboarding.role', {})).standbys).toContain('b'));
@@ -156,9 +156,10 @@ test('a key line that a removed node knew proves nothing until it is replaced', 
   expect(code, err).toBe(0);
   expect(out + err).toContain('b knows the key line');
   await eventually(() => expect(starts.at(-1)).not.toContain('--card-key'));
-  expect(await lineProblems()).toMatchObject([{ text: expect.stringContaining('b knew the key line') }]);
+  await eventually(async () => expect((await lineProblems())[0].text).toContain('b knew the key line'));
   expect((await a.robonet(['colonize'])).out).not.toContain(known);
   const { code: next } = await press('Replace the key line');
   await eventually(() => expect(fileOf('--card-key')).toBe(next));
-  expect([await lineProblems(), isConfirmed(card)]).toEqual([[], true]);
+  expect(isConfirmed(card)).toBe(true);
+  await eventually(async () => expect(await lineProblems()).toEqual([]));
 });

@@ -82,6 +82,7 @@ export const NODE_WORDINGS: Wordings = {
     'Copy what you need from it, then add it as a new node.',
   ],
   COLONIZE_FAILED: ['{text}', UNAFFECTED],
+  KEY_LINE_EXPOSED: ['{text}', UNAFFECTED],
   NEWCOMER_UNCONFIRMED: ['{text}', 'It gets your data only if you confirm it.', 'Is it yours? If so, confirm it.'],
   PC_INSTALL_FAILED: ['{text}', UNAFFECTED],
   CARD_SILENT: ['{text}', UNAFFECTED],
