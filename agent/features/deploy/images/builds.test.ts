@@ -37,7 +37,7 @@ test('each architecture of the app is built by the largest node that is verified
 });
 
 /** Two builders, whose caches hold one step for each scope. Each step that runs gets the next number. */
-async function twoBuilders(gibibytesOfA) {
+async function twoBuilders(gibibytesOfA, hasKey = true) {
   const { self } = await mesh.agents[0].client.call('status', {});
   const directory = mkdtempSync(`${tmpdir()}/robonet-builds-`);
   onTestFinished(() => rmSync(directory, { recursive: true }));
@@ -67,7 +67,8 @@ async function twoBuilders(gibibytesOfA) {
   const platform = {
     directory,
     dataDisk: { folder: () => undefined },
-    members: { list: () => Object.entries({ a: gibibytesOfA, b: 1 }).map(nodeOf) },
+    members: { list: () => Object.entries({ a: gibibytesOfA, b: 1 }).map(nodeOf), self: () => ({ aid: 'b' }) },
+    authority: { isLoneMember: () => !hasKey },
     as: () => ({ streams: { open } }),
   };
   const library = {
@@ -105,6 +106,11 @@ test.each([
 ])('%s', async (_title, gibibytesOfA, expected) => {
   const build = await twoBuilders(gibibytesOfA);
   expect((await Array.fromAsync(['', 'a', '', '', 'a', ''], (down) => build(down))).join(' ')).toBe(expected);
+});
+
+test("a caller without an admin's key builds on its own node, although another is larger", async () => {
+  const build = await twoBuilders(8, false);
+  expect(await build('')).toBe('b1');
 });
 
 test("after a change of builder, an app's images still share steps, and other apps keep theirs", async () => {

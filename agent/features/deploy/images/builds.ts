@@ -31,12 +31,14 @@ const isVerified = ({ access }: NodeView): boolean => access?.admission === 'ver
 /**
  * Returns the node that builds for each architecture of the app's nodes, or undefined where no node can build now. A
  * builder controls what the app runs, so it must be verified or be allowed to run the app anyway. Among equal
- * nodes, the one that made the latest build comes first, because only its cache is valid.
+ * nodes, the one that made the latest build comes first, because only its cache is valid. A caller without an admin's key
+ * may build only on its own node, which is then given as `ownNode`, and comes before all others.
  */
 export function chooseBuilders(
   members: readonly NodeView[],
   isHost: (node: NodeView) => boolean,
   latest?: LatestBuild,
+  ownNode?: string,
 ): ReadonlyMap<string, NodeView | undefined> {
   const able = members.filter(
     ({ liveness, capabilities }) => liveness !== 'left' && capabilities?.skills.includes(CONTAINERS_SKILL),
@@ -49,6 +51,7 @@ export function chooseBuilders(
     .filter((node) => eligibility(node, { on: [], needs: '' }).obstacles.length === 0)
     .sort(
       (a, b) =>
+        Number(b.aid === ownNode) - Number(a.aid === ownNode) ||
         Number(isVerified(b)) - Number(isVerified(a)) ||
         gibibytesOf(b) - gibibytesOf(a) ||
         Number(builtLatest(b)) - Number(builtLatest(a)) ||
@@ -83,7 +86,7 @@ export class Builds {
     await this.#turn.acquire();
     try {
       const latest = await this.#latestBuildOf(request);
-      const builders = this.#buildersFor(request, latest);
+      const builders = this.#buildersFor(request, latest, context);
       await mkdir(folder, { recursive: true });
       await saveContext(file, context.body);
       const jobs: Job[] = [];
@@ -131,14 +134,17 @@ export class Builds {
   #buildersFor(
     { on, needs }: BuildRequest,
     latest: LatestBuild | undefined,
+    { principal }: ApiContext,
   ): readonly (readonly [architecture: string, NodeView])[] {
-    const { members } = this.#platform;
+    const { members, authority } = this.#platform;
     const named = on.length > 0 ? on.map((node) => members.find(node)) : members.list();
     const awake = named.filter(({ liveness, capabilities }) => liveness === 'up' || capabilities?.sleeps !== true);
     const matching = awake.filter((node) => meetsNeeds(node, needs));
     // `robonet apply` sets the labels later.
     const hosts = matching.length > 0 ? matching : awake.filter(isVerified);
-    const builders = chooseBuilders(members.list(), ({ aid }) => hosts.some((node) => node.aid === aid), latest);
+    const isHost = ({ aid }: NodeView): boolean => hosts.some((node) => node.aid === aid);
+    const ownNode = authority.isLoneMember(principal) ? members.self().aid : undefined;
+    const builders = chooseBuilders(members.list(), isHost, latest, ownNode);
     if (builders.size === 0)
       throw new Fault(ERROR_CODE.noNodeMeetsRequirements, 'no node of the app has Podman', {
         next: inTerminal('Run `robonet image setup --on NODE`.'),
