@@ -9,7 +9,7 @@ import { findNode } from '#agent/cli/find-node.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { ObjectInfo } from '#agent/features/storage/objects/public/object-info.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
@@ -78,11 +78,14 @@ export async function serve(invocation: Invocation, context: VerbContext): Promi
       String(slots),
     ];
     const command = ['sh', '-c', LAUNCH, 'sh', version, String(size), ...options, ...extra];
-    await client.call(
-      'forge.add',
-      { node: node.aid, config: { ...config, file: { name: objectName, version, size } } },
-      { signal },
-    );
+    const file = { name: objectName, version, size };
+    await client
+      .call('forge.add', { node: node.aid, config: { ...config, file } }, { signal })
+      .catch((error: unknown) => {
+        // The command may ask for an approval and start again, because it then finds the stored model and skips the upload.
+        if (isFault(error) && error.lacking !== undefined) client.noteNoChange();
+        throw error;
+      });
     const memoryBytes = node.capabilities === null ? undefined : Math.floor(0.9 * node.capabilities.memoryBytes);
     const applied = await client.call(
       'services.apply',
