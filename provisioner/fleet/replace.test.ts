@@ -14,6 +14,7 @@ async function run({
   onlyCopies = null,
   macs = [],
   failures = [],
+  request = null,
 }) {
   const own = { name, fingerprint: 'BBBB', aid: 'new', liveness: 'up', capabilities: { macs } };
   const nodes = [
@@ -23,16 +24,23 @@ async function run({
   const closed = [];
   const restored = [];
   const notes = [];
+  const announced = Promise.withResolvers();
+  if (request === null) announced.resolve();
   const sponsor = {
+    waitingRequests: () => Promise.resolve([request]),
     nodes: () => Promise.resolve(nodes),
     sees: () => Promise.resolve({ ...own, name: 'attic' }),
     onlyCopiesOn: () => Promise.resolve(onlyCopies),
     dependenciesOf: () => Promise.resolve(['Lost: only attic can decrypt the secret db.']),
     planRestore: () => Promise.resolve(['close attic']),
-    restore: (aid) => Promise.resolve((restored.push(aid), failures)),
+    restore: (aid) => announced.promise.then(() => (restored.push(aid), failures)),
     close: (...both) => Promise.resolve(refusal ?? (closed.push(both.slice(0, 2)), null)),
   };
-  const host = { label: 'pi', hostname, fingerprint: dryRun ? null : 'BBBB', note: (text) => notes.push(text) };
+  const note = (text) => {
+    notes.push(text);
+    if (text.startsWith('Waiting for approval')) announced.resolve();
+  };
+  const host = { label: 'pi', hostname, fingerprint: dryRun ? null : 'BBBB', note };
   const result = await createReplacer(flag, () => Promise.resolve(agrees), dryRun).replace(sponsor, host);
   return { result, closed, restored, note: notes.join() };
 }
@@ -67,6 +75,10 @@ test.each([
 test('a replacement that was asked for and did not happen is an error', async () => {
   await expect(run({ flag: true, liveness: 'suspect' })).rejects.toThrow('attic, which is online');
   await expect(run({ agrees: true, refusal: 'no quorum' })).rejects.toThrow('was not confirmed: no quorum');
+});
+
+test('names the request for which the restore waits', async () => {
+  expect((await run({ flag: true, request: '3fa9c2d1' })).note).toContain('robonet approve 3fa9c2d1');
 });
 
 test('a partial restore is an error, on the same board and on another', async () => {

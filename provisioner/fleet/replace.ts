@@ -3,9 +3,12 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
 import { confirmIntervalMs, confirmTimeoutMs } from '#provisioner/execute/limits.ts';
 import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 import { serialQueue } from './fleet.ts';
+
+const REQUESTS_POLL_MS = 2 * SECOND;
 
 export interface Newcomer {
   readonly label: string;
@@ -24,7 +27,10 @@ export interface Replacer {
    * host's new name, or undefined if it replaced no node.
    */
   replace(
-    sponsor: Pick<Sponsor, 'nodes' | 'sees' | 'close' | 'onlyCopiesOn' | 'dependenciesOf' | 'planRestore' | 'restore'>,
+    sponsor: Pick<
+      Sponsor,
+      'nodes' | 'sees' | 'close' | 'onlyCopiesOn' | 'dependenciesOf' | 'planRestore' | 'restore' | 'waitingRequests'
+    >,
     host: Newcomer,
   ): Promise<string | undefined>;
 }
@@ -35,6 +41,31 @@ const isOffline = ({ liveness }: Member): boolean => liveness !== 'up' && livene
 
 export const offlineMemberWith = (mac: string | null, members: readonly Member[]): Member | undefined =>
   members.find((member) => isOffline(member) && member.capabilities?.macs?.includes(mac ?? '') === true);
+
+/**
+ * Waits for a command of the sponsor, and names each request for which it waits. Without an admin's key, its steps need
+ * approvals, and the user does not see its output.
+ */
+async function announcingRequests<Result>(
+  command: Promise<Result>,
+  sponsor: Pick<Sponsor, 'waitingRequests'>,
+  note: Newcomer['note'],
+): Promise<Result> {
+  const ended = new AbortController();
+  const { signal } = ended;
+  const announce = async (): Promise<void> => {
+    const polls = new Map<string, number>();
+    while (await wait(REQUESTS_POLL_MS, true, { signal }).catch(() => false))
+      for (const id of await sponsor.waitingRequests(signal)) {
+        polls.set(id, (polls.get(id) ?? 0) + 1);
+        // An admin's own requests are open for a moment too.
+        if (polls.get(id) === 2)
+          note(`Waiting for approval. Run \`robonet approve ${id}\` as an admin or on another voter.`);
+      }
+  };
+  const [result] = await Promise.all([command.finally(() => ended.abort()), announce()]);
+  return result;
+}
 
 export function createReplacer(
   isRequested: boolean,
@@ -59,7 +90,7 @@ export function createReplacer(
         (fingerprint === null || own?.name.toLowerCase().startsWith(`${name.toLowerCase()}-`) === true),
     );
     const restore = async (aid: string): Promise<void> => {
-      const failures = await inTurn(() => sponsor.restore(aid, signal));
+      const failures = await inTurn(() => announcingRequests(sponsor.restore(aid, signal), sponsor, note));
       if (failures.length === 0) return;
       const details = { effect: 'It is a member.', next: printable(failures.join(' ')) };
       throw new Fault(ERROR_CODE.replacementFailed, `${label} is only partly restored`, details);
@@ -118,7 +149,7 @@ export function createReplacer(
       );
       return undefined;
     }
-    const why = await inTurn(() => sponsor.close(old.aid, own.aid, signal));
+    const why = await inTurn(() => announcingRequests(sponsor.close(old.aid, own.aid, signal), sponsor, note));
     if (why !== null)
       throw refusal(
         `is a member, but replacing ${old.name} was not confirmed: ${why}`,

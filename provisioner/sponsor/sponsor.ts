@@ -22,6 +22,7 @@ import {
 
 /** How long an invitation is valid by default. Provisioning a host takes about a minute. */
 const invitationMsDefault = HOUR;
+const SHORT_ID_DIGITS = 8;
 
 type NodesReply = Reply<z.infer<typeof nodesSchema>>;
 
@@ -241,6 +242,15 @@ export class Sponsor {
     const reply = await this.#ask(['node', 'restore', aid, '--yes'], result, signal, timeoutMs).catch(ignoreFault);
     if (reply === undefined) return ['It is not fully restored yet; `robonet status` offers the rest.'];
     return reply.kind === 'reply' ? reply.value.failures : [reply.message];
+  }
+
+  /** Returns the short ids of this node's requests that wait for an approval. */
+  async waitingRequests(signal: AbortSignal): Promise<readonly string[]> {
+    const request = z.object({ id: z.string(), phase: z.string(), by: z.object({ aid: z.string() }) });
+    const reply = await this.#ask(['requests'], z.object({ approvals: request.array() }), signal).catch(ignoreFault);
+    const requests = reply?.kind === 'reply' ? reply.value.approvals : [];
+    const own = requests.filter(({ phase, by }) => phase === 'open' && by.aid === this.status.self.aid);
+    return own.map(({ id }) => id.slice(0, SHORT_ID_DIGITS));
   }
 
   /** Runs `robonet nodes`, one command at a time. Calls that arrive while a command runs share the next command. */
