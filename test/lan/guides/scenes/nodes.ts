@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { startReceiver } from '../../stage/monitoring.ts';
 import { startRouter } from '../../stage/router.ts';
 import { REPOSITORY } from '../../stage/sample-package.ts';
+import { NODES } from '../default-mesh.ts';
 import {
   addOperator,
   bootAgain,
@@ -62,6 +63,9 @@ export const nodes: Scenes = {
         reader,
         `echo '${wired}' >/etc/systemd/network/20-wired.network; systemctl enable --now systemd-networkd`,
       );
+      // The nodes get new addresses from the router, and must link again.
+      for (const node of NODES)
+        await reader.until(`test "$(robonet node network | grep -c '(DHCP)')" = ${NODES.length}`, node);
     },
     examples: {
       'add-wifi': NEEDS_RADIO,
