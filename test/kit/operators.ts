@@ -1,6 +1,7 @@
 /** Operators of a mesh of test agents. */
 import { randomBytes } from 'node:crypto';
 import { SESSION_MS, signSession } from '#agent/platform/authority/session.ts';
+import { hex } from '#core/bytes/bytes.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import type { OperatorRole } from '#mesh/approvals/operators.ts';
 import { formatPublicKey } from '#mesh/driver/operator-key.ts';
@@ -10,10 +11,15 @@ import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
 export async function addOperator({ agents }: TestAgents, name: string, role: OperatorRole) {
   const crypto = createNodeCrypto();
   const key = crypto.signKey(randomBytes(32));
-  await agents[0]!.client.call('approvals.add-operator', { name, role, key: formatPublicKey(key.publicKey) });
-  await eventually(() => {
-    if (agents.some(({ node }) => node.credentials.operator(Buffer.from(key.publicKey).toString('hex')) === undefined))
-      throw new Error(`${name} is unknown`);
+  const founder = agents[0]!;
+  const operator = { name, role, key: formatPublicKey(key.publicKey) };
+  const { request } = await founder.client.call('approvals.add-operator', operator);
+  await eventually(async () => {
+    if (agents.every(({ node }) => node.credentials.operator(hex(key.publicKey)) !== undefined)) return;
+    // Three verified members become voters by themselves after some seconds. An admin must then sign the request.
+    if (request !== null && founder.node.credentials.approvers().length > 1)
+      await founder.robonet(['approve', request]);
+    throw new Error(`${name} is unknown`);
   });
   const principalOn = (index: number, token?: string) =>
     agents[index]!.platform('approvals').authority.ofClient({ name, role, key: key.publicKey }, token);
@@ -22,7 +28,7 @@ export async function addOperator({ agents }: TestAgents, name: string, role: Op
     sign: (message: Uint8Array) => Promise.resolve(crypto.sign(key, message)),
   };
   return {
-    key: formatPublicKey(key.publicKey),
+    key: operator.key,
     signer,
     /** After a login at this agent. */
     principalOn,
