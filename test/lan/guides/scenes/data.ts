@@ -1,6 +1,7 @@
 /** The guides to stored data, disks and backups. */
 import { s3Server } from '../../stage/backup-site.ts';
 import { UsbDisk } from '../../stage/usb-disk.ts';
+import { READERS_NODE } from '../default-mesh.ts';
 import {
   bootAgain,
   completeFirstBackup,
@@ -43,6 +44,8 @@ async function startSlowRestore(reader: Reader): Promise<void> {
   await reader.background(restore, reader.host('laptop'));
   await reader.until('robonet backup restore --resume --dry-run');
 }
+
+const ON_A_NODE = { on: READERS_NODE };
 
 export const data: Scenes = {
   backups: {
@@ -103,11 +106,21 @@ export const data: Scenes = {
 
   storage: {
     files: { 'report.pdf': 'x'.repeat(70_000), 'photos/cat.jpg': 'cat', 'photos/2024/grüße & co': '' },
-    prepare: (reader) => reader.run('export RESTIC_PASSWORD=secret'),
+    async prepare(reader) {
+      await reader.write('photos/cat.jpg', 'cat', reader.host(READERS_NODE));
+      await reader.write('photos/2024/grüße & co', '', reader.host(READERS_NODE));
+      await reader.type('export RESTIC_PASSWORD=secret', ON_A_NODE);
+    },
     examples: {
+      'store s3$': ON_A_NODE,
+      'store s3 --env': ON_A_NODE,
+      'restic -r': ON_A_NODE,
       'store put report.pdf': { prints: /stored docs\/report\.pdf \(68\.4 KiB\), 3 copies/ },
       'copy-of-photos': { after: (reader) => reader.run('diff -r photos copy-of-photos') },
-      'rclone copy': { after: (reader) => reader.run('robonet store get albums albums', 'diff -r photos albums') },
+      'rclone copy': {
+        ...ON_A_NODE,
+        after: (reader) => reader.run('robonet store get albums albums', 'diff -r photos albums'),
+      },
       'results/size.txt': { prints: /70000/ },
     },
   },
