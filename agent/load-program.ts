@@ -1,7 +1,7 @@
 /** Loads only the declarations of the command that was typed. Declaring all commands takes longer than a short one runs. */
 import { contextOption, socketOption } from '#agent/cli/connection.ts';
 import { programWith } from '#agent/cli/program-spec.ts';
-import { askingForPermits } from '#agent/features/cluster/approvals/public/asking.ts';
+import { askingForPermits } from '#agent/features/cluster/changes/public/asking.ts';
 import type { LoadFeatures } from '#agent/platform/feature.ts';
 import { globalOptions } from '#core/node/command-line/build.ts';
 import type { ProgramSpec } from '#core/node/command-line/verb.ts';

@@ -1,6 +1,6 @@
 /** The `robonet` command line, assembled from the features. */
 import { programWith } from '#agent/cli/program-spec.ts';
-import { askingForPermits } from '#agent/features/cluster/approvals/public/asking.ts';
+import { askingForPermits } from '#agent/features/cluster/changes/public/asking.ts';
 import type { LoadFeatures } from '#agent/platform/feature.ts';
 import { commands as generalCommands } from '#agent/runtime/commands.ts';
 import type { ProgramSpec } from '#core/node/command-line/verb.ts';

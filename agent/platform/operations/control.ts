@@ -1,6 +1,7 @@
 /** Starts, resumes and cancels operations on this node. */
 import { Mutex } from 'async-mutex';
 import { randomBytes } from 'node:crypto';
+import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { validate } from '../codec/validate.ts';
@@ -180,7 +181,9 @@ export class Control {
     const rival = others.find(({ progress }) => progress.state === 'running' && overlap(locks, progress.locks));
     if (rival !== undefined)
       throw new Fault(errors.anotherOperationRunning, `${rival.progress.title} is under way`, {
-        next: `Wait for it with \`robonet operations follow ${rival.id}\`, or end it with \`robonet operations cancel ${rival.id}\`.`,
+        next: inTerminal(
+          `Wait for it with \`robonet operations follow ${rival.id}\`, or end it with \`robonet operations cancel ${rival.id}\`.`,
+        ),
       });
     // Any member can fill the store with open operations, which must not block a takeover or the undo of its changes.
     const counted = isLocal ? others.filter(({ own }) => own !== undefined) : others;

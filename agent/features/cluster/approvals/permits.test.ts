@@ -10,7 +10,7 @@ import { runProgram } from '#core/node/command-line/run.ts';
 import { dryRunOption } from '#core/node/command-line/verb.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { runRobonet } from '#test/kit/command-line.ts';
-import { askingForPermits } from './public/asking.ts';
+import { askingForPermits } from '#agent/features/cluster/changes/public/asking.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 

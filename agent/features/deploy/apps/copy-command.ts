@@ -3,7 +3,7 @@ import { statSync, mkdirSync } from 'node:fs';
 import { basename, dirname, join, posix } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { clientFor } from '#agent/cli/connection.ts';
-import { foresee } from '#agent/features/cluster/approvals/public/asking.ts';
+import { foresee } from '#agent/features/cluster/changes/public/asking.ts';
 import { rightToExecute } from '#agent/features/deploy/services/public/rights.ts';
 import type { Right } from '#core/errors/lacking-rights.ts';
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';

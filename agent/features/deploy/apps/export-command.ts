@@ -3,7 +3,7 @@ import { quoteArgv } from '#core/terminal/quoting.ts';
 import { chmodSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
-import { foresee } from '#agent/features/cluster/approvals/public/asking.ts';
+import { foresee } from '#agent/features/cluster/changes/public/asking.ts';
 import { READ_IMAGES } from '#agent/features/deploy/images/public/rights.ts';
 import { rightToRead } from '#agent/features/deploy/volumes/public/rights.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';

@@ -1,6 +1,7 @@
 /** What the volumes feature offers to clients and other features. */
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { acceptLosses, approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';
 import { errors } from './public/errors.ts';
 import { VOLUME_LIMITS as LIMITS } from './public/limits.ts';
@@ -194,7 +195,7 @@ export const contract = {
       loses: {
         what: 'the changes that the copy lacks',
         acceptedBy: 'acceptLoss',
-        error: { ...errors.volumeChangeRefused, next: 'Bring the holder back, or add --accept-loss.' },
+        error: { ...errors.volumeChangeRefused, ...inTerminal('Bring the holder back, or add --accept-loss.') },
       },
       safeguard: 'undo',
       timeline: 'move the volume {volume} to {to}',

@@ -11,6 +11,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import { isPairedManager } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { digestSchema } from '#agent/platform/workloads/container-spec.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import type { Fault } from '#core/errors/fault.ts';
 import type { Records } from './records.ts';
 import type { Touch } from '#agent/platform/contract/effects.ts';
@@ -86,9 +87,7 @@ export async function unsealHere(
 }
 
 export function privateFilesOf(platform: Platform, name: string, by: Principal): Touch {
-  const next = isPairedManager(platform, by)
-    ? "Do this on an admin device, or in `robonet ui` on an admin's computer."
-    : undefined;
+  const next = isPairedManager(platform, by) ? 'Use a browser that is paired as an admin.' : undefined;
   const right = { action: `read the passwords and other private files of ${name}`, isComplete: true } as const;
   return { kind: 'admin', action: `use the private files of ${name}`, next, right };
 }
@@ -96,7 +95,7 @@ export function privateFilesOf(platform: Platform, name: string, by: Principal):
 const unreadable = (name: string): Fault =>
   refused(
     `no reachable node can decrypt the private files of ${name}`,
-    'Start a node that could run the app when it was deployed, or run `robonet app up` in its folder.',
+    advise`Start a node that could run the app when it was deployed. ${inTerminal('Or run `robonet app up` in its folder.')}`,
   );
 
 /** Streams the decrypted private part of a source as JSON. */

@@ -4,6 +4,7 @@
  */
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -291,7 +292,7 @@ export class Holder {
     if (file === undefined) return;
     throw refused(
       `${service} has saved files beside a mounted file that could not be copied into its volume, such as ${file}, and a move would leave them behind`,
-      `Mount a folder that contains ${file}. If you do not need that file, delete it with \`robonet app exec\`. After a crash, start the app once, and try again.`,
+      advise`Mount a folder that contains ${file}. ${inTerminal('If you do not need that file, delete it with `robonet app exec`.')} After a crash, start the app once, and try again.`,
     );
   }
 
@@ -619,7 +620,9 @@ export class Holder {
     const name = nameOf(parts, node);
     throw unavailable(
       `the holder of ${service} has lost changes that the copy on ${name} has`,
-      `Use that copy with \`robonet volume move ${service} --to ${name} --accept-loss\`, or the holder's with \`robonet volume restore ${service} --at 0s\`.`,
+      inTerminal(
+        `Use that copy with \`robonet volume move ${service} --to ${name} --accept-loss\`, or the holder's with \`robonet volume restore ${service} --at 0s\`.`,
+      ),
     );
   }
 

@@ -37,24 +37,29 @@ function withPermits(run: Run, tickets: readonly string[]): Run {
     } catch (error) {
       const { rights = [], ticket } = (isFault(error) ? error.lacking : undefined) ?? {};
       if (!isFault(error) || ticket === undefined) throw error;
-      if (invocation.flag('dryRun'))
+      const { runLocalChange } = await import('./terminal.ts');
+      const refuseDryRun = (): never => {
         throw new Fault(error, error.message, {
           next: "Without --dry-run, the command asks for an approval. To see its plan first, use an admin's key.",
           losses: error.losses,
         });
-      // A repetition must neither make a change twice, nor take the rest of a pipe for all of it.
-      const hasReadInput = !process.stdin.isTTY && process.stdin.readableDidRead;
-      if (hasChanged() || hasReadInput) throw error;
-      const { awaitPermit } = await import('./permit.ts');
-      await awaitPermit({ ticket, rights, further: furtherRights.get(invocation.env) ?? [] }, invocation, context);
-      const held = [...tickets, ticket];
-      const env = { ...invocation.env, ROBONET_SESSION: PERMIT_PROOF + held.join() };
-      const repeated = invocation.withEnv(env);
-      try {
-        return await withPermits(run, held)(repeated, context);
-      } catch (failure) {
-        throw withEarlierSteps(failure, repeated);
-      }
+      };
+      const askAndRepeat = async (): Promise<number | undefined> => {
+        // A repetition must neither make a change twice, nor take the rest of a pipe for all of it.
+        const hasReadInput = !process.stdin.isTTY && process.stdin.readableDidRead;
+        if (hasChanged() || hasReadInput) throw error;
+        const { awaitPermit } = await import('#agent/features/cluster/approvals/public/permit.ts');
+        await awaitPermit({ ticket, rights, further: furtherRights.get(invocation.env) ?? [] }, invocation, context);
+        const held = [...tickets, ticket];
+        const env = { ...invocation.env, ROBONET_SESSION: PERMIT_PROOF + held.join() };
+        const repeated = invocation.withEnv(env);
+        try {
+          return await withPermits(run, held)(repeated, context);
+        } catch (failure) {
+          throw withEarlierSteps(failure, repeated);
+        }
+      };
+      return runLocalChange({ plan: refuseDryRun, run: askAndRepeat }, invocation, context);
     }
   };
 }
