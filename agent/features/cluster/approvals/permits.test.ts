@@ -115,6 +115,15 @@ test('a denial and its reason reach a built-in command, which changes nothing', 
   expect(err).toMatch(/denied by \w+ \(it is driving\): nothing ran/);
 });
 
+test("the approver's first sentence names every action that a permit allows", async () => {
+  const ticket = await ticketOf(b.client.call('valves.open', { valve: 1 }));
+  const { request } = await b.client.call('approvals.request-permit', { ticket, further: [{ action: 'cut valves' }] });
+  await nextRequest();
+  expect((await a.robonet(['requests'])).out).toContain('b wants to move valves, and to cut valves.');
+  await b.client.call('approvals.cancel', { request });
+  await eventually(() => expect(openRequests()).toEqual([]));
+});
+
 test('a ticket gives nothing before its approval, and requests only one', async () => {
   const ticket = await ticketOf(b.client.call('valves.open', { valve: 1 }));
   const { request } = await b.client.call('approvals.request-permit', { ticket });
