@@ -14,7 +14,7 @@ test.each([
   ['is not drained again after it was returned to service', { stage: 'in-service' }, { step: 'call-off' }],
   [
     'stays if it still has data after the drain',
-    { holdings: [{ text: 'the volumes of db stay', folder: 'db' }] },
+    { holdings: [{ kind: 'volume', name: 'db', text: 'the volumes of db stay', folder: 'db' }] },
     { fault: { message: expect.stringContaining('the volumes of db stay') } },
   ],
 ])('a retiring node %s', (_, observed, next) => {
