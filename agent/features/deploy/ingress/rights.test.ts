@@ -1,10 +1,11 @@
 import { X509Certificate } from 'node:crypto';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { DNS_SECRET } from './public/https.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import { protect } from '#agent/platform/definitions/protected-services.ts';
 import { constrainedAuthority, issueCertificate } from '#agent/platform/http/certificate.ts';
-import { eventually, startAgents } from '#test/kit/agents.ts';
+import { eventually, startAgents, untilLinked } from '#test/kit/agents.ts';
+import { addOperator } from '#test/kit/operators.ts';
 import { publicationOf } from './public/publication.ts';
 import { Directory, subjectOf } from './directory.ts';
 import { MeshKeys } from './mesh-keys.ts';
@@ -40,6 +41,28 @@ test("a member cannot change another's name, or take one that has a certificate"
   await eventually(async () => expect(await member.client.call('secrets.list', {})).toHaveLength(1));
   await expect(add('bank')).rejects.toThrow('has a certificate');
   await expect(run({ port: 9_001, publish: { name: 'bank' } })).rejects.toThrow('has a certificate');
+});
+
+test("a member cannot change an admin's name after the node through which it was added has been removed", async () => {
+  const other = await startAgents(['first', 'second', 'gone'], { join: 'token' });
+  onTestFinished(() => other.stop());
+  const [first, second, gone] = other.agents;
+  expect((await first.robonet(['config', 'set', 'ingress.proxy', 'false', '--yes'])).code).toBe(0);
+  const admin = await (await addOperator(other, 'ada', 'admin')).signedOn(2);
+  const record = { port: 9_000, on: [first.platform('ingress').members.self().aid] };
+  const author = gone.platform('ingress').authority.sign(admin, subjectOf('s3', record));
+  await first.platform('ingress').store.put('trusted/names/s3', { ...record, author });
+  await first.node.verify(second.node.status().self.aid);
+  await gone.stop();
+  const { code, err } = await first.robonet(['node', 'forget', 'gone', '--yes']);
+  expect(code, err).toBe(0);
+  await eventually(() => expect(second.platform('ingress').members.list()).toHaveLength(2));
+  // An agent caches a valid signature until it restarts.
+  await second.stop();
+  await second.start();
+  await untilLinked([first, second]);
+  await expect(second.client.call('ingress.add', { name: 's3', port: 8081, on: [] })).rejects.toThrow('ada added s3');
+  await expect(second.client.call('ingress.remove', { name: 's3' })).rejects.toThrow('ada added s3');
 });
 
 test('a member cannot take ports 80 and 443, or a way to a protected service, also while that is stopped', async () => {

@@ -6,17 +6,18 @@ import { protectedServices } from '#agent/platform/definitions/protected-service
 import type { Platform, Touches } from '#agent/platform/feature.ts';
 import type { Right } from '#core/errors/lacking-rights.ts';
 import { certificateSecret } from './public/publication.ts';
-import { type Directory, subjectOf } from './directory.ts';
+import type { Directory } from './directory.ts';
 
 const because = (right: Right, reason: string): Touch => ({ kind: 'admin', action: 'do this', reason, right });
 
 export function touchesOf(platform: Platform, directory: Directory, secrets: Provided['secrets']): Touches<'ingress'> {
-  const { authority, members } = platform;
+  const { node, members } = platform;
   const ofName = async (name: string, by: Principal, right: Right): Promise<readonly Touch[]> => {
     const added = (await directory.added.get(name))?.value;
     if (added !== undefined) {
       const { author } = added;
-      const isAdmins = author.key !== undefined && authority.rightsOf(author, subjectOf(name, added)).role === 'admin';
+      // The signature cannot be verified once its node has been removed. A false author would only restrict the name.
+      const isAdmins = author.key !== undefined && node.credentials.operator(author.key)?.role === 'admin';
       const isAnotherVoters = author.node !== by.node && members.get(author.node)?.voter === true;
       if (isAdmins || isAnotherVoters) return [because(right, `${author.name} added ${name}.local`)];
     }
