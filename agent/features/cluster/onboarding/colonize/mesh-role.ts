@@ -35,6 +35,7 @@ import {
   type RoleView,
   type WantedRole,
 } from '../public/assignment.ts';
+import { witnessConfirmations } from '../public/confirmation.ts';
 import { isOwn, Materials } from './materials.ts';
 import { exposureOf, keyHoldersOf, recordKeyHolders } from './key-holders.ts';
 import { exposedLineProblem, machineProblems, REPLACE_LINE } from './problems.ts';
@@ -251,8 +252,9 @@ export class MeshRole {
       await this.#stopWatcher();
       return this.#announce([]);
     }
-    // Without a quorum the record waits for a later round. No node can be removed meanwhile.
+    // Without a quorum the records wait for a later round. No node can be removed meanwhile.
     await recordKeyHolders(this.#platform, role).catch(ignoreFault);
+    if (members.self().voter) await witnessConfirmations(this.#platform, role).catch(ignoreFault);
     const password = await this.#passwordFor(role);
     if (password === undefined) {
       await this.#stopWatcher();

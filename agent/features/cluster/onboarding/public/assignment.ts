@@ -78,6 +78,16 @@ export const proofKey = (holder: string, fingerprint: string): string => `nodes/
 /** Returns the store key with which a holder recorded a machine without a proof, under a role with `confirms`. */
 export const adoptionKey = (holder: string, fingerprint: string): string => `nodes/${holder}/adopted/${fingerprint}`;
 
+/** Returns the store key of a member's `witnessRecord`. Only a voter can write it. */
+export const witnessKey = (member: string): string => `voters/confirmed/${member}`;
+
+/** A voter's statement that `holder` confirmed a member while it was a candidate of the role. */
+export const witnessRecord = z.object({
+  holder: z.string(),
+  /** The time of the member's admission. Nobody knows it earlier, so a record cannot cover a later member. */
+  joinedAt: z.number(),
+});
+
 /**
  * Returns the node that holds the role now: the first candidate that is online, ready and not draining. Nodes may
  * disagree for a moment, which is safe because two provisioners admit a machine only once.
