@@ -244,3 +244,16 @@ test("with a dead voter, a manager edits, and an admin's phone revokes a device 
     { what: 'the authorship of late, which keeps running' },
   ]);
 });
+
+test('every node looks for a host path for a manager, and a node without a key must choose the node', async () => {
+  const b = mesh.agents[1];
+  b.platform('apps').announce({ skills: [CONTAINERS_SKILL] });
+  const compose = `services: {web: {image: "localhost/tiny:1", volumes: ["${mesh.folder}/absent:/films"]}}`;
+  const request = (on) => ({
+    name: 'films',
+    target: { kind: 'compose', source: { on, files: { 'compose.yaml': compose } } },
+  });
+  await eventually(() => expect(b.client.call('services.plan', request([]))).rejects.toThrow('a did not answer'));
+  expect((await b.client.call('services.plan', request(['a']))).needsApproval).toBe(true);
+  expect(JSON.stringify(await phone.api.call('services.plan', request([])))).toContain('the nodes that were asked');
+});

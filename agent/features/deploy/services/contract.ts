@@ -526,6 +526,7 @@ export const contract = {
       summary: 'Which of these paths this node lacks.',
       access: 'work',
       touches: { ownNode: 'look at the paths' },
+      forManagers: true,
       risk: 'read',
       input: z.object({ paths: hostPaths }),
       output: hostPaths,

@@ -27,18 +27,49 @@ test("an image's volume is imported, and stays through later deployments and a r
     expect(withDockerVolumes(later, spec, [])).toEqual(moved);
 });
 
-test('the plan names the nodes that refused to look for a host path which this node lacks', async () => {
-  const nodes = ['a', 'b'].map((name) => ({
+/** Places the app from node a. Each node `has` or `lacks` the path, `refuses` to look, or is `offline`. */
+function place(states, on = []) {
+  const nodes = Object.entries(states).map(([name, state]) => ({
     name,
     aid: name,
-    liveness: 'up',
+    fingerprint: name,
+    self: name === 'a',
+    liveness: state === 'offline' ? 'down' : 'up',
     capabilities: { skills: ['containers'] },
   }));
-  const call = async (node) => (node === 'a' ? ['/mnt/films'] : Promise.reject(new Fault('RN-MESH-131', 'refused')));
-  const draft = draftWith({ acting: { members: { list: () => nodes }, rpc: { call } } });
-  await nodesFor(draft, spec);
-  expect(draft.effects.map(({ text }) => text)).toContainEqual(expect.stringMatching(/^Not checked on b:.*--on NODE/));
+  const call = async (node) => {
+    if (states[node] === 'refuses') throw new Fault('RN-MESH-131', 'refused');
+    return states[node] === 'has' ? [] : ['/mnt/films'];
+  };
+  const acting = { members: { list: () => nodes }, rpc: { call } };
+  return nodesFor(draftWith({ name: 'shop', acting }), { ...spec, on });
+}
+
+test.each([
+  [{ a: 'lacks', b: 'refuses' }, 'b did not answer'],
+  [{ b: 'refuses', c: 'refuses' }, 'b did not answer and c did not answer'],
+  [{ a: 'lacks', b: 'lacks', c: 'offline' }, 'c is offline'],
+])('an app is refused if its host path may be on an unchecked node: %j', async (states, reason) => {
+  await expect(place(states)).rejects.toMatchObject({
+    message: `cannot tell which node has /mnt/films for shop: ${reason}`,
+    next: expect.stringContaining('--on NODE'),
+  });
+  expect(await place(states, ['b'])).toEqual(['b']);
 });
+
+test.each([
+  [{ a: 'has', b: 'refuses' }, ['a']],
+  [{ a: 'lacks', b: 'has', c: 'offline' }, ['b']],
+  [{ a: 'lacks', b: 'has', c: 'has' }, ['b']],
+  [{ c: 'lacks', b: 'has', a: 'has' }, ['a']],
+])('an app is pinned to a node that is known to have its host path: %j', async (states, on) => {
+  expect(await place(states)).toEqual(on);
+});
+
+test.each([{ a: 'lacks', b: 'lacks' }, { a: 'has', b: 'has', c: 'offline' }, { b: 'refuses' }])(
+  'any node may take an app if none is a better place for its host path: %j',
+  async (states) => expect(await place(states)).toEqual([]),
+);
 
 test('an app does not move to a node that lacks its host path', async () => {
   const node = { name: 'a', liveness: 'up', capabilities: { skills: ['containers'] } };

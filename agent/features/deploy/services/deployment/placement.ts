@@ -52,8 +52,9 @@ export function readersAmong({ acting }: Draft, hosts: readonly NodeView[], spec
 
 /**
  * Returns the app's `on` list. An app with host paths or generic device paths stays where it or its volumes are. A new
- * app of that kind goes to the node that has most of the paths, since the user's computer is often not a node. In a
- * tie, the list stays empty and `Registry` chooses.
+ * app of that kind goes to the node that has most of the paths, since the user's computer is often not a node. If all
+ * online nodes are equal, the list stays empty and `Registry` chooses. Throws if a missing path may be on a node that
+ * could not be checked.
  */
 export async function nodesFor(
   draft: Draft,
@@ -79,17 +80,22 @@ export async function nodesFor(
   const paths = nodePathsOf(spec.containers).filter((path) => !known.includes(path) && !isUsbId(path));
   if (paths.length === 0) return on;
 
-  const online = hostsFor(draft, on).filter(({ liveness }) => liveness === 'up');
-  const answers = await Promise.all(online.map((node) => missingOn(draft, node, paths)));
-  const [best, second] = answers
+  const hosts = hostsFor(draft, on);
+  const online = hosts.filter(({ liveness }) => liveness === 'up');
+  const answers = (await Promise.all(online.map((node) => missingOn(draft, node, paths))))
     .filter((answer) => answer !== undefined)
-    .sort((a, b) => a.missing.length - b.missing.length);
-  if (best === undefined) return on;
-  const isOpen = on.length === 0 && second !== undefined;
-  const isChosen = isOpen && best.missing.length < second.missing.length && spec.replicas === 1;
-  const isTied = isOpen && !isChosen;
+    .sort((a, b) => a.missing.length - b.missing.length || Number(b.self) - Number(a.self));
+  const [best] = answers;
   // The translation has warned of Docker's socket.
-  const missing = best.missing.filter((path) => !path.endsWith('/docker.sock'));
+  const missing = (best?.missing ?? paths).filter((path) => !path.endsWith('/docker.sock'));
+  const isOpen = on.length === 0 && hosts.length > 1;
+  const unchecked = hosts.filter((node) => !answers.some((answer) => answer.name === node.name));
+  if (isOpen && missing.length > 0 && unchecked.length > 0) throw unknownPlace(name, missing, unchecked);
+  if (best === undefined) return on;
+  const equals = answers.filter((answer) => answer.missing.length === best.missing.length);
+  const hasAnyPath = best.missing.length < paths.length;
+  const isChosen = isOpen && hasAnyPath && equals.length < online.length && spec.replicas === 1;
+  const isTied = isOpen && !isChosen && answers.length > 1;
   const where = isTied ? 'the nodes that were asked' : best.name;
   if (draft.fromDocker !== undefined && dataPathsOf(spec).some((path) => missing.includes(path)))
     throw new Fault(errors.invalidComposeFile, `${name} would start without ${missing.join(', ')} on ${where}`, {
@@ -99,11 +105,6 @@ export async function nodesFor(
     });
   if (missing.length > 0)
     notice(`Not found on ${where}: ${missing.join(', ')}. A missing folder is created empty, as in Docker.`);
-  const unasked = online.filter((_, index) => answers[index] === undefined).map((node) => node.name);
-  if (on.length === 0 && missing.length > 0 && unasked.length > 0)
-    notice(
-      `Not checked on ${listOf(unasked)}: another node answers only an admin. If the paths are there, add --on NODE.`,
-    );
   const devices = isTied ? [] : (online.find((node) => node.name === best.name)?.capabilities?.devices ?? []);
   for (const { path, stableNames } of devices)
     if (devicesOf(spec).includes(path) && stableNames[0] !== undefined)
@@ -112,6 +113,21 @@ export async function nodesFor(
       );
   if (isTied) notice(`Its host paths tie ${name} to one node. To choose it, add --on NODE.`);
   return isChosen ? [best.name] : on;
+}
+
+/** Refuses to choose a node, because the app would start on an empty folder if an unchecked node has its files. */
+function unknownPlace(app: string, paths: readonly string[], unchecked: readonly NodeView[]): Fault {
+  const reasons = unchecked.map(({ name, liveness }) =>
+    liveness === 'up' ? `${name} did not answer` : `${name} is offline`,
+  );
+  const remedy = unchecked.every(({ liveness }) => liveness === 'up')
+    ? "Try again with an admin's key, because other nodes tell only an admin which paths they have."
+    : 'Try again when every node is online.';
+  return new Fault(
+    errors.invalidComposeFile,
+    `cannot tell which node has ${listOf(paths)} for ${app}: ${listOf(reasons)}`,
+    { next: advise`${remedy} ${inTerminal('To choose the node yourself, add --on NODE.')}` },
+  );
 }
 
 /** Returns the node of an app that publishes a port on one address, which no other node has. Empty for other apps. */
@@ -159,13 +175,13 @@ function mappingOf(source: string, target: string): string {
 
 async function missingOn(
   { acting, signal }: Draft,
-  { name, aid }: NodeView,
+  { name, aid, self }: NodeView,
   paths: readonly string[],
-): Promise<{ readonly name: string; readonly missing: readonly string[] } | undefined> {
+): Promise<{ readonly name: string; readonly self: boolean; readonly missing: readonly string[] } | undefined> {
   try {
-    return { name, missing: await acting.rpc.call(aid, 'services.missing-here', { paths }, { signal }) };
+    return { name, self, missing: await acting.rpc.call(aid, 'services.missing-here', { paths }, { signal }) };
   } catch (error) {
-    // Placement reports a node that does not respond.
+    // The node refuses a caller without an admin's key, or does not respond.
     if (isFault(error)) return undefined;
     throw error;
   }
