@@ -24,7 +24,12 @@ export function lossesOf({
   return loss === null ? [] : [...earlierLosses, loss];
 }
 
-export function describeLoss({ node, since, maxMs, until, isUnsynced }: LostWrites): string {
+export function describeLoss(loss: LostWrites): string {
+  const beside = ", and may lack all that it had saved beside a mounted file, such as SQLite's WAL, however old";
+  return describePeriod(loss) + (loss.mayLackFilesBeside === true ? beside : '');
+}
+
+function describePeriod({ node, since, maxMs, until, isUnsynced }: LostWrites): string {
   if (until === null) return `lacks any changes made on ${node} after ${formatTimestamp(since)} by its clock`;
   if (until !== undefined)
     return `lacks the changes made on ${node} between ${formatTimestamp(since)} and ${formatTimestamp(until)} by its clock`;

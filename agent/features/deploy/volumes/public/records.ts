@@ -60,6 +60,10 @@ export const loss = z.object({
   snapshot: snapshotId.optional().describe('the snapshot from which the service went on'),
   isAccepted: z.boolean().optional().describe('the owner asked for this takeover'),
   isUnsynced: z.boolean().optional().describe('the service had synced none of these changes'),
+  mayLackFilesBeside: z
+    .boolean()
+    .optional()
+    .describe('the service may also lack files that it had saved beside a mounted file, however old'),
   until: z
     .number()
     .nullable()

@@ -120,6 +120,7 @@ test.each([
     await expect(set.retireLives()).rejects.toThrow('no quorum');
     await set.retireLives();
     expect(swap.mock.lastCall[1].loss).toMatchObject({ node: 'a', since: 100_000, until });
+    expect(swap.mock.lastCall[1].loss.mayLackFilesBeside).toBe(fileBeside && true);
     expect(set.copy.retire).toHaveBeenCalledOnce();
   },
 );

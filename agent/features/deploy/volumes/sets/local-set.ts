@@ -442,10 +442,11 @@ export class LocalSet {
     const { snapshots } = this.copy;
     const inSnapshots = divergenceOf(this.record, this.self, epoch, snapshots);
     if (inSnapshots === undefined) return;
-    const isComplete = !(await this.hasDataInContainers()) && (await this.copy.wasWritten(epoch)) === false;
+    const mayLackFilesBeside = await this.hasDataInContainers();
+    const isComplete = !mayLackFilesBeside && (await this.copy.wasWritten(epoch)) === false;
     const loss = isComplete ? inSnapshots : withLastWindow(inSnapshots, this.parts.platform.clock.now().wall);
     const { value, revision } = await this.read();
-    await this.swap(revision, withDivergence(value, loss));
+    await this.swap(revision, withDivergence(value, { ...loss, ...(mayLackFilesBeside && { mayLackFilesBeside }) }));
   }
 
   #fenceDeadline(): number | undefined {

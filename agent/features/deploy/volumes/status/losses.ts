@@ -5,7 +5,7 @@ import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
-import { type Advice, advise } from '#core/errors/advice.ts';
+import { type Advice, advise, inTerminal } from '#core/errors/advice.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { describeLoss, lossesOf } from '../model/describe.ts';
 import { describeSetAside, setAsideOf } from '../model/set-aside.ts';
@@ -41,8 +41,9 @@ export function lossProblems(parts: Parts, entries: readonly { key: string; valu
   });
 }
 
-/** Whether a loss shares one line with those of the other apps that its node ran. Such a line names no snapshot. */
-const sharesLine = ({ kept, hasOthers }: ServiceLoss): boolean => kept === undefined && !hasOthers;
+/** Whether a loss shares one line with those of the other apps that its node ran. Such a line names only a period. */
+const sharesLine = ({ loss, kept, hasOthers }: ServiceLoss): boolean =>
+  kept === undefined && !hasOthers && loss.mayLackFilesBeside !== true;
 
 function problemOf(parts: Parts, lost: ServiceLoss, alike: readonly ServiceLoss[]): Problem {
   const { service, loss, kept } = lost;
@@ -52,7 +53,9 @@ function problemOf(parts: Parts, lost: ServiceLoss, alike: readonly ServiceLoss[
   const extent = alike.some((each) => each.loss.until === null) ? '' : `, up to ${counted(seconds, 'second')} of them`;
   const hasSyncedAll = loss.isUnsynced === true;
   const outcome = hasSyncedAll ? 'with everything that was synced, but may lack other' : 'and may lack the';
-  const place = kept === undefined ? '' : `. They are in ${describeSetAside(kept)}`;
+  const mayLackFilesBeside = loss.mayLackFilesBeside === true;
+  const keptChanges = mayLackFilesBeside ? 'The changes to its volumes' : 'They';
+  const place = kept === undefined ? '' : `. ${keptChanges} are in ${describeSetAside(kept)}`;
   const fate =
     kept === undefined
       ? `made on ${node} may be lost${extent}`
@@ -61,6 +64,7 @@ function problemOf(parts: Parts, lost: ServiceLoss, alike: readonly ServiceLoss[
   const data = hasSyncedAll
     ? `As after a power cut, the last changes that ${services} ${fate}. Earlier ones are there.`
     : `The last changes that ${services} ${fate}.`;
+  const beside = mayLackFilesBeside ? ' All that it had saved beside a mounted file may be missing, however old.' : '';
   return {
     code: 'VOLUME_CHANGES_LOST',
     severity: loss.isAccepted === true || hasSyncedAll ? 'warning' : 'critical',
@@ -71,7 +75,7 @@ function problemOf(parts: Parts, lost: ServiceLoss, alike: readonly ServiceLoss[
     ...(sharesLine(lost) && {
       summary: `failed over, ${outcome} changes made on ${node} after ${since}${extent}`,
     }),
-    plain: { data },
+    plain: { data: data + beside },
     dependsOn: [fact('online', loss.node), fact('disk', loss.node)],
     ...adviceFor(parts, lost, alike),
   };
@@ -88,17 +92,23 @@ function adviceFor(
     parts,
     alike.map((each) => each.service),
   );
+  const container = inTerminal(
+    `${node} keeps any files from beside the mounted file in a container \`robonet_kept.${service}.*\`. Copy them there with \`podman cp\`.`,
+  );
+  const hasContainer = loss.mayLackFilesBeside === true && isOnline(parts, loss.node);
   if (kept !== undefined) {
     // A restore of that snapshot would set aside everything written since the failover.
     const volume = kept.volumes.length === 1 ? kept.volumes.join() : 'VOLUME';
     const get = `robonet volume get ${service}/${volume} PATH --snapshot ${kept.snapshot}`;
     const when = hasOthers ? `When you have done that for each loss of ${service}, run` : 'Then run';
-    return advise`Copy the files that you miss with \`${get}\`. ${when} ${dismissOwn}. The snapshot stays until you delete it.`;
+    return advise`${hasContainer ? advise`${container} ` : ''}Copy the files that you miss with \`${get}\`. ${when} ${dismissOwn}. The snapshot stays until you delete it.`;
   }
   if (memberOf(parts, loss.node) === undefined)
     return advise`Check the latest data, then run ${dismissAll}.${oldCopy(parts, service, node)}`;
   if (!isOnline(parts, loss.node))
     return advise`If ${node} returns with the same system, it tells what was lost. To do without that, run ${dismissAll}.`;
+  // If the volumes had further changes, their snapshot soon becomes `kept`.
+  if (hasContainer) return advise`${container} Then run ${dismissOwn}.`;
   const snapshots = snapshotsOf(service);
   const get = `robonet volume get ${service}/VOLUME PATH --snapshot ID`;
   const forAll = alike.length > 1 ? advise` To do without those of every app, run ${dismissAll}.` : '';

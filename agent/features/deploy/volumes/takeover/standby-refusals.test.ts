@@ -173,12 +173,23 @@ test.each([true, undefined])(
     Object.assign(set.parts.platform, { signal: {}, rpc: { call: async () => standby.receiver.report() } });
     Object.assign(set.parts, {
       leases: {},
-      plans: new Map([['db', { use: 'running', layout: { successors: ['b'] } }]]),
+      plans: new Map([['db', { use: 'running', mountsFile: true, layout: { successors: ['b'] } }]]),
     });
     Object.assign(set.lease, { isCurrent: true, silenceMs: () => 12_000 });
     standby.renew('a', { epoch: 2, revision: 7, newest: '2-1-10', ageMs: 12_000, isBroken: false, holdsAllSyncs });
     await standby.step();
     expect(swap.mock.calls[0][1].loss.isUnsynced).toBe(holdsAllSyncs);
+    expect(swap.mock.calls[0][1].loss.mayLackFilesBeside).toBe(holdsAllSyncs ? undefined : true);
+  },
+);
+
+test.each([true, undefined])(
+  'a takeover records whether files beside a mounted file may be lost: %s',
+  async (mountsFile) => {
+    const { standby, set, swap } = standbyOf();
+    Object.assign(set.parts.plans.get('db'), { mountsFile });
+    await standby.takeOver(2);
+    expect(swap.mock.calls[0][1].loss.mayLackFilesBeside).toBe(mountsFile);
   },
 );
 

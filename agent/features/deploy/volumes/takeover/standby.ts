@@ -212,6 +212,9 @@ export class Standby {
     guard.confirm();
     // No client has reached the service since the snapshot of an update that is on trial.
     const isLossless = value.trial?.snapshot === newest.id;
+    const isUnsynced = isAutomatic && this.#holdsAllSyncs && completeStandbysOf(value).includes(self);
+    // A service with files beside a mounted file has no complete standby. Otherwise only the holder knows of them.
+    const mayLackFilesBeside = !isUnsynced && parts.plans.get(service)?.mountsFile === true;
     const loss = {
       node: value.holder,
       since,
@@ -219,7 +222,8 @@ export class Standby {
       snapshot: newest.id,
       ...(value.isPinned && { until: null }),
       ...(!isAutomatic && { isAccepted: true }),
-      ...(isAutomatic && this.#holdsAllSyncs && completeStandbysOf(value).includes(self) && { isUnsynced: true }),
+      ...(isUnsynced && { isUnsynced }),
+      ...(mayLackFilesBeside && { mayLackFilesBeside }),
     };
     // An owner who asks for this copy may not want the holder's.
     const mayFetch = isAutomatic && !isLossless;
