@@ -40,6 +40,7 @@ import { isInTheWay, listenersOf } from './listening.ts';
 import { NameServers } from './name-servers.ts';
 import { execInContainer, runAsRoot, temporaryContainer } from './podman.ts';
 import { resultOf } from './probes.ts';
+import { isSystemStopping } from './shutdown.ts';
 import { DESCRIPTION_PREFIX, run, unitOf } from './systemd-driver.ts';
 import { gateContainers } from './container-gate.ts';
 import { GateSetup } from './sync-gate-setup.ts';
@@ -162,8 +163,10 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     if (keepsContainers && folder.exists) await this.#preventRemoval(service);
     await stopUnits([unitOf(service)]);
     await stopUnits(folder.readPlan().containers.map(({ name }) => containerUnit(service, name)));
-    // The unit's own run of the script may have been killed.
-    if (folder.readPlan().version !== undefined && folder.read('removed') === undefined)
+    // The unit may have failed to start, or its own run of the script may have been killed.
+    const needsRemoval = folder.readPlan().version !== undefined && folder.read('removed') === undefined;
+    // A shutdown keeps the containers. systemd would also refuse the removal's unit, and the fence waits for this stop.
+    if (needsRemoval && !(await isSystemStopping()))
       await runAsRoot('removal of containers', folder.script('start', 'down'));
     this.#monitors.get(service)?.close();
     this.#monitors.delete(service);
