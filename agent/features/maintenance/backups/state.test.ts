@@ -122,7 +122,9 @@ test('a smaller mesh with other names gets the same state, and a second restore 
     JSON.stringify(
       items.map(({ kind, name, value }) => [kind, name, kind === 'secret' || value.role === 'admin' || value]).sort(),
     );
-  expect(comparable(await itemsOf(node))).toBe(comparable(await itemsOf(a)).replaceAll(/\bb(?="| at )/g, 'new'));
+  expect(comparable(await itemsOf(node))).toBe(
+    comparable(await itemsOf(a)).replaceAll(/\bb(?="| on the schedule )/g, 'new'),
+  );
   const wiki = ({ client }) => client.call('catalog.render', { app: 'wiki', name: 'wiki' });
   expect(await wiki(node)).toEqual(await wiki(a));
   const { urls } = await node.client.call('s3.enable', {

@@ -1,4 +1,5 @@
 # shellcheck shell=sh
+# shellcheck disable=SC2154 # container.sh sets $container
 # Copies the files beside a mounted file (files-beside.sh) into that file's volume when $container stops, and back before
 # it starts. So a snapshot of a stopped container has them, and they follow an update, an undo, a restore and a move.
 #
