@@ -173,7 +173,7 @@ export async function reportRun(
       const options = [...(canInclude ? ['--include'] : []), ...(word.startsWith('/') ? ['--exclude'] : [])];
       return `the backup is NOT complete: it lacks ${text}. Run it with ${options.map((option) => `${option} ${quoteWord(word)}`).join(' or ')}.`;
     }),
-    ...(state?.torn ?? []).map((text) => `the backup may be inconsistent: ${text}. ${TORN_ADVICE}`),
+    ...(state?.torn ?? []).map((text) => `the backup may be inconsistent: ${text}. ${TORN_ADVICE.next}`),
   ];
   const findings = [
     ...(earlier === undefined ? [] : [`an earlier run ${earlier}`]),
