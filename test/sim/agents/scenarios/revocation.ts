@@ -39,10 +39,13 @@ async function revoke(world: World, nodes: number, failsOver = false): Promise<v
   const { operation, cuts } = await interrupted(world, `operator revoke ${lost} --keep`, { failsOver });
 
   assert.deepEqual([operation.state, operation.error, operation.result], ['done', null, []]);
-  assert.equal(cuts[0], `shutting ${lost} out`);
-  // The backup's run is an operation too.
+  // The backup's run is an operation too. So is the app's takeover: its own power cut ends the step that started it.
   const own = cuts.filter((step) => !step.startsWith('copying to'));
-  assert.equal(own.length, 4, cuts.join());
+  assert.deepEqual(own, [
+    `shutting ${lost} out`,
+    'taking over the delivery of alerts',
+    'taking over the backup to /srv/backup on a',
+  ]);
   assert.doesNotMatch(await world.must('operator list'), new RegExp(`^${lost} `, 'm'));
   assert(await world.until(() => world.serves(app)));
   await sleep(30_000);
