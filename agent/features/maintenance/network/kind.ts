@@ -27,7 +27,7 @@ export type ChangeInput = z.infer<typeof input>;
 /** Returns the value after a round trip through JSON, which drops undefined fields as the signature does. */
 const asJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
 
-/** Its right leaves the password out, which is sealed anew each time that a command runs. */
+/** Returns what a network change touches. Its right omits the password, because each run seals the password anew. */
 export function touchOfChange(node: string, wanted: Change): Touch {
   const right = {
     action: `change the network settings of ${node}`,

@@ -31,7 +31,7 @@ export class FakeSyncGates {
   readonly stopping = new Set<string>();
   /** The services whose containers have saved files beside a mounted file. They outlive a boot. */
   readonly withFilesBeside = new Set<string>();
-  /** Those of them whose files are within the limits for a copy into the volume, and whether a stop makes that copy. */
+  /** The services whose files beside a mounted file are small enough to copy, and whether that copy succeeds. */
   readonly storing = new Map<string, 'succeeds' | 'fails'>();
   /** The services whose next start gets the filter, and the runs that have started without it. */
   readonly #filtered = new Set<string>();
