@@ -31,6 +31,7 @@ test.each([
     guard: { confirm: vi.fn() },
     parts: {
       sets: { local: new Map([['db', entry]]) },
+      plans: new Map(),
       pool: { budget: { windowMs: () => 2_000, charge: vi.fn() } },
       promises: { issue: vi.fn() },
       platform: { members: { list: () => members }, clock: { now: () => ({ wall: 9e9 }) }, node: { record: vi.fn() } },
