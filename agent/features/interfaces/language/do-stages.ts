@@ -14,7 +14,7 @@ import { type Plan, printAnswer, type StageRun } from './do-answer.ts';
 import { costWords, outlookOf, targetsOf } from './outlook.ts';
 import type { Mesh } from './planner.ts';
 import { bound, conclude } from './stage.ts';
-import { summaryOf } from './wording.ts';
+import { stagePhrases } from './wording.ts';
 
 /**
  * Runs the stages of a plan on its nodes, and returns the exit code. `isPart` is true if they belong to a larger plan
@@ -100,7 +100,7 @@ export async function runStages(
   if (isReadOnly && !isPart)
     output.note(
       output.notePalette.dim(
-        printable(`${heading} (${summaryOf(plan.steps, targets, mesh.lexicon.verbs).slice(0, -1).replace(/^C/, 'c')})`),
+        printable(`${heading} (${stagePhrases(plan.steps, targets, mesh.lexicon.verbs).join('; then ')})`),
       ),
     );
   return exit;

@@ -41,6 +41,8 @@ const TROUBLE = new RegExp(
  */
 const CONSTRUCTIONS: readonly (readonly [pattern: string, request: string])[] = [
   // The state that is wanted.
+  ['(?:i want|get) (.+?) (?:to be )?backed up', 'back up $1'],
+  ['(?:i want|get) (.+?) (?:to be )?up to date', 'update $1'],
   [
     `${WANTED} (.+?) (?:back on|back up|back online|up|running|working|going|switched on|turned on|up and running)`,
     'start $1',

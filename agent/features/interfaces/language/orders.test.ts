@@ -8,6 +8,9 @@ test.each([
   ['get the apps off nas, I want to check its memory', 'drain nas'],
   ['get all work off nas, we have to replace its fan', 'drain nas'],
   ['nas is hot, get everything off nas, it is slow', 'drain nas'],
+  ['I want wiki backed up', 'back up wiki'],
+  ['we need the wiki to be backed up', 'back up wiki'],
+  ['I want wiki up to date', 'update wiki'],
   ['get immich running, it is down', 'start immich'],
   ['I need everything off nas, I have to swap its power supply', 'drain nas'],
   ['I have to swap the power supply of nas, get everything off it', 'drain nas'],
@@ -40,11 +43,29 @@ test.each([
 });
 
 test.each([
+  ['wiki off', ['stop wiki', 'is wiki running']],
+  ['the wiki off, please', ['stop wiki', 'is wiki running']],
+  ['I need a second copy of wiki', ['does wiki have a copy', 'back up wiki']],
+  ['wiki needs a second copy', ['does wiki have a copy', 'back up wiki']],
+  ['add a standby for wiki', ['does wiki have a copy', 'back up wiki']],
+  ['I wish wiki was backed up', ['status of wiki']],
+  ['I want wiki healthy', ['status of wiki']],
+  ['I want nas online', ['status of nas']],
+])('the wish "%s" gets a question back, whose choices are understood', async (sentence, choices) => {
+  expect(await readOnNamedMesh(sentence)).toMatchObject({ kind: 'unclear', choices });
+  for (const choice of choices) expect((await readOnNamedMesh(choice)).kind).toBe('graph');
+});
+
+test.each([
   'has nas restarted, it is down',
   'nas restarted, is it ok',
   'has wiki stopped',
   'have wiki stopped?',
   'snapshots of wiki',
+  'wiki off?',
+  'I want the logs of wiki',
+  'I need the temperature of nas',
+  'I want to know if wiki is backed up',
 ])('"%s" stays a question', async (sentence) => {
   const reading = await readOnNamedMesh(sentence);
   expect([reading.kind, changesSomething(reading)]).toEqual(['graph', false]);

@@ -42,6 +42,7 @@ import { rewordedQuestion } from './rewording.ts';
 import { coversPast, IMPLIED_PERIOD, isAboutPast } from './tense.ts';
 import { readByTopic } from './topic.ts';
 import { type Declared, Loading, NamesNeeded, nameTypesOf } from './vocabularies.ts';
+import { questionBack, wishesForChange } from './wishes.ts';
 
 export interface Mesh {
   readonly status: StatusAnswer;
@@ -79,7 +80,10 @@ export async function interpret(
 ): Promise<Reading> {
   let reading = await readWhole(sentence, mesh, features, api, previous);
   if (reading.kind === 'graph' && !changesSomething(reading))
-    reading = (await readOrderIn(sentence, mesh, features, api)) ?? reading;
+    reading =
+      (await readOrderIn(sentence, mesh, features, api)) ??
+      (await askAboutWish(sentence, mesh, features, api)) ??
+      reading;
   const refusal = reading.kind === 'graph' && mesh.status ? powerRefusalOf(reading.graph, mesh.status) : undefined;
   return refusal === undefined ? reading : { kind: 'refused', message: refusal, choices: [] };
 }
@@ -112,6 +116,20 @@ async function readOrderIn(
       return { kind: 'unclear', message, choices: [text] };
     }
   return undefined;
+}
+
+/** Returns a question back if a sentence that reads as a question is a wish for a change, and otherwise undefined. */
+async function askAboutWish(
+  sentence: string,
+  { lexicon, status }: KnownMesh,
+  features: readonly Feature[],
+  api: ApiCaller,
+): Promise<Rejection | undefined> {
+  const utterance = utteranceOf(sentence, lexicon);
+  if (utterance === undefined || !wishesForChange(utterance)) return undefined;
+  const { frames } = await loadVocabularies(features);
+  const names = await loadNames(nameTypesOf(frames), api, { skills: lexicon.skills, status });
+  return questionBack(utterance, knownWords(lexicon, frames, names));
 }
 
 async function readWhole(

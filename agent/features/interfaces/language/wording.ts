@@ -118,7 +118,12 @@ function actionWords(action: string, [first = '', second = '']: readonly string[
  * selects.
  */
 export function summaryOf(graph: Graph, targets: readonly (readonly string[])[], verbs: Verbs): string {
-  const stages = stagesOf(graph).map((stage, at) => {
+  return summaryOfParts(graph, stagePhrases(graph, targets, verbs));
+}
+
+/** Returns a phrase in lower case for each stage of a plan, such as "check the disks of nas". */
+export function stagePhrases(graph: Graph, targets: readonly (readonly string[])[], verbs: Verbs): readonly string[] {
+  return stagesOf(graph).map((stage, at) => {
     const names = targets[at] ?? [];
     const nodes =
       names.length === 1
@@ -136,7 +141,6 @@ export function summaryOf(graph: Graph, targets: readonly (readonly string[])[],
         : `the ${rank.count === 1 ? 'one' : String(rank.count)} with the ${rank.order === 'top' ? 'highest' : 'lowest'} ${measureWords(rank)} among `;
     return `${acts.join(' and then ')} ${ranked}${nodes}${filter === undefined ? '' : `, ${names.length === 1 ? 'if it' : 'each only if it'} ${filter}`}`;
   });
-  return summaryOfParts(graph, stages);
 }
 
 const QUESTION_WORDS = 'is are does did has have was were can what which when where who why how'.split(' ');
