@@ -5,7 +5,7 @@ import { commands } from './commands.ts';
 
 export const s3: Feature = {
   name: 's3',
-  requires: ['changes', 'objects'],
+  requires: ['changes', 'objects', 'status'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

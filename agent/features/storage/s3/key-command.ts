@@ -6,7 +6,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderPairs } from '#core/terminal/table.ts';
 import { accessOf, addKey } from './public/changes.ts';
-import { shellVariables } from './s3-command.ts';
+import { otherNode, requireReachable, shellVariables } from './s3-command.ts';
 
 export async function add(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const wanted = {
@@ -15,6 +15,8 @@ export async function add(invocation: Invocation, context: VerbContext): Promise
     readOnly: invocation.flag('readOnly'),
   };
   const [url] = (await clientFor(invocation).call('s3.status', {}, { signal: context.signal })).urls;
+  if (invocation.flag('env'))
+    requireReachable(url, await otherNode(invocation), { effect: 'No key was added.', changedNothing: true });
   return runChange(addKey, wanted, invocation, context, {
     document: 'store-s3-key',
     print({ result: key }, { output }) {

@@ -1,10 +1,11 @@
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { isLoopback, securityNotes } from '#agent/platform/http/settings.ts';
+import { clientFor, selectClient, socketPath } from '#agent/cli/connection.ts';
 import { listenSettings } from '#agent/cli/listen-settings.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { renderPairs } from '#core/terminal/table.ts';
@@ -28,7 +29,40 @@ export function shellVariables(url: string | undefined, { accessKeyId, secretAcc
   );
 }
 
-export function s3(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+/** Returns the node that the command talks to, unless that node is this computer. */
+export async function otherNode(invocation: Invocation): Promise<string | undefined> {
+  const client = clientFor(invocation);
+  if ((await client.remote()) === undefined) return undefined;
+  const { self } = await client.call('status', {});
+  const local = await selectClient(socketPath(invocation), 'local', invocation.env)
+    .call('status', {})
+    .catch(ignoreFault);
+  return local?.self.aid === self.aid ? undefined : self.name;
+}
+
+/** Throws if `--env` would print an address that only programs on another node can reach. `url` is undefined if the endpoint is off. */
+export function requireReachable(
+  url: string | undefined,
+  node: string | undefined,
+  outcome: { readonly effect: string; readonly changedNothing?: boolean },
+): void {
+  if (node === undefined || (url !== undefined && !isLoopbackUrl(url))) return;
+  throw new Fault(
+    ERROR_CODE.invalidCommandLine,
+    `the S3 endpoint of ${node} does not listen on the network, so this computer cannot reach it`,
+    {
+      ...outcome,
+      next: `Open it to the network with \`robonet store s3 --listen :${S3_PORT}\`, or run this command on ${node}.`,
+    },
+  );
+}
+
+function isLoopbackUrl(url: string): boolean {
+  const { hostname } = new URL(url);
+  return hostname === '[::1]' || isLoopback(hostname);
+}
+
+export async function s3(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   if (invocation.flag('off')) return runChange(disableEndpoint, {}, invocation, context, { document: 'store-s3' });
   const wanted = listenSettings(invocation, S3_PORT);
   const isGiven =
@@ -44,6 +78,8 @@ export function s3(invocation: Invocation, context: VerbContext): Promise<ExitCo
           effect: 'The endpoint is on.',
           next: `Add --tls or --listen :${S3_PORT}.`,
         });
+      if (invocation.flag('env'))
+        requireReachable(outcome.result?.urls[0], await otherNode(invocation), { effect: 'The endpoint is on.' });
       return outcome;
     },
   };
@@ -73,6 +109,6 @@ function printAccess(access: OutputOf<Api['s3.enable']>, invocation: Invocation,
     output.note(
       'if a client rejects the certificate, give it the output of `robonet store s3 --print-cert` as its CA file',
     );
-  if (!invocation.flag('env') && isLoopback(new URL(url).hostname))
+  if (!invocation.flag('env') && isLoopbackUrl(url))
     output.note(`only programs on that node can connect; for the network, add --listen :${S3_PORT}`);
 }
