@@ -296,14 +296,15 @@ async function followRun(scheduled: Scheduled, before: readonly Destination[]): 
   // The number is that of the file store. Volumes and settings count their own generations.
   const subject = objects > 0 && apps.length === 0 ? `generation ${generation}` : 'the backup';
   const gaps = gapProblems(result);
-  const verdict = gaps.length === 0 && result.lastGood.lacksSecrets !== true ? 'is complete' : 'is NOT complete';
+  const isWhole = gaps.length === 0 && result.lastGood.lacksSecrets !== true;
+  const verdict = isWhole ? 'is complete' : 'is NOT complete';
   output.line(`${subject} ${verdict}${contents === '' ? '' : `: ${contents}`} (${formatBytes(bytes)} in all)`);
   if (result.failedDrills !== undefined)
     output.line(printable(`${disproofOf(result) ?? ''}; repeat it with \`robonet backup drill\``));
   if (apps.length > 0) output.line(printable(`apps and services: ${apps.join(', ')}`));
   for (const text of [...omitted, ALWAYS_OMITTED]) output.line(printable(`not in the backup: ${text}`));
   if (!output.json) output.complain(...gaps.flatMap(({ text, next }) => [text, `  ${next}`]).map(printable));
-  return gaps.length === 0 ? undefined : EXIT.partlyFailed;
+  return isWhole ? undefined : EXIT.partlyFailed;
 }
 
 type Place = Pick<Destination, 'host' | 'path'>;
