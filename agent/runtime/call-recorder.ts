@@ -9,7 +9,7 @@ import type { RevealRule } from '#agent/platform/contract/effects.ts';
 
 const FIELD_CHARACTERS_MAX = 200;
 const REMEMBERED_MAX = 1_024;
-const NODE_ID = /\brn1[a-z2-7]{52}\b/g;
+const NODE_ID_PREFIX = 'rn1';
 
 export class CallRecorder {
   readonly #node: Pick<MeshNode, 'record' | 'status'>;
@@ -57,11 +57,13 @@ export class CallRecorder {
 
   /** Returns a call in the words of its `timeline` text. */
   describe(template: string, input: unknown): string {
-    return filledIn(template, input).replace(NODE_ID, (id) => this.#nameOf(id));
+    return filledIn(template, input, (value) => this.#nameOf(value));
   }
 
-  #nameOf(id: string): string {
-    return this.#node.status().nodes.find(({ aid }) => aid === id)?.name ?? id;
+  /** Returns the node's name if the value is the ID of a node, and otherwise the value. */
+  #nameOf(value: string): string {
+    if (!value.startsWith(NODE_ID_PREFIX)) return value;
+    return this.#node.status().nodes.find(({ aid }) => aid === value)?.name ?? value;
   }
 
   #isDue(key: string): boolean {
@@ -73,9 +75,13 @@ export class CallRecorder {
   }
 }
 
-function filledIn(template: string, input: unknown): string {
+function filledIn(template: string, input: unknown, textOf = (value: string): string => value): string {
   const fields = input as Readonly<Record<string, unknown>>;
   return template.replaceAll(/\{(\w+)\}/g, (_placeholder, field: string) =>
-    String(fields[field]).slice(0, FIELD_CHARACTERS_MAX),
+    [fields[field]]
+      .flat()
+      .map((value) => textOf(String(value)))
+      .join(',')
+      .slice(0, FIELD_CHARACTERS_MAX),
   );
 }

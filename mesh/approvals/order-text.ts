@@ -17,11 +17,11 @@ interface Wording {
   readonly omitted?: readonly string[];
   /** What the approval also covers, although it is not in the request. */
   readonly unseen?: string;
-  /** Replacements for the filled-in template and for each `field: value`. A field that becomes empty is left out. */
-  readonly rewordings?: readonly (readonly [RegExp, string])[];
+  /** Returns the words for a field, or undefined for the default form. A field with empty words is left out. */
+  readonly wordsFor?: (field: string, value: unknown) => string | undefined;
 }
 
-const FEATURE_OPERATIONS: ReadonlyMap<string, Wording> = new Map([
+const FEATURE_OPERATIONS: ReadonlyMap<string, Wording> = new Map<string, Wording>([
   ['tasks.grant-run', { text: 'run {command}', omitted: ['digest'], unseen: 'any input and files' }],
   ['tasks.grant-skill', { text: 'grant rights to the skill {skill}' }],
   ['tasks.revoke-skill', { text: 'revoke the rights of the skill {skill}' }],
@@ -46,13 +46,12 @@ const FEATURE_OPERATIONS: ReadonlyMap<string, Wording> = new Map([
   [
     'disks.use',
     {
-      text: "keep the node's data on the disk {disk}",
-      rewordings: [
-        [/the disk system$/, 'the system disk'],
-        [/^replace: false$/, ''],
-        [/^replace: true$/, 'giving up its present disk'],
-        [/^erase: .*/, 'erasing that disk'],
-      ],
+      text: "keep the node's data on {disk}",
+      wordsFor(field, value) {
+        if (field === 'disk') return value === 'system' ? 'the system disk' : `the disk ${valueText(value)}`;
+        if (field === 'replace' && typeof value === 'boolean') return value ? 'giving up its present disk' : '';
+        return field === 'erase' ? 'erasing that disk' : undefined;
+      },
     },
   ],
   ['disks.mount', { text: 'use the disk {disk} for backups' }],
@@ -62,7 +61,21 @@ const FEATURE_OPERATIONS: ReadonlyMap<string, Wording> = new Map([
   ['drills.inject', { text: 'run the drill {fault}', omitted: ['id', 'observer'] }],
 ]);
 
+/** The operations that only allow a command to go on. That command may have ended before the approval. */
+const PERMISSIONS: ReadonlySet<string> = new Set([
+  'plugins.run-script',
+  'services.allow-run',
+  'tasks.grant-run',
+  'terminal.grant-shell',
+]);
+const PERMIT_WRITE = /^put approvals\/approved\/permits\/[^,]*$/;
+
+export const isPermissionOperation = ({ name }: FeatureArgs): boolean => PERMISSIONS.has(name);
+/** Whether the summary of a store transaction is that of a permit for one command. */
+export const isPermitWrite = (summary: string): boolean => PERMIT_WRITE.test(summary);
+
 const STORE_WRITES: readonly (readonly [RegExp, string | ((write: string, name: string) => string)])[] = [
+  [PERMIT_WRITE, "run one command without an admin's key"],
   [/^\S+ config\/approved\/.*$/, 'change the configuration'],
   [/^put services\/approved\/_updaters\/([^/]+).*$/, 'change the unattended updates of $1'],
   [/^put secrets\/approved\/(.+)$/, (_write, name) => `set ${secretTitle(name)}`],
@@ -120,20 +133,26 @@ export function featureParts({ name, input }: FeatureArgs, targets: string): Fea
   const fields = fieldsOf(input);
   if (known === undefined || fields === undefined)
     return { text: `run ${name} ${input}${on}, which this node CANNOT EXPLAIN`, fields: [] };
-  const reworded = (plain: string): string =>
-    (known.rewordings ?? []).reduce((result, [pattern, words]) => result.replace(pattern, words), plain);
-  const text = reworded(known.text.replaceAll(/\{(\w+)\}/g, (_placeholder, field: string) => valueText(fields[field])));
+  const text = known.text.replaceAll(
+    /\{(\w+)\}/g,
+    (_placeholder, field: string) => known.wordsFor?.(field, fields[field]) ?? valueText(fields[field]),
+  );
   const rest = Object.entries(fields)
     .filter(([field]) => !known.text.includes(`{${field}}`) && known.omitted?.includes(field) !== true)
-    .map(([field, value]) => `${field}: ${valueText(field === 'secrets' ? withSecretTitles(value) : value)}`)
-    .map(reworded)
-    .filter((pair) => pair !== '' && !pair.endsWith(': '));
+    .map(([field, value]) => known.wordsFor?.(field, value) ?? fieldText(field, value))
+    .filter((words) => words !== '');
   const isCut = Object.entries(SHOWN_CHARACTERS).some(([field, max]) => {
     const value = fields[field];
     return typeof value === 'string' && value.length >= max;
   });
   const warning = isCut ? 'do more than this node CAN SHOW, beginning with: ' : '';
   return { text: `${warning}${text}${on}`, fields: rest, unseen: known.unseen && `not shown: ${known.unseen}` };
+}
+
+/** Returns `field: value`, or an empty text if the value is an empty list or object. */
+function fieldText(field: string, value: unknown): string {
+  const text = valueText(field === 'secrets' ? withSecretTitles(value) : value);
+  return text === '' ? '' : `${field}: ${text}`;
 }
 
 /** Replaces the generated names in a list of secrets with what those secrets hold. */
@@ -186,11 +205,14 @@ export function wordsText(operation: string, words: readonly string[]): string {
   const [path, digest, mode] = words;
   if (operation !== 'file-put' || words.length !== 3 || digest === undefined || mode === undefined)
     return words.join(' ');
-  const form =
-    mode === 'files'
-      ? 'several files'
-      : /^\d+$/.test(mode)
-        ? `mode ${mode}`
-        : mode.replace(/^folder:$/, "a folder's contents").replace(/^folder:/, 'folder ');
-  return `${path ?? ''}, ${form}, SHA-256 ${digest.slice(0, DIGEST_SHOWN)}`;
+  return `${path ?? ''}, ${formOfUpload(mode)}, SHA-256 ${digest.slice(0, DIGEST_SHOWN)}`;
+}
+
+/** `mode` is `files`, `folder:NAME`, or the permissions of a single file. */
+function formOfUpload(mode: string): string {
+  if (mode === 'files') return 'several files';
+  if (/^\d+$/.test(mode)) return `mode ${mode}`;
+  if (!mode.startsWith('folder:')) return mode;
+  const folder = mode.slice('folder:'.length);
+  return folder === '' ? "a folder's contents" : `folder ${folder}`;
 }

@@ -8,7 +8,13 @@ import type { Decision } from '#mesh/approvals/decision.ts';
 import { decodeFeatureArgs } from '#mesh/approvals/feature-args.ts';
 import { decodeOperator } from '#mesh/approvals/operators.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
-import { featureText, storeWriteText, wordsText } from '#mesh/approvals/order-text.ts';
+import {
+  featureText,
+  isPermissionOperation,
+  isPermitWrite,
+  storeWriteText,
+  wordsText,
+} from '#mesh/approvals/order-text.ts';
 import { readQuorumArgs } from '#mesh/approvals/quorum-args.ts';
 import { WITHHELD } from '#mesh/approvals/private-text.ts';
 import { hasEncryptedArgs, type Order } from '#mesh/approvals/request.ts';
@@ -41,6 +47,8 @@ export interface CommandView {
   readonly summary?: string | undefined;
   /** What an approval covers besides `summary`. A store transaction has `effects` instead. */
   readonly grants?: readonly string[] | undefined;
+  /** True if it only allows the requester's command to go on. The log does not record whether that command then ran. */
+  readonly isPermission?: boolean | undefined;
   /** Who denied it, and why. The agent adds this for a day after a person's denial. */
   readonly denial?: { readonly by: string; readonly reason: string } | undefined;
   /**
@@ -110,6 +118,7 @@ export function commandView(ledger: Ledger, state: RequestState, live?: LiveFact
     operation: order.operation,
     what: orderWords(ledger, order),
     ...orderSummary(ledger, order),
+    ...(isPermission(order) && { isPermission: true }),
     risk: operationOf(order.operation)?.risk ?? 'none',
     targets: order.targets.map(named),
     members: electorate.memberCount,
@@ -158,6 +167,13 @@ export function orderWords(ledger: Ledger, order: Order): string {
     return `${operationOf(order.operation)?.what ?? ''}: ${operator.name} (${operator.role}, ${fingerprintOf(operator.key)})`;
   const detail = detailOf(ledger, order);
   return `${operationOf(order.operation)?.what ?? order.operation}${targets === '' ? '' : `: ${targets}`}${detail === null ? '' : ` (${detail})`}`;
+}
+
+function isPermission(order: Order): boolean {
+  if (hasEncryptedArgs(order)) return false;
+  if (order.operation === 'store-write') return isPermitWrite(readWords(order.args)?.[0] ?? '');
+  const feature = order.operation.startsWith('feature-') ? decodeFeatureArgs(order.args) : undefined;
+  return feature !== undefined && isPermissionOperation(feature);
 }
 
 function orderSummary(ledger: Ledger, order: Order): OrderSummary {

@@ -36,6 +36,10 @@ export const command = z.strictObject({
   what: text.describe('a description of the command'),
   summary: text.optional().describe('what it asks for, as one plain phrase'),
   grants: z.array(text).optional().describe('what an approval covers besides `summary`, unless it has `effects`'),
+  isPermission: z
+    .boolean()
+    .optional()
+    .describe("it only allows the requester's command to go on, so `done` does not mean that the command ran"),
   denial: z.strictObject({ by: text, reason: text }).optional().describe('for a day after a person has denied it'),
   effects: z
     .array(

@@ -24,6 +24,7 @@ import { requesterText } from '#mesh/approvals/requester.ts';
 const LOG_BYTES_MAX = 64 * 1024 * 1024;
 /** The most characters of a command that the table shows. `robonet audit REQUEST` shows the whole command. */
 const WHAT_CHARACTERS_MAX = 96;
+const ALLOWED = 'allowed';
 const exportedLog = z.looseObject({ type: z.literal('robonet-log'), v: z.literal(1), entries: z.array(z.string()) });
 
 export async function showAudit(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
@@ -96,9 +97,14 @@ function overview(commands: readonly CommandView[], dim: (text: string) => strin
     formatTimestamp(view.since),
     printable(peopleOf(view)),
     shortened(commandText(view)),
-    view.phase,
+    resultWord(view, view.phase),
   ]);
   return renderTable(['REQUEST', 'REQUESTED', 'BY', 'COMMAND', 'ENDED'], rows, dim);
+}
+
+/** Returns the word for a phase or an outcome. A permission is not called done, because its command may have ended before it. */
+function resultWord({ isPermission }: CommandView, result: string): string {
+  return isPermission === true && result === 'done' ? ALLOWED : result;
 }
 
 function peopleOf({ requester, operators, by }: CommandView): string {
@@ -117,7 +123,10 @@ function closeUp(view: CommandView): readonly string[] {
     approves ? 'approved by' : 'denied by',
     `${name}: ${person && !view.operators.some((operator) => why === `signed by ${operator}`) ? 'manually' : 'automatically'}${why === '' ? '' : ` (${why})`}`,
   ]);
-  const done = outcomes.map(({ name, result, why }) => [`on ${name}`, `${result}${why === '' ? '' : ` (${why})`}`]);
+  const done = outcomes.map(({ name, result, why }) => [
+    `on ${name}`,
+    `${resultWord(view, result)}${why === '' ? '' : ` (${why})`}`,
+  ]);
   const isGood = phase === 'done' || phase === 'open' || phase === 'certified';
   const lines = [
     [
@@ -129,8 +138,9 @@ function closeUp(view: CommandView): readonly string[] {
     ...done,
     [
       'ended',
-      `${phase}${isGood ? '' : `: ${failureWords(view)}`}${entries.decision === null ? '' : `, decided by entry ${String(entries.decision)}`}`,
+      `${resultWord(view, phase)}${isGood ? '' : `: ${failureWords(view)}`}${entries.decision === null ? '' : `, decided by entry ${String(entries.decision)}`}`,
     ],
+    ...(resultWord(view, phase) === ALLOWED ? [['note', 'the log does not record whether the command then ran']] : []),
   ];
   return [
     `${shortId(view)}: ${printable(view.what)}`,

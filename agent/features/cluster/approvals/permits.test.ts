@@ -105,6 +105,13 @@ test('a command without a key says what it asks for, waits, and runs once when t
   await expect(b.client.call('valves.open', { valve: 1 })).rejects.toThrow('only an admin');
 });
 
+test('the audit calls a permit that no command has used allowed, and not done', async () => {
+  await permitToOpen();
+  expect(done).toEqual([]);
+  const { out } = await b.robonet(['audit']);
+  expect(out.trimEnd().split('\n').at(-1)).toMatch(/run one command without an admin's key.* allowed$/);
+});
+
 test('a denial and its reason reach a built-in command, which changes nothing', async () => {
   const running = runRobonet(b.client.path, ['node', 'holds', 'override', 'c', '--yes']);
   const request = await nextRequest();

@@ -103,7 +103,7 @@ export function problemsOf(platform: Platform, operation: Operation): Problem[] 
       error?.code === ERROR_CODE.operationNotAuthorized
         ? advise`End it with ${cancel}, and start it again if it is still needed.`
         : advise`Once that is fixed, continue with ${resume}. Otherwise end it with ${cancel}.`;
-    const cause = (error?.message ?? '').replace(/^stopped, /, '');
+    const cause = error?.message ?? '';
     const plain = { headline: `roboNet could not finish ${title}: ${gistOf(cause)}` };
     return [{ ...common, code: 'OPERATION_STOPPED', text: `${title} has stopped: ${cause}`, plain, ...advice }];
   }

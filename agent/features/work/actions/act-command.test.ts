@@ -103,7 +103,7 @@ describe('a verb that changes machines', () => {
       ],
     });
     const { code, err } = await robonet('restart-service', 'nginx', '--all');
-    expect([code, err]).toEqual([1, expect.stringContaining('stopped, cellar failed: no space left; done on attic')]);
+    expect([code, err]).toEqual([1, expect.stringContaining('cellar failed: no space left; done on attic')]);
     outcome = commandOf({ phase: 'vetoed' });
     expect((await agent.robonet(['restart-service', 'nginx', '--all'])).code).toBe(77);
   });

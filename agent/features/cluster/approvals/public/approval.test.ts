@@ -87,7 +87,7 @@ describe('what takes approval', () => {
       'stopped',
       1,
       { outcomes: [{ aid: 'x', name: 'cellar', result: 'failed', why: 'no power' }] },
-      'stopped, cellar failed: no power',
+      'cellar failed: no power',
     ],
   ] as const)('that is %s ends with %i and says why', async (phase, exit, more, words) => {
     course = [commandOf({ phase, ...more })];

@@ -37,9 +37,9 @@ export function failureWords(view: CommandView): string {
     .map(({ name, result, why }) => `${name} ${result}${why === '' ? '' : `: ${why}`}`);
   const good = view.outcomes.filter(({ result }) => result === 'done').map(({ name }) => name);
   const next = bad.length === 0 && view.outcomes.length > 0 ? nextOf(view) : undefined;
-  if (next !== undefined) return printable(`stopped, ${next} has not reported its result; done on ${good.join(', ')}`);
+  if (next !== undefined) return printable(`${next} has not reported its result; done on ${good.join(', ')}`);
   if (view.outcomes.length === 0) return 'it was approved, but no longer had any effect; check `robonet nodes`';
-  return printable(
-    `stopped, ${bad.join('; ') || 'the rollout timed out'}${good.length === 0 ? '' : `; done on ${good.join(', ')}`}`,
-  );
+  const done = good.length === 0 ? '' : `; done on ${good.join(', ')}`;
+  const rest = nextOf(view) === undefined ? '' : '; no further step starts';
+  return printable(`${bad.join('; ') || 'the rollout timed out'}${done}${rest}`);
 }
