@@ -1,4 +1,5 @@
 /** What a method declares to the policy (docs/internals/authority.md#the-policy). */
+import type { Advice } from '#core/errors/advice.ts';
 import type { DeclaredError } from '#core/errors/fault.ts';
 import type { Principal } from './principal.ts';
 import type { Right } from '#core/errors/lacking-rights.ts';
@@ -59,7 +60,7 @@ export type Touch =
       /** What a caller without a key asks an approver for, instead of the action and the reason. */
       readonly right?: Right;
       /** The next step that the refusal suggests, instead of the advice to use an admin's key. */
-      readonly next?: string | undefined;
+      readonly next?: Advice | string | undefined;
       /** The data losses because of which the call needs an admin. The refusal lists them. */
       readonly losses?: readonly DataLoss[];
     };

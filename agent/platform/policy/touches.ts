@@ -1,13 +1,16 @@
 /** Checks a caller's rights to the protected resources that a call uses. Pure. */
 import type { Touch, TouchRule } from '../contract/effects.ts';
 import { describePrincipal, type Principal } from '../contract/principal.ts';
+import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Right } from '#core/errors/lacking-rights.ts';
 import { rightOf } from './rights.ts';
 
-export const USE_ADMIN_KEY =
-  "Run it with an admin's key. Under sudo, name the key in ROBONET_OPERATOR_KEY; a key with a passphrase must be in the SSH agent.";
+/** The next step after a refusal that an admin's key would avoid. */
+export const USE_ADMIN_KEY = inTerminal(
+  "Run it with an admin's key. Under sudo, name the key in ROBONET_OPERATOR_KEY; a key with a passphrase must be in the SSH agent.",
+);
 
 /** The lookups that the policy check needs from the node that runs it. */
 export interface Facts {
@@ -80,7 +83,7 @@ export function refusalOf(by: Principal, touch: Touch, facts: Facts): Fault | un
       const refusal = new Fault(
         ERROR_CODE.operatorNotPermitted,
         `only an admin may ${touch.action} of ${name} from another node`,
-        { next: `${USE_ADMIN_KEY} On ${name} itself, it needs no key.` },
+        { next: advise`${USE_ADMIN_KEY} ${inTerminal(`On ${name} itself, it needs no key.`)}` },
       );
       return unlessPermitted(refusal, rightOf({ ...touch, node: name }), by, facts);
     }

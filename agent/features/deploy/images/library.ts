@@ -11,7 +11,7 @@ import { USE_ADMIN_KEY } from '#agent/platform/policy/touches.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
-import { inTerminal } from '#core/errors/advice.ts';
+import { inTerminal, advise } from '#core/errors/advice.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
 import { checkExpansion } from './public/compression.ts';
@@ -120,7 +120,7 @@ export class Library {
         action: `change its image ${use.image}`,
         reason: `${use.user} is protected`,
         right: { action: `replace the image ${use.image} of ${use.user}` },
-        next: `Use another tag. Or: ${USE_ADMIN_KEY}`,
+        next: advise`Use another tag, or ask an admin. ${USE_ADMIN_KEY}`,
       },
     ];
   }

@@ -11,8 +11,10 @@ import { describePolicy } from './model/history.ts';
 import { scheduleByTime } from './reports/history-report.ts';
 import { backUpNow, endBackups } from './public/changes.ts';
 import { backupDateCell, restoreAppAction } from './public/panel-parts.ts';
-import { restoreMeshAction, resumeAction } from './page/restore-actions.ts';
-import { keyAction, scheduleAction } from './page/set-up-actions.ts';
+import { restoreMeshAction } from './page/restore-actions.ts';
+import { scheduleAction } from './page/set-up-actions.ts';
+import { continueRestoreAction } from './public/restore-buttons.ts';
+import { keyAction } from './public/key-action.ts';
 import { contentsAction } from './page/contents-form.ts';
 import { timeAction } from './page/time-form.ts';
 import { NODE_GONE } from './model/keys.ts';
@@ -49,7 +51,9 @@ export const panels: readonly Panel[] = [
         { label: 'Set-up', panel: 'setup' },
         { label: 'Recovery', panel: 'recovery' },
       ] as const;
-      const actions = (await api.call('backups.restores', {})).map((each) => resumeAction(request, each));
+      const actions = (await api.call('backups.restores', {})).map(({ node, id, request: stored }) =>
+        continueRestoreAction(api, { node, id }, request.formatDate, stored),
+      );
       return [
         { kind: 'toolbar', links: destinations.length === 0 ? links.slice(1) : links, actions },
         {

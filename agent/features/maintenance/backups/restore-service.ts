@@ -172,7 +172,7 @@ export function restoreProblems({ platform, restores }: Parts): Problem[] {
   return restores.all().map((restore): Problem => {
     const { id, node, request, failure, operation } = restore;
     const app = subjectOf(request);
-    const resume = resumeRestore(app);
+    const resume = resumeRestore(app, { node, id });
     const end = endRestore(id, app);
     const name = platform.members.get(node)?.name ?? 'a node that has left';
     const what = describeRestore(request);

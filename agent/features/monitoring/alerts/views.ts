@@ -29,7 +29,7 @@ export function missingReceiver(platform: Platform, { receivers }: AlertSettings
   const code = 'ALERT_RECEIVER_MISSING';
   if (receivers.length > 0 || acceptedRisks(platform, code).length > 0) return [];
   if (platform.node.ownStatus().state !== 'member' || hidesReceivers(platform)) return [];
-  const advice = advise`To add one, see ${RECEIVERS}. Or accept that with ${acceptance(code)}.`;
+  const advice = advise`To add one, see ${RECEIVERS}. To do without one, run ${acceptance(code)}.`;
   const text = 'no alert receiver is set, so nobody hears of a failure';
   return [{ code, severity: 'notice', scope: 'mesh', text, risks: ['mesh'], ...advice }];
 }

@@ -63,7 +63,7 @@ export class UndoableRecords {
     const keys = { prefix, what, isPartial, prepare, store: platform.store.raw };
     const report = await (await this.#open()).revert(keys, { ...request, dryRun: request.dryRun || !mayRevert }, by);
     if (mayRevert || report.reverted === 0) return report;
-    return revertReport(what, [], report.skips, [{ name: what, reason: `they need an admin. ${USE_ADMIN_KEY}` }]);
+    return revertReport(what, [], report.skips, [{ name: what, reason: `they need an admin. ${USE_ADMIN_KEY.next}` }]);
   }
 
   async close(): Promise<void> {

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { parseBytes } from '#core/terminal/size.ts';
@@ -249,6 +250,13 @@ export const contract = {
       input: z.object({ id: z.string() }),
       output: secret.nullable(),
     },
+    'objects.rebuild-here': {
+      summary: "Try to complete this node's index now.",
+      access: 'work',
+      touches: { ownNode: 'rebuild the index' },
+      input: z.object({ acceptLoss: z.boolean(), dryRun: z.boolean() }),
+      output: rebuildStatus,
+    },
     'objects.join': {
       summary: "Fetch the store's keys now, and this new one.",
       access: 'work',
@@ -412,13 +420,14 @@ export const contract = {
       output: movePlan,
     },
     'objects.rebuild': {
-      summary: "Try to complete this node's index now. With `acceptLoss`, what was found counts as complete.",
+      summary:
+        "Try to complete a node's index now, by default this node's. With `acceptLoss`, what was found counts as complete.",
       role: 'admin',
       risk: 'write',
-      touches: 'unprotected',
+      touches: { node: 'node', action: 'rebuild the index' },
       safeguard: 'own-node',
       timeline: 'rebuild the index of the store',
-      input: z.strictObject({ acceptLoss: flag, dryRun: flag }),
+      input: z.strictObject({ node: nodeReference.optional(), acceptLoss: flag, dryRun: flag }),
       output: rebuildStatus,
     },
     'objects.watch': {

@@ -205,7 +205,7 @@ export function unreachable({ cluster }: StorageNode): string[] {
 
 export function indexProblem(node: string, waitingFor: readonly string[], isWorking: boolean): Problem {
   const text = "the store's index is incomplete, so this node lists and deletes nothing";
-  const giveUp = remedy('discards', 'store rebuild --accept-loss', ['objects.rebuild', { acceptLoss: true }], {
+  const giveUp = remedy('discards', 'store rebuild --accept-loss', ['objects.rebuild', { node, acceptLoss: true }], {
     node,
     assumesOff: waitingFor,
   });

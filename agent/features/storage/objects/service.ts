@@ -52,6 +52,8 @@ const MAINTAIN_MS = 3_000;
 const KEY_RETRY_MS = 10_000;
 /** `status` waits this long for fresh reports. */
 const REPORTS_MS = 1_000;
+/** How long a request waits for a node to rebuild its index. */
+const REBUILD_MS_MAX = 3_600_000;
 /**
  * The time after a start during which an incomplete index is not reported. A new node's index is always incomplete for
  * a moment.
@@ -273,18 +275,8 @@ export function start(platform: Platform): Service<'objects'> {
         }
       },
       'objects.plan-move': ({ path, replace }) => lifecycle.location.plan(lifecycle.storeId, path, replace),
-      'objects.rebuild': async ({ acceptLoss, dryRun }) => {
-        const node = (await outsideDryRun(() => lifecycle.start()))?.node;
-        if (node === undefined) return { complete: true, objects: 0, waitingFor: [] };
-        // The node keeps trying to rebuild by itself, so a dry run may try too.
-        await (acceptLoss && !dryRun ? node.acceptLoss() : outsideDryRun(() => node.rebuild()));
-        if (!dryRun) await maintain();
-        return {
-          complete: node.isComplete,
-          objects: node.unlocked?.catalog.totals().objects ?? 0,
-          waitingFor: unreachable(node),
-        };
-      },
+      'objects.rebuild': ({ node = platform.members.self().aid, ...input }, { principal, signal }) =>
+        platform.as(principal).rpc.call(node, 'objects.rebuild-here', input, { signal, timeoutMs: REBUILD_MS_MAX }),
       async *'objects.watch'({ prefix, since }, { signal }) {
         let objects = await ifCreated();
         const from = objects === undefined ? 0 : since;
@@ -353,6 +345,18 @@ export function start(platform: Platform): Service<'objects'> {
     rpc: {
       'objects.changes': async (value, { from }) => (await (await serving()).serve(from, 'changes', { value })).value,
       'objects.share-key': ({ id }, { from }) => lifecycle.shareKey(id, from),
+      'objects.rebuild-here': async ({ acceptLoss, dryRun }) => {
+        const node = (await outsideDryRun(() => lifecycle.start()))?.node;
+        if (node === undefined) return { complete: true, objects: 0, waitingFor: [] };
+        // The node keeps trying to rebuild by itself, so a dry run may try too.
+        await (acceptLoss && !dryRun ? node.acceptLoss() : outsideDryRun(() => node.rebuild()));
+        if (!dryRun) await maintain();
+        return {
+          complete: node.isComplete,
+          objects: node.unlocked?.catalog.totals().objects ?? 0,
+          waitingFor: unreachable(node),
+        };
+      },
       'objects.join': async ({ key }) =>
         lifecycle.fetchKeys(await lifecycle.serving(), key === undefined ? [] : [key]).then(() => null),
     },

@@ -2,7 +2,7 @@
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { USE_ADMIN_KEY } from '#agent/platform/policy/touches.ts';
-import { inTerminal } from '#core/errors/advice.ts';
+import { inTerminal, advise } from '#core/errors/advice.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import type { Authorizations, Permit } from './authorizations.ts';
@@ -218,7 +218,10 @@ export class Registry {
     const isSuspended = authority.rightsOf(author, subjectOf(version)).ended !== null;
     if (isAuthor || isSuspended) return;
     const action = `change or end the unattended updates that ${author.name} has scheduled`;
-    const next = author.key === undefined ? `${USE_ADMIN_KEY} On ${author.name}, it needs no key.` : USE_ADMIN_KEY;
+    const next =
+      author.key === undefined
+        ? advise`${USE_ADMIN_KEY} ${inTerminal(`On ${author.name}, it needs no key.`)}`
+        : USE_ADMIN_KEY;
     policy.check(caller, [{ kind: 'admin', action, next, excludesAgents: true }]);
   }
 

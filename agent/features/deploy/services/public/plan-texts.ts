@@ -10,13 +10,14 @@ const IMPLIED_FIELDS = /^(?:generation|secrets?)$/;
 
 const NEEDS_APPROVAL = "Unless you are an admin, this waits for an admin's approval.";
 
+export const RESTORE_SENTENCE = 'Its volumes return to a snapshot.';
 export const SET_ASIDE_SENTENCE = 'What it has written since then is set aside as a snapshot, so you can undo this.';
 
 /** Replacement sentences, by kind, for the effects whose own text is a line of a diff or is written for a terminal. */
 const EFFECT_SENTENCES: Readonly<Record<string, string>> = {
   author: 'You become its author.',
   'private-values': 'Its private values are stored encrypted.',
-  restore: 'Its volumes return to a snapshot.',
+  restore: RESTORE_SENTENCE,
   'writes-set-aside': SET_ASIDE_SENTENCE,
 };
 

@@ -182,7 +182,7 @@ export class Problems {
       return [];
     // After the missing node's return, the apps would have to move again.
     if (platform.members.list().some(isMissing)) return [];
-    const advice = advise`Run ${SPREAD_APPS}, which restarts those that move, or accept it with ${acceptance(code)}.`;
+    const advice = advise`Run ${SPREAD_APPS}, which restarts those that move. To leave them where they are, run ${acceptance(code)}.`;
     const text = 'the apps are spread unevenly over the nodes';
     return [{ code, severity: 'notice', text, risks: ['mesh'], ...advice }];
   }

@@ -2,7 +2,11 @@
 import { lossesAndRisksOf, stepSentences } from '#agent/features/cluster/changes/public/wording.ts';
 import { fieldDiffs } from '#agent/features/deploy/services/public/difference.ts';
 import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
-import { fieldSentence, SET_ASIDE_SENTENCE } from '#agent/features/deploy/services/public/plan-texts.ts';
+import {
+  fieldSentence,
+  RESTORE_SENTENCE,
+  SET_ASIDE_SENTENCE,
+} from '#agent/features/deploy/services/public/plan-texts.ts';
 import type { HistoryEntry, ServiceView, VersionView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Difference, PanelRequest, Row, Table } from '#agent/platform/contract/panel.ts';
@@ -101,7 +105,7 @@ function rollBackAction(
   dataAt: number | null,
 ): Action {
   const withData = dataAt !== null;
-  const origin = `That is its version of ${at === null ? 'before' : formatDate(at)}.`;
+  const step = `return ${name} to ${at === null ? 'an earlier version' : `its version of ${formatDate(at)}`}`;
   const losses = withData ? [`The data of ${name} returns to ${formatDate(dataAt)}. ${SET_ASIDE_SENTENCE}`] : [];
   return deployAction(
     api,
@@ -110,11 +114,13 @@ function rollBackAction(
     {
       label: withData ? 'Roll back with data' : 'Roll back',
       async show(plan) {
-        const details = [withData ? origin : `${origin} Its data stays as it is.`, ...(plan.details ?? [])];
-        const isOther = (text: string): boolean => !withData || text !== SET_ASIDE_SENTENCE;
+        const details = [...(withData ? [] : ['Its data stays as it is.']), ...(plan.details ?? [])];
+        // `losses` says both with the date.
+        const isOther = (text: string): boolean => !withData || ![RESTORE_SENTENCE, SET_ASIDE_SENTENCE].includes(text);
+        const steps = plan.resolved.lines.length > 0 ? [step] : plan.steps;
         return {
           losses,
-          steps: stepSentences({ ...plan, details: details.filter(isOther) }),
+          steps: stepSentences({ ...plan, steps, details: details.filter(isOther) }),
           warnings: lossesAndRisksOf(plan).warnings.filter(isOther),
           differences:
             (await changedFiles(api, name, present, version)) ?? mountedDifferences(spec, plan.resolved.spec),

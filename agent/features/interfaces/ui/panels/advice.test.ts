@@ -63,11 +63,12 @@ const ONLY_IN_TERMINAL = {
     'sentinel.explain',
   ],
   'it prints a key or credentials': ['objects.key', 's3.enable'],
-  "it acts on one node's own index, and the page may be served by another": ['objects.rebuild'],
 };
 const INPUTS = {
   act: { action: 'reboot', on: ['a'] },
   'approvals.request': { name: 'services.prepare-node', input: { name: 'a' } },
+  'backups.set-up': { path: '/mnt/usb', everyMs: 86_400_000 },
+  'objects.rebuild': { node: 'a' },
   'objects.free': { what: 'purged' },
   'services.deploy': { name: 'a', target: { kind: 'start' } },
 };

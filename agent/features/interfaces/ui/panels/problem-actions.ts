@@ -19,8 +19,19 @@ import { stopWorkers } from '#agent/features/work/pools/public/stop-change.ts';
 import { drainNode } from '#agent/features/maintenance/nodes/public/drain-changes.ts';
 import { adoptWorkflow, removeWorkflow } from '#agent/features/work/workflows/public/saved-changes.ts';
 import { acknowledge, adoptRules, unsilence } from '#agent/features/monitoring/alerts/public/changes.ts';
-import { backUpNow, endBackups, restoreApp } from '#agent/features/maintenance/backups/public/changes.ts';
-import { freeSpace } from '#agent/features/storage/objects/public/changes.ts';
+import {
+  backUpNow,
+  endBackups,
+  restoreApp,
+  scheduleBackup,
+} from '#agent/features/maintenance/backups/public/changes.ts';
+import { keyAction } from '#agent/features/maintenance/backups/public/key-action.ts';
+import {
+  continueRestoreAction,
+  restoreMissingAction,
+} from '#agent/features/maintenance/backups/public/restore-buttons.ts';
+import { setUpRequest } from '#agent/features/maintenance/backups/public/set-up-kind.ts';
+import { freeSpace, rebuildIndex } from '#agent/features/storage/objects/public/changes.ts';
 import { interfaceActionFor } from '#agent/features/maintenance/board/public/actions.ts';
 import {
   cancelUpdateAction,
@@ -52,6 +63,7 @@ import type { Remedy } from '#agent/platform/health/remedy.ts';
 import { confirmAction } from './add-node.ts';
 import { forgetAction, prepareAction, rejoinAction, restoreAction, takeOverAction } from './node-actions.ts';
 import { cancelRequestAction, powerAction } from './power-actions.ts';
+import { answerAction } from './request-actions.ts';
 import { systemUpdateAction } from './system-update-action.ts';
 import { deployService } from '#agent/features/deploy/services/public/deploy-change.ts';
 import { type DeployRequest, deployTarget, type Target } from '#agent/features/deploy/services/public/deployment.ts';
@@ -64,6 +76,7 @@ type Button<Method extends keyof Api> = (
   names: Readonly<Record<string, string>>,
   input: Remedy['input'],
   api: ApiCaller,
+  effect: Remedy['effect'],
 ) => Omit<Action<Method>, 'method'> | Action | undefined;
 
 const EARLIER_DATA = 'Go back with the earlier data';
@@ -71,6 +84,12 @@ const EARLIER_DATA = 'Go back with the earlier data';
 const nodeAction = z.object({ action: z.enum(['reboot', 'update-packages']), on: z.tuple([z.string().min(1)]) });
 const chosenMove = z.object({ name: z.string(), to: z.string() });
 const preparation = z.object({ name: z.literal('services.prepare-node'), input: z.object({ name: z.string() }) });
+
+/** A remedy cannot bring credentials or a recovery key. */
+const backupSettings = setUpRequest.omit({ credentials: true, recoveryKey: true });
+
+/** The methods whose remedy names a node for the terminal, but which the page can call through any node. */
+const THROUGH_ANY_NODE: ReadonlySet<string | null> = new Set(['answer', 'objects.rebuild', 'support.check']);
 
 const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
   'operations.resume': ({ id = '' }, _, api) => resumeAction(api, id),
@@ -108,6 +127,15 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     changeAction(api, backUpNow, { path, node }, { label: 'Back up now' }),
   'backups.forget': ({ path = '', node }, _, api) =>
     changeAction(api, endBackups, { path, node }, { label: 'End this backup', danger: true }),
+  'backups.set-up': (_, input, api, effect) => {
+    const { data } = backupSettings.safeParse(input);
+    return (
+      data && changeAction(api, scheduleBackup, data, { label: effect === 'repairs' ? 'Include it' : 'Leave it out' })
+    );
+  },
+  'backups.recovery-key': (_names, _input, api) => keyAction(api, 'first'),
+  'backups.locate': ({ from = '' }, _, api) => restoreMissingAction(api, from),
+  'backups.start-restore': ({ node = '', id = '' }, _, api) => continueRestoreAction(api, { node, id }),
   'backups.cancel-restore': ({ id = '' }) => ({
     label: 'End this restore',
     input: { id },
@@ -200,6 +228,13 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
   'revoke-invitation': ({ tokenId = '' }, _, api) =>
     changeAction(api, revokeInvitation, { tokenId }, { label: 'Revoke' }),
   'images.prune': (_names, _input, api) => changeAction(api, pruneImages, {}, { label: 'Remove unused images' }),
+  answer: ({ request = '' }, { approves }, api) => answerAction(api, request, approves === true),
+  'objects.rebuild': ({ node }, _, api) => {
+    if (node === undefined) return undefined;
+    const warnings = [`Stored files that the index of ${node} lacks are lost, unless a backup has them.`];
+    const look = { label: 'Accept the loss', danger: true, warnings };
+    return changeAction(api, rebuildIndex, { node, acceptLoss: true }, look);
+  },
   'objects.free': ({ what }, _, api) =>
     what === 'old-versions' || what === 'purged' || what === 'uploads'
       ? changeAction(api, freeSpace, { kinds: [what] }, { label: 'Free the space', danger: true })
@@ -293,8 +328,7 @@ export function actionsFor(
   const names = Object.entries(input).flatMap(([key, value]) =>
     typeof value === 'string' ? [[key, value] as const] : [],
   );
-  // `doctor` runs on its node, but the page can ask any node to check another.
   const action =
-    node === null || method === 'support.check' ? button?.(Object.fromEntries(names), input, api) : undefined;
+    node === null || THROUGH_ANY_NODE.has(method) ? button?.(Object.fromEntries(names), input, api, effect) : undefined;
   return action === undefined ? [] : [{ method, ...action } as Action];
 }

@@ -19,8 +19,9 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { keyOfBackups, privateKeyOf, ROTATION_EFFECT } from '../format/recovery-key.ts';
-import { PLAIN_RESTIC } from '../restic/instructions.ts';
+import { keyOfBackups } from '../format/recovery-key.ts';
+import { PLAIN_RESTIC, ROTATION_EFFECT } from '../public/key-texts.ts';
+import { privateKeyOf } from '../public/private-key.ts';
 import { errors } from '../storage/errors.ts';
 
 const ADVICE = 'Print it or copy it to a safe place, and keep it on no node. Nothing else opens the backup.';

@@ -12,7 +12,7 @@ import { errors } from '../storage/errors.ts';
 import { type Entry, type Generation, snapshotOf } from '../model/generations.ts';
 import { MISSED } from '../model/schemas.ts';
 import { chooseGeneration } from './choose-generation.ts';
-import { privateKeyOf } from './recovery-key.ts';
+import { privateKeyOf } from '../public/private-key.ts';
 import {
   blobName,
   hostPathOf,

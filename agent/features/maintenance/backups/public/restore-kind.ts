@@ -4,7 +4,7 @@ import { serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts
 import { ALL_APPS, appLock, type Call, type OperationKind } from '#agent/platform/contract/operation.ts';
 import { HOUR } from '#core/time/time.ts';
 import { remoteNodeKey } from '#mesh/admission/remote.ts';
-import { type RestoreOrder, restoreOrder, type RestoreRequest, subjectOf } from './restore.ts';
+import { type RestoreOrder, restoreOrder, type RestoreRequest, scopeOf, subjectOf } from './restore.ts';
 import { coversCall, coversRequest } from './signed-writes.ts';
 
 const methods = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
@@ -72,7 +72,7 @@ export const restoreKind: OperationKind<RestoreOrder> = {
   needsAdmin: true,
   reportsItself: true,
   patienceMs: HOUR,
-  title: ({ request }) => `restoring ${subjectOf(request) ?? 'everything'} from ${request.from}`,
+  title: ({ request }) => `restoring ${scopeOf(request)} from ${request.from}`,
   locks: ({ request }) => [restoreLock(request)],
   runsOn: ({ node }) => node,
   privateDigest: ({ planDigest }) => planDigest,

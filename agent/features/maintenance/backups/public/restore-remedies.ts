@@ -6,8 +6,9 @@ import { quoteWord } from '#core/terminal/quoting.ts';
 const wordsOf = (app: string | undefined): string =>
   app === undefined ? 'backup restore' : `backup restore ${quoteWord(app)}`;
 
-export const resumeRestore = (app: string | undefined): Remedy =>
-  remedy('discards', `${wordsOf(app)} --resume`, null, { role: 'admin-key' });
+/** With `job`, the page has a button for it. */
+export const resumeRestore = (app: string | undefined, job?: { node: string; id: string }): Remedy =>
+  remedy('discards', `${wordsOf(app)} --resume`, job ? ['backups.start-restore', job] : null, { role: 'admin-key' });
 
 export const endRestore = (id: string, app: string | undefined): Remedy =>
   remedy('dismisses', `${wordsOf(app)} --cancel`, ['backups.cancel-restore', { id }], { role: 'admin-key' });

@@ -17,6 +17,7 @@ export const restoreRequest = z.object({
   replace: z.boolean().default(false).describe('also if the app has its data'),
   trial: z.boolean().default(false).describe('leave the recovery key and the schedules of backups to their mesh'),
   volume: name.optional().describe('only the data of SERVICE or SERVICE/VOLUME'),
+  missing: z.boolean().optional().describe('only the stored files and volumes that the mesh has lost'),
   on: nodeReference.optional().describe('the node that gets new volumes and apps'),
   asOf: time.optional(),
   generation: z.int().min(1).optional(),
@@ -124,7 +125,11 @@ export const subjectOf = ({ app, as, volume }: RestoreRequest): string | undefin
   as ?? app ?? volume?.split('/')[0];
 
 export const describeRestore = (request: RestoreRequest): string =>
-  `the restore of ${subjectOf(request) ?? 'everything'} from ${request.from}`;
+  `the restore of ${scopeOf(request)} from ${request.from}`;
+
+/** Names what a restore brings back. */
+export const scopeOf = (request: RestoreRequest): string =>
+  subjectOf(request) ?? (request.missing === true ? 'the missing files' : 'everything');
 
 /**
  * Returns the lines of the plan to show. The node wrote the steps' text, so the operators that the client will sign are

@@ -153,7 +153,12 @@ export function drillProblem(name: string, drill: Drill | undefined): Problem[] 
 
 export function lostFilesProblem(backup: Destination): Problem {
   const { path } = backup;
-  const restore = remedy('repairs', `backup restore --from ${quoteWord(path)} --missing`, null, { role: 'admin-key' });
+  const restore = remedy(
+    'repairs',
+    `backup restore --from ${quoteWord(path)} --missing`,
+    ['backups.locate', { from: path }],
+    { role: 'admin-key' },
+  );
   return {
     code: 'RESTORE_NEEDED',
     title: labelOf(backup),

@@ -88,5 +88,5 @@ function decision(
     keep,
     systemDisk,
   };
-  return remedy(effect, words.join(' '), ['backups.schedule', input], { role: 'admin-key' });
+  return remedy(effect, words.join(' '), ['backups.set-up', input], { role: 'admin-key' });
 }

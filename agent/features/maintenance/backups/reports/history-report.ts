@@ -120,7 +120,7 @@ function fillingProblem(backup: Destination): Problem[] {
       subject,
       text: `the disk of ${titleOf(backup)} has ${formatBytes(space.freeBytes)} of ${formatBytes(space.totalBytes)} free${forecast}`,
       risks: [`${subject} ${isSoonFull ? 'filling' : 'nearly full'}`],
-      ...advise`A full disk takes no new generations. Delete other files there, or use a larger disk. Otherwise accept that with ${acceptance(FILLING)}.`,
+      ...advise`A full disk takes no new generations. Delete other files there, or use a larger disk. To end this report instead, run ${acceptance(FILLING)}.`,
     },
   ];
 }

@@ -74,7 +74,7 @@ export function missingProblem(holdings: Holdings, now: Millis): readonly Proble
       text: `${namesOf(risks)} ${risks.length === 1 ? 'has' : 'have'} data and no ${hasOldBackup ? 'recent ' : ''}backup`,
       explains: uncovered.map(({ subject }) => fact('backed-up', subject)),
       risks,
-      ...advise`${firstStep({ ...holdings, backups }, uncovered)}. Or accept that with ${acceptance(BACKUP_MISSING)}.`,
+      ...advise`${firstStep({ ...holdings, backups }, uncovered)}. To do without a backup, run ${acceptance(BACKUP_MISSING)}.`,
     },
   ];
 }

@@ -173,7 +173,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       code: 'BACKUP_INCOMPLETE',
       severity: 'warning',
       text: `${what} holds no secrets and no sources of apps`,
-      ...advise`On your own computer, run ${remedy('repairs', 'backup key', null, { role: 'admin-key' })}. Then back up again with ${run}.`,
+      ...advise`Run ${remedy('repairs', 'backup key', ['backups.recovery-key', {}], { role: 'admin-key' })}. ${inTerminal('Do that on your own computer.')} Then back up again with ${run}.`,
     };
   if (lastGood?.needsFormerKey === true)
     return {

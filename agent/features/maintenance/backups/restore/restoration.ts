@@ -47,7 +47,7 @@ import { VolumeRestore } from './volume-restore.ts';
 import { REMOTE_DEVICE } from '#agent/features/cluster/members/public/remote-mark.ts';
 import { isNodeSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
-/** A restore of stored files alone, which only a command runs. */
+/** A restore of stored files alone. */
 export interface FileSelection {
   /** The stored file or folder to restore. Empty for all. */
   readonly name: string;
@@ -102,6 +102,8 @@ async function hasOnlyVolumes({ client, backup, request, attempt, context }: Set
 /** Chooses the generations to restore and plans the steps. Changes nothing. */
 export async function prepare(setup: Setup): Promise<Restoration> {
   const { client, backup, request, files, isDryRun, context, attempt } = setup;
+  if (request.missing === true && files === undefined)
+    return prepare({ ...setup, files: { name: '', onlyMissing: true } });
   if (await hasOnlyVolumes(setup))
     return prepare({ ...setup, request: { ...request, app: undefined, volume: request.app } });
   const { folder } = backup;

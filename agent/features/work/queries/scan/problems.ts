@@ -26,7 +26,7 @@ export function scanProblems(platform: Platform): readonly Problem[] {
   const scan = remedy('reads', `ask security --on ${name}`, ['ask', { question: 'security', on: [name] }], {
     role: 'user',
   });
-  const advice = advise`Fix what ${scan} lists and scan again, or accept it with ${acceptance(CODE)}.`;
+  const advice = advise`Fix what ${scan} lists and scan again. To leave it as it is, run ${acceptance(CODE)}.`;
   const text = `the last security scan has ${counted(risks.length, 'high-risk finding')}`;
   return [{ code: CODE, severity: 'warning', text, risks, ...advice }];
 }

@@ -1,3 +1,8 @@
+/** The texts that the terminal and the page show with the recovery key. */
+
+export const ROTATION_EFFECT =
+  'Each backup begins anew in a subfolder, and needs room for a second full copy. Its earlier generations stay until you delete them, and only the old recovery key opens them, so keep that too.';
+
 /** The instructions for restoring with restic alone, which are printed with the recovery key. */
 export const PLAIN_RESTIC: readonly string[] = [
   "To get your apps' files on any computer, without a mesh, install restic 0.14 or later and run:",
