@@ -25,8 +25,6 @@ const TOLERANCES = { lateMsMax: 15 * MINUTE, clockSetBackMsMax: HOUR };
 const OVERDUE_MS = 2 * MINUTE;
 /** A schedule with at most this interval does not make up for the times before its app arrived. */
 const FREQUENT_MINUTES = 15;
-/** A shell's exit code for a command that SIGPIPE has ended. */
-const BROKEN_PIPE = 141;
 const ERROR_LINES = 3;
 const ERROR_CHARACTERS_MAX = 400;
 const INTERRUPTED = 'it was interrupted, because the app or its node stopped';
@@ -228,8 +226,7 @@ export class ScheduleRunner {
       .filter(Boolean)
       .slice(-ERROR_LINES)
       .join('; ');
-    const cause = end.code === BROKEN_PIPE ? ': a pipeline stopped reading early, as `head` does' : '';
-    const code = `exit code ${String(end.code)}${cause}`;
+    const code = `exit code ${String(end.code)}`;
     return { exitCode: end.code, failure: text === '' ? code : `${text.slice(-ERROR_CHARACTERS_MAX)} (${code})` };
   }
 

@@ -20,7 +20,19 @@ test.each([
   [['/bin/sh', '-ec', '(exit $1) | cat', 'name', '3']],
   [['bash', '-c', '(exit 3) | cat']],
 ])('%j fails', (command) => {
-  expect(run(command)).toMatchObject({ status: 3, stdout: '' });
+  const { status, stdout } = run(command);
+  expect(status).toBeGreaterThan(0);
+  expect(stdout).toBe('');
+});
+
+test.each([
+  ['seq 1000000 | head -n 1; echo done', '1\ndone\n'],
+  ['seq 3 | grep x | wc -l; echo done', '0\ndone\n'],
+  ["bash -c 'yes | grep -q y; echo done'", 'done\n'],
+  [['sh', '-c', 'yes "$1" | head -n 1', 'name', 'a|b'], 'a|b\n'],
+  ['set -o pipefail; seq 1 | cat', '1\n'],
+])('%j succeeds', (command, stdout) => {
+  expect(run(command)).toMatchObject({ status: 0, stdout });
 });
 
 test('a script that works is run as written, and a list without a shell stays as it is', () => {
@@ -31,8 +43,8 @@ test('a script that works is run as written, and a list without a shell stays as
 const folder = mkdtempSync(join(tmpdir(), 'shell-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-test('in an image with only sh, a failed pipeline is no success either', () => {
+test('in an image with only sh, a pipeline fails only if one of its commands does', () => {
   symlinkSync('/bin/sh', join(folder, 'sh'));
   expect(run('(exit 3) | true', folder).status).not.toBe(0);
-  expect(run('echo ok', folder).stdout).toBe('ok\n');
+  expect(run('true | echo ok', folder).stdout).toBe('ok\n');
 });

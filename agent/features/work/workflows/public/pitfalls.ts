@@ -2,13 +2,14 @@
  * Finds constructs that are valid in a workflow file but do not do what the author expects, mostly habits from GitHub
  * Actions and Dagu. Saved workflows are not checked for them.
  */
+import { ScriptError } from '#agent/lib/shell/scanner.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { activitiesOf, suggest } from './check.ts';
 import type { WorkflowProblem } from './schemas.ts';
 import { type Activity, listOf, type Step, type Workflow } from './definition.ts';
 import { hasTemplate, textTestsOf } from './expressions.ts';
 import { dependenciesOf, expressionsIn, type Path, referencesIn, templatesOf } from './graph.ts';
-import { bindScript, ScriptError } from './shell-script.ts';
+import { bindScript } from './shell-script.ts';
 
 export interface Pitfall extends WorkflowProblem {
   /** The line within the step's script, starting at 0, if the problem is in a script. */

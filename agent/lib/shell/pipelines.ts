@@ -5,7 +5,8 @@
  * The pipeline runs in a subshell, and so does each command before a `|`. When such a command fails, its EXIT trap
  * signals the pipeline's subshell, which fails once the whole pipeline has ended.
  */
-import { type Command, findPipelines, type Piece } from './shell-syntax.ts';
+import { Scanner } from './scanner.ts';
+import { type Command, findPipelines, type Piece } from './syntax.ts';
 
 /** The commands whose exit code 1 is an answer, such as "no line matches". */
 const ANSWERS_WITH_1 = /(?:^|\/)(?:(?:z|xz|bz)?[ef]?grep|pgrep|pidof|rg|diff|cmp)$/;
@@ -31,6 +32,14 @@ const DEFINITIONS = [
   `ROBONET_PIPELINE='ROBONET_SHELL=$(exec /bin/sh -c "echo \\$PPID"); trap "exit \\$((\\$? ? \\$? : 1))" USR1'`,
   `ROBONET_CHECK='ROBONET_CODE=$?; case $ROBONET_CODE in 0|${String(KILLED_BY_SIGPIPE)}|$ROBONET_ANSWER) ;; *) ${IGNORES_SIGPIPE} || ${READER_HAS_ENDED} || { echo "a command before | exited with $ROBONET_CODE" >&2; kill -USR1 $ROBONET_SHELL; };; esac'`,
 ].join('; ');
+
+/** Returns a script for sh or bash with the checks added. */
+export function withCheckedPipelines(script: string): string {
+  const scanner = new Scanner(script, true);
+  scanner.lists.push(scanner.commands(''));
+  checkPipelines(script, scanner.lists, scanner.output);
+  return scanner.output.join('');
+}
 
 /**
  * Adds the checks to `output`, which has the text that replaces each character of `script`. `lists` has the pieces of
