@@ -98,12 +98,9 @@ export class ProcessDriver implements Driver {
     return Promise.resolve([...this.#running.keys()]);
   }
 
-  logs(name: string, { lines, after = '0', until = Infinity }: LogQuery): Promise<readonly OutputLine[]> {
-    return Promise.resolve(
-      (this.#logs.get(name) ?? [])
-        .filter(({ cursor, at }) => Number(cursor) > Number(after) && at <= until)
-        .slice(-lines),
-    );
+  logs(name: string, { lines, after, isFromStart, until = Infinity }: LogQuery): Promise<readonly OutputLine[]> {
+    const log = (this.#logs.get(name) ?? []).filter(({ cursor, at }) => Number(cursor) > Number(after ?? 0) && at <= until);
+    return Promise.resolve(after !== undefined || isFromStart === true ? log.slice(0, lines) : log.slice(-lines));
   }
 
   async exec({ name }: ServiceWorkload, command: readonly string[], timeoutMs: number): Promise<CommandResult> {

@@ -51,6 +51,9 @@ const CAUSES = ['fe6faa94e7774663a0da52717891d8ef', '641257651c1b4ec9a8624d7a40a
 /** journald's message that it has dropped a unit's lines. It comes with the next line that journald accepts. */
 const DROPPED = 'a596d6fe7bfa4994828e72309e95d61e';
 
+/** The most JSON that one forward read of the journal returns. */
+const PAGE_BYTES_MAX = 4 * 1024 ** 2;
+
 /** A journal entry as JSON. journalctl gives a message with control characters as bytes. */
 const journalEntry = z.object({
   __CURSOR: z.string(),
@@ -149,14 +152,18 @@ export class SystemdDriver implements Driver {
     return (await listUnits(unitOf('*'))).map((unit) => unit.slice(UNIT_PREFIX.length, -'.service'.length));
   }
 
-  async logs(name: string, { lines, after, container, since, until }: LogQuery): Promise<readonly OutputLine[]> {
-    // Only with --reverse does every version of journalctl take the last lines of a period.
-    const period = [
-      '--reverse',
-      ...(since === undefined ? [] : [`--since=@${String(Math.floor(since / SECOND))}`]),
+  async logs(name: string, query: LogQuery): Promise<readonly OutputLine[]> {
+    const { lines, after, container, since, until } = query;
+    const isForward = after !== undefined || query.isFromStart === true;
+    const start = since === undefined ? [] : [`--since=@${String(Math.floor(since / SECOND))}`];
+    const range = [
+      // Only with --reverse does every version of journalctl take the last lines of a period.
+      ...(isForward ? [] : ['--reverse', `--lines=${String(lines)}`]),
+      ...(after === undefined ? start : [`--cursor=${after}`]),
       ...(until === undefined ? [] : [`--until=@${String(Math.ceil(until / SECOND))}`]),
     ];
-    const range = [`--lines=${String(lines)}`, ...(after === undefined ? period : [`--cursor=${after}`])];
+    // The first entry may be the one with the cursor.
+    const firstEntries = `"$@" | head -n ${String(lines + 1)} | head -c ${String(PAGE_BYTES_MAX)}`;
     const own = [
       `_SYSTEMD_UNIT=${unitOf(name)}`,
       '+',
@@ -174,6 +181,7 @@ export class SystemdDriver implements Driver {
     const units = [unitOf(name), ...containers.map((each) => containerUnit(name, each))];
     const gaps = [`MESSAGE_ID=${DROPPED}`, '_TRANSPORT=driver', ...units.map((unit) => `OBJECT_SYSTEMD_UNIT=${unit}`)];
     const text = await run([
+      ...(isForward ? ['sh', '-c', firstEntries, 'sh'] : []),
       'journalctl',
       '--quiet',
       // Without it, journalctl leaves out a message above 4 KB.
@@ -185,8 +193,9 @@ export class SystemdDriver implements Driver {
       '+',
       ...gaps,
     ]);
-    const entries = text.split('\n').filter(Boolean).map(parseEntry);
-    return after === undefined ? entries.reverse() : entries.filter(({ cursor }) => cursor !== after);
+    // What follows the last line break is empty, or an entry that was cut off.
+    const entries = text.split('\n').slice(0, -1).map(parseEntry);
+    return isForward ? entries.filter(({ cursor }) => cursor !== after).slice(0, lines) : entries.reverse();
   }
 
   async exec(spec: ServiceWorkload, command: readonly string[], timeoutMs: number): Promise<CommandResult> {

@@ -140,8 +140,10 @@ export interface OutputLine {
 /** Which lines of a log to read. If there are more than `lines`, the last ones count, or with `after` the first. */
 export interface LogQuery {
   readonly lines: number;
-  /** The cursor of the last line that was read. */
+  /** The cursor of the last line that was read. The answer has the next lines. */
   readonly after?: string | undefined;
+  /** True for the first lines instead of the last. With this or `after`, long lines may shorten the answer. */
+  readonly isFromStart?: boolean | undefined;
   readonly container?: string | undefined;
   readonly since?: number | undefined;
   readonly until?: number | undefined;

@@ -155,7 +155,7 @@ const verbs: readonly VerbSpec[] = [
       { flags: '-f, --follow', text: 'keep printing new lines' },
       {
         flags: '-n, --tail <lines>',
-        text: 'only this many last lines of each container, or `all` (default: 100, or all with --since)',
+        text: 'only this many last lines of each container, or `all` (the default)',
         parse: (text) => (text === 'all' ? parsed(Infinity) : text === '0' ? parsed(0) : parseCount(text)),
       },
       { flags: '--lines <number>', text: 'the same as --tail', parse: parseCount, hidden: true },

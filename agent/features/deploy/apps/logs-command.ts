@@ -1,6 +1,6 @@
 /** `robonet app logs`. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { SERVICE_LIMITS } from '#agent/features/deploy/services/public/limits.ts';
+import { mergeByTime, printableOutput } from '#agent/features/deploy/services/public/log-lines.ts';
 import type { NodeLogLine } from '#agent/features/deploy/services/public/schemas.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -10,9 +10,6 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { containerNames, findContainers } from './find-app.ts';
 
-const DEFAULT_LINES = 100;
-const LINES_MAX = SERVICE_LIMITS.logHistoryLinesMax;
-
 export async function showLogs(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const client = clientFor(invocation);
@@ -20,12 +17,11 @@ export async function showLogs(invocation: Invocation, context: VerbContext): Pr
   // As under Docker Compose, --tail counts the lines of each container.
   const containers = named ?? (Number.isFinite(invocation.number('tail')) ? containerNames(app) : [undefined]);
   const since = invocation.number('since');
-  const tail =
-    invocation.number('tail') ?? invocation.number('lines') ?? (since === undefined ? DEFAULT_LINES : Infinity);
+  const tail = invocation.number('tail') ?? invocation.number('lines') ?? Infinity;
   const query = {
     name: app.name,
     node: invocation.text('on'),
-    lines: Math.min(tail || DEFAULT_LINES, LINES_MAX),
+    lines: tail === 0 || tail === Infinity ? ('all' as const) : tail,
     since: tail === 0 ? systemClock.wall() : since,
     until: invocation.number('until'),
     follow: invocation.flag('follow'),
@@ -46,26 +42,16 @@ export async function showLogs(invocation: Invocation, context: VerbContext): Pr
       .filter(Boolean)
       .join(' ');
     if (line.isError) output.complain(printable(`no log from ${line.node}: ${line.text}`));
-    else output.line(printable(`${formatTimestamp(line.at)} ${source} | ${line.text}`));
+    else output.line(printable(`${formatTimestamp(line.at)} ${source} | `) + printableOutput(line.text));
     isComplete &&= !line.isError;
     await output.drained(signal);
   };
   const logs = containers.map((container) => client.stream('services.logs', { ...query, container }, { signal }));
-  if (query.follow) {
-    await Promise.all(
-      logs.map(async (log) => {
-        for await (const line of log) await print(line);
-      }),
-    );
-    return isComplete ? EXIT.ok : EXIT.partlyFailed;
-  }
-  const read = await Promise.all(logs.map((log) => Array.fromAsync(log)));
-  for (const line of read.flat().sort((a, b) => a.at - b.at)) await print(line);
-  const ofNodes = read.flatMap((lines) => [...Map.groupBy(lines, ({ node }) => node).values()]);
-  const [first] = ofNodes.find(({ length }) => tail > LINES_MAX && length >= LINES_MAX) ?? [];
-  if (first !== undefined)
-    output.complain(
-      `These are only the last ${String(LINES_MAX)} lines. For earlier ones, add --until ${new Date(first.at).toISOString()}.`,
-    );
-  return isComplete && first === undefined ? EXIT.ok : EXIT.partlyFailed;
+  // A merge would wait for the next line of a silent container.
+  await Promise.all(
+    (query.follow ? logs : [mergeByTime(logs)]).map(async (log) => {
+      for await (const line of log) await print(line);
+    }),
+  );
+  return isComplete ? EXIT.ok : EXIT.partlyFailed;
 }

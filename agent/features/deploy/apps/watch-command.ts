@@ -10,6 +10,7 @@ import {
   type WatchedPath,
   watchedPaths,
 } from '#agent/features/deploy/services/public/compose/watched-files.ts';
+import { printableOutput } from '#agent/features/deploy/services/public/log-lines.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -121,7 +122,7 @@ async function followLog(client: AgentClient, name: string, { output, signal }: 
         if (at <= (printedUntil.get(node) ?? 0)) continue;
         output.document('app-log', line);
         if (isError) output.complain(printable(`no log from ${node}: ${text}`));
-        else output.line(printable(`${formatTimestamp(at)} ${node} ${container} | ${text}`));
+        else output.line(printable(`${formatTimestamp(at)} ${node} ${container} | `) + printableOutput(text));
         if (!isError) lastByNode.set(node, at);
         await output.drained(signal);
       }

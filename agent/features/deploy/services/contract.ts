@@ -64,7 +64,6 @@ const cursorLine = logLine.extend({ cursor: z.string() });
 const logQuery = {
   name: serviceName,
   container: containerName.optional(),
-  lines: z.int().min(1).max(LIMITS.logHistoryLinesMax).default(100).describe('the last ones, on each node'),
   since: z.number().min(0).optional(),
   until: z.number().min(0).optional(),
 };
@@ -467,7 +466,7 @@ export const contract = {
       role: 'user',
       risk: 'read',
       touches: 'unprotected',
-      input: z.strictObject({ ...logQuery, node: nodeReference.optional(), follow: z.boolean().default(false) }),
+      input: z.strictObject({ ...logQuery, lines: z.union([z.int().min(1), z.literal('all')]).default(100).describe('the last ones, on each node'), node: nodeReference.optional(), follow: z.boolean().default(false) }),
       output: nodeLogLine,
       streams: 'items',
     },
@@ -616,13 +615,15 @@ export const contract = {
       output: z.boolean(),
     },
     'services.tail': {
-      summary: "The last lines of a service's log on this node, after a cursor.",
+      summary: "The first or last lines of a service's log on this node, or those after a cursor.",
       access: 'work',
       touches: 'unprotected',
       risk: 'read',
       input: z.object({
         ...logQuery,
+        lines: z.int().min(1).max(LIMITS.logLinesMax).default(100),
         after: z.string().max(300).optional(),
+        isFromStart: z.boolean().optional().describe('the first lines instead of the last'),
         takesBatches: z.boolean().optional().describe('a message may then have several lines'),
       }),
       output: z.union([cursorLine.array(), cursorLine]),

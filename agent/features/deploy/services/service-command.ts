@@ -1,5 +1,4 @@
 /** `robonet service list`, `logs` and `dismiss`. */
-import { stripVTControlCharacters } from 'node:util';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -9,6 +8,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
+import { printableOutput } from './public/log-lines.ts';
 import { MAIN_CONTAINER } from './public/containers.ts';
 import type { ServiceView } from './public/schemas.ts';
 import { portsOf } from './public/versions.ts';
@@ -70,8 +70,8 @@ export async function showLogs(invocation: Invocation, { output, signal }: VerbC
     else
       output.line(
         printable(
-          `${formatTimestamp(line.at)} ${line.node}${(line.container ?? MAIN_CONTAINER) === MAIN_CONTAINER ? '' : ` ${line.container ?? ''}`} | ${stripVTControlCharacters(line.text)}`,
-        ),
+          `${formatTimestamp(line.at)} ${line.node}${(line.container ?? MAIN_CONTAINER) === MAIN_CONTAINER ? '' : ` ${line.container ?? ''}`} | `,
+        ) + printableOutput(line.text),
       );
     isComplete &&= !line.isError;
     await output.drained(signal);

@@ -1,5 +1,4 @@
 /** Follows a deployment, for every client and operation. */
-import { stripVTControlCharacters } from 'node:util';
 import type { AgentClient, ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Reporter } from '#agent/platform/contract/work-context.ts';
@@ -15,6 +14,7 @@ import { errors } from './errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { patienceFor } from './patience.ts';
 import type { ServiceView } from './schemas.ts';
+import { printableOutput } from './log-lines.ts';
 
 /** The pause before the next call, after a failed one, or if the agent cannot wait for a change. */
 const PAUSE_MS = 300;
@@ -154,7 +154,7 @@ async function showLog(
   const untilUndo = phase === 'undone' ? log.slice(0, log.findLastIndex((line) => line.version === version) + 1) : log;
   const lastOfOther = untilUndo.findLastIndex((line) => (line.version ?? version) !== version);
   for (const { text } of untilUndo.slice(lastOfOther + 1).slice(-FAILURE_LINES))
-    output.note(printable(`${node} | ${stripVTControlCharacters(text)}`));
+    output.note(printable(`${node} | `) + printableOutput(text));
 }
 
 export async function viewOf(client: Client, name: string, { signal }: Pick<Work, 'signal'>): Promise<ServiceView> {

@@ -195,10 +195,8 @@ export const SERVICE_LIMITS = {
   memoryDecayMs: HOUR,
   /** Free disk space that a node needs for each app that fails over to it, for its containers and logs. */
   startDiskBytes: 64 * MIB,
-  /** The most log lines per replica in one request. */
-  logLinesMax: 1_000,
-  /** The most lines that one node returns of a log's past. */
-  logHistoryLinesMax: 10_000,
+  /** The most log lines in one request to a node. A longer log takes several requests. */
+  logLinesMax: 10_000,
   /** The shortest time between checks of the free space of a disk that apps write to. */
   diskCheckMs: 2 * SECOND,
   /** Time between checks of the devices that replicas use or wait for. */

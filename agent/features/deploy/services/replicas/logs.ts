@@ -4,9 +4,11 @@ import type { StreamClient } from '#agent/platform/calls/streams.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
+import type { LogQuery, OutputLine } from '#agent/platform/workloads/workloads.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Parts } from '../cluster/parts.ts';
+import { mergeByTime } from '../public/log-lines.ts';
 import { isGlobal } from '../public/versions.ts';
 import type { NodeLogLine } from '../public/schemas.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
@@ -15,6 +17,11 @@ import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 const BATCH_CHARACTERS_MAX = 64_000;
 /** What a line adds to a message besides its text. */
 const CHARACTERS_PER_LINE = 300;
+
+/** How many lines are requested first of a whole log. Most logs are shorter, and need no further request. */
+const SHORT_LOG_LINES = 1_000;
+
+type ReadPage = (range: Pick<LogQuery, 'lines' | 'after' | 'isFromStart'>) => Promise<readonly OutputLine[]>;
 
 interface Source {
   readonly aid: string;
@@ -48,6 +55,34 @@ export function inBatches<Line extends { readonly text: string }>(lines: readonl
   return batches;
 }
 
+/** Yields a node's log from its start to the line with the cursor `end`, so that a busy log ends too. */
+async function* linesUpTo(readPage: ReadPage, end: string): AsyncGenerator<OutputLine> {
+  let after: string | undefined;
+  do {
+    const page = await readPage({ lines: LIMITS.logLinesMax, after, isFromStart: true });
+    const count = page.findLastIndex(({ cursor }) => cursor === end) + 1;
+    yield* count === 0 ? page : page.slice(0, count);
+    after = count === 0 ? page.at(-1)?.cursor : undefined;
+  } while (after !== undefined);
+}
+
+/** Yields the last lines of a node's log. It holds one page in memory, however many lines are wanted. */
+async function* lastLines(readPage: ReadPage, wanted: number | 'all'): AsyncGenerator<OutputLine> {
+  const fitsOnePage = wanted !== 'all' && wanted <= LIMITS.logLinesMax;
+  const last = await readPage({ lines: fitsOnePage ? wanted : SHORT_LOG_LINES });
+  const end = last.at(SHORT_LOG_LINES - 1);
+  if (fitsOnePage || end === undefined) return yield* last;
+  let skipped = 0;
+  if (wanted !== 'all') {
+    skipped = -wanted;
+    for await (const _line of linesUpTo(readPage, end.cursor)) skipped += 1;
+  }
+  for await (const line of linesUpTo(readPage, end.cursor)) {
+    if (skipped > 0) skipped -= 1;
+    else yield line;
+  }
+}
+
 /**
  * Streams the log lines of a service's replicas in time order. `sources` is called again in each round, so that
  * following continues when a replica moves. The `former` nodes are read once.
@@ -61,29 +96,30 @@ export async function* readLogs(
 ): AsyncGenerator<NodeLogLine> {
   const cursors = new Map<string, string>();
   const failed = new Set<string>();
-  const read = async ({ aid, name: node }: Source): Promise<NodeLogLine[]> => {
+  async function* read({ aid, name: node }: Source): AsyncGenerator<NodeLogLine> {
+    const readPage: ReadPage = async (range) => {
+      const query = { name, container, since, until, ...range, takesBatches: true };
+      const messages = streams.open(aid, 'services.tail', query, { signal, idleTimeoutMs: 20 * SECOND });
+      return (await Array.fromAsync(messages)).flat();
+    };
     const after = cursors.get(aid);
-    const range = after === undefined ? { lines, since, until } : { lines: LIMITS.logLinesMax, after };
-    const query = { name, container, ...range, takesBatches: true };
-    const found: NodeLogLine[] = [];
     try {
-      for await (const message of streams.open(aid, 'services.tail', query, { signal, idleTimeoutMs: 20 * SECOND }))
-        for (const { cursor, ...line } of [message].flat()) {
-          cursors.set(aid, cursor);
-          const isInPeriod = line.at >= (since ?? 0) && line.at <= (until ?? Infinity);
-          if (isInPeriod) found.push({ ...line, node, isError: false });
-        }
+      const log = after === undefined ? lastLines(readPage, lines) : await readPage({ lines: LIMITS.logLinesMax, after });
+      for await (const { cursor, ...line } of log) {
+        cursors.set(aid, cursor);
+        const isInPeriod = line.at >= (since ?? 0) && line.at <= (until ?? Infinity);
+        if (isInPeriod) yield { ...line, node, isError: false };
+      }
       failed.delete(aid);
     } catch (error) {
       if (!isFault(error)) throw error;
-      if (!failed.has(aid)) found.push({ at: systemClock.wall(), text: error.message, node, isError: true });
+      if (!failed.has(aid)) yield { at: systemClock.wall(), text: error.message, node, isError: true };
       failed.add(aid);
     }
-    return found;
-  };
+  }
   for (let others = former; ; others = []) {
     const all = new Map([...others, ...sources()].map((source) => [source.aid, source]));
-    yield* (await Promise.all(Array.from(all.values(), read))).flat().sort((a, b) => a.at - b.at);
+    yield* mergeByTime(Array.from(all.values(), read));
     if (!follow || systemClock.wall() > (until ?? Infinity)) return;
     await systemClock.sleep(SECOND, { signal });
   }

@@ -33,6 +33,8 @@ test('lines survive a reboot once and masked, and a quiet app causes no writes',
 
   journal = [line('started')];
   expect(await read(9)).toEqual(['key ***', 'last', 'started']);
+  const fromStart = await logs.read('shop', { lines: 1, isFromStart: true });
+  expect(fromStart.map(({ text }) => text)).toEqual(['key ***', 'last', 'started']);
   expect(await read(2, undefined, 'web')).toEqual(['key ***', 'started']);
   expect(await read(9, (await logs.read('shop', { lines: 9 }))[1].cursor)).toEqual(['started']);
 });

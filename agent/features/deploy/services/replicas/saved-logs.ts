@@ -31,12 +31,16 @@ export class SavedLogs {
     this.#parts = parts;
   }
 
-  /** Returns a service's last log lines: the saved lines that the journal has lost, then the journal's lines. */
+  /** Returns lines of a service's log: the saved lines that the journal has lost, then the journal's lines. */
   async read(name: string, query: LogQuery): Promise<readonly OutputLine[]> {
-    const { lines, after, container, until = Infinity } = query;
+    const { lines, after, container, isFromStart = false } = query;
     const { services } = this.#parts.platform.workloads;
-    const present = await services.logs(name, { ...query, after: after === SAVED ? undefined : after });
-    if (after !== undefined || present.length >= lines) return present;
+    if (after !== undefined)
+      return services.logs(name, after === SAVED ? { ...query, after: undefined, isFromStart: true } : query);
+    const present = await services.logs(name, query);
+    if (!isFromStart && present.length >= lines) return present;
+    // The saved lines after the journal's first lines come with a later request.
+    const until = (isFromStart ? present.at(-1)?.at : undefined) ?? query.until ?? Infinity;
     const cursors = new Set(present.map(({ cursor }) => cursor));
     const saved = this.#load(name).filter(({ at }) => at <= until && at >= (query.since ?? 0));
     const own = saved.filter((line) => container === undefined || line.container === container || line.text === GAP);
@@ -46,7 +50,8 @@ export class SavedLogs {
     const last = own.at(-1);
     const hasLostLast = last !== undefined && last.cursor !== SAVED && !cursors.has(last.cursor);
     const gap = hasLostLast && saved.at(-1)?.mayContinue === true ? [{ at: last.at, text: GAP, cursor: SAVED }] : [];
-    return [...lost, ...gap, ...present].slice(-lines);
+    const all = [...lost, ...gap, ...present];
+    return isFromStart ? all : all.slice(-lines);
   }
 
   /**
