@@ -35,8 +35,9 @@ export class FakeLiveFiles {
           this.#writes += Number(isBusy);
           const fingerprint = hash('sha256', content) + (isBusy ? this.#writes : '');
           const bytes = this.sizes.get(path) ?? content.length;
-          return { fingerprint, bytes, isCutOff: false, changed: isBusy ? ['db'] : [] };
+          return { fingerprint, bytes, isCutOff: false, changed: isBusy ? ['db'] : [], states: [] };
         }),
+      hasChunks: async () => false,
       digestOf: async () => this.mountedFile && hash('sha256', this.mountedFile),
       snapshot: async () => undefined,
       pause: async (services, msMax) => {

@@ -26,6 +26,15 @@ test.runIf(process.platform === 'linux')('only a file has a digest', async () =>
   expect(await Promise.all(digests)).toEqual([hash('sha256', '1234'), undefined, undefined]);
 });
 
+test.runIf(process.platform === 'linux')('compares chunks only with a file that lies in the path', async () => {
+  const { path, sh } = folder();
+  sh('ln -s ../db deep/out; ln -s .. deep/up');
+  const has = (root, file, text = '23') =>
+    LIVE_FILES.linux({}).hasChunks(join(path, root), file, [{ offset: 1, length: 2, sha256: hash('sha256', text) }]);
+  expect([await has('', 'db'), await has('db', ''), await has('', 'db', '24')]).toEqual([true, true, false]);
+  for (const file of ['../db', 'out', 'up/db', 'absent', 'er']) expect(await has('deep', file), file).toBe(false);
+});
+
 describe.runIf(process.platform === 'linux')('a scan', () => {
   test.each([
     ['printf 9 1<>db', true],

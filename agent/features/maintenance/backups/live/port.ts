@@ -5,12 +5,15 @@ import { type Pause, pauseServices } from '#agent/platform/workloads/pause.ts';
 import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 import { LIVE_FILES_SCRIPT } from '../shell/scripts.ts';
+import { CHANGED_FILES_MAX, type Chunk, type FileState } from './schemas.ts';
 
 export interface ScanOptions {
   /** restic's patterns of the paths to leave out, relative to the scanned path. */
   readonly excludes: readonly string[];
   /** The time from which a changed file is named. Default: no file is. */
   readonly since?: number | undefined;
+  /** The files, relative to the scanned path, that count for the fingerprint only by their names. */
+  readonly separate?: readonly string[] | undefined;
   readonly timeoutMs?: number | undefined;
   /**
    * True to sync the file system afterwards, so that a later scan also notices writes to mapped files, and to remove
@@ -25,8 +28,10 @@ export interface Scan {
   readonly bytes: number;
   /** True if the timeout has ended the scan. */
   readonly isCutOff: boolean;
-  /** The first few changed files, relative to the scanned path. */
+  /** The first changed files, relative to the scanned path. */
   readonly changed: readonly string[];
+  /** The size and times of each of the `separate` files. */
+  readonly states: readonly FileState[];
 }
 
 export interface FileSnapshot {
@@ -39,6 +44,8 @@ export interface LiveFiles {
   scan(path: string, options: ScanOptions): Promise<Scan>;
   /** Returns the SHA-256 of a file in hexadecimal, or undefined if there is no such file. */
   digestOf(path: string): Promise<string | undefined>;
+  /** Whether a regular file in the path has these chunks. False if a link leads to it. */
+  hasChunks(path: string, file: string, chunks: readonly Chunk[]): Promise<boolean>;
   /** Takes one snapshot of all paths. Undefined unless they lie wholly in one btrfs subvolume. */
   snapshot(paths: readonly string[]): Promise<FileSnapshot | undefined>;
   pause(services: readonly string[], msMax: number): Promise<Pause>;
@@ -61,11 +68,11 @@ const run = (...words: readonly string[]): Promise<string> => runAsRoot({ script
 
 export const LIVE_FILES: Port<LiveFiles> = {
   name: 'the files of a backup',
-  deadlines: { scan: 6 * HOUR, digestOf: HOUR, snapshot: HOUR, pause: MINUTE },
+  deadlines: { scan: 6 * HOUR, digestOf: HOUR, hasChunks: HOUR, snapshot: HOUR, pause: MINUTE },
   linux: ({ runDirectory }) => {
     const ownPrefix = `${SNAPSHOT_PREFIX}${randomUUID()}-`;
     return {
-      async scan(path, { excludes, since, timeoutMs = 0, precedesCopy = false }) {
+      async scan(path, { excludes, since, separate = [], timeoutMs = 0, precedesCopy = false }) {
         const times = [since === undefined ? '' : String(since / SECOND), String(timeoutMs / SECOND)];
         const printed = await run(
           'scan',
@@ -74,9 +81,20 @@ export const LIVE_FILES: Port<LiveFiles> = {
           ...times,
           String(precedesCopy),
           ownPrefix,
+          String(CHANGED_FILES_MAX),
+          ...separate,
         );
-        const [fingerprint = '', bytes, end, ...changed] = printed.split('\n').slice(0, -1);
-        return { fingerprint, bytes: Number(bytes), isCutOff: end === 'cut', changed };
+        const [fingerprint = '', bytes, end, ...lines] = printed.split('\n').slice(0, -1);
+        const states = lines.slice(0, separate.length).map((line) => {
+          const [size, ...times] = line.split(' ');
+          return { size: Number(size), times: times.join(' ') };
+        });
+        const changed = lines.slice(separate.length);
+        return { fingerprint, bytes: Number(bytes), isCutOff: end === 'cut', changed, states };
+      },
+      async hasChunks(path, file, chunks) {
+        const words = chunks.flatMap(({ offset, length, sha256 }) => [String(offset), String(length), sha256]);
+        return (await run('compare', path, file, ...words)) === 'same\n';
       },
       digestOf: async (path) => /^[\da-f]{64}/.exec(await run('digest', path))?.[0],
       async snapshot(paths) {

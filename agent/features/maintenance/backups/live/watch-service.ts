@@ -97,16 +97,32 @@ export async function watchHere(platform: Platform, request: WatchRequest): Prom
 }
 
 async function perform(platform: Platform, request: WatchRequest, folders: readonly Folder[]): Promise<Observation> {
-  const { sources, step, since, token = '' } = request;
+  const { sources, step, since, copied, token = '' } = request;
   const { machine, clock } = platform;
   const observe = async (precedesCopy: boolean): Promise<Observation> => {
     const at = clock.wall();
     const scans = await Array.fromAsync(folders, ({ path }, index) =>
-      machine.use(LIVE_FILES).scan(path, { excludes: sources[index]?.excludes ?? [], since, precedesCopy }),
+      machine.use(LIVE_FILES).scan(path, {
+        excludes: sources[index]?.excludes ?? [],
+        separate: sources[index]?.separate,
+        since,
+        precedesCopy,
+      }),
     );
     const fingerprint = scans.map((scan) => scan.fingerprint).join();
-    return { fingerprint, at, changed: scans.map(({ changed }) => [...changed]) };
+    return {
+      fingerprint,
+      at,
+      changed: scans.map(({ changed }) => [...changed]),
+      states: scans.map(({ states }) => [...states]),
+    };
   };
+  if (step === 'compare') {
+    const [folder] = folders;
+    const isMatch =
+      folder && copied && (await machine.use(LIVE_FILES).hasChunks(folder.path, copied.file, copied.chunks));
+    return { fingerprint: '', at: clock.wall(), changed: [], isMatch };
+  }
   const ofSnapshot = (id: string): Observation => ({ fingerprint: id, at: clock.wall(), changed: [], token: id });
   if (step === 'end') return watchesOf(platform).snapshots.has(token) ? ofSnapshot(token) : observe(false);
   // Only restic reads from such a snapshot.

@@ -37,6 +37,7 @@ import { isLinkFailure } from '#agent/platform/calls/resume.ts';
 import { contentsOfMesh, type RunChoice } from '../contents/run-choice.ts';
 import { select } from '../contents/selection.ts';
 import { copyConsistently } from '../live/consistent-copy.ts';
+import { copiedChunks } from '../live/copied-chunks.ts';
 import { type Contents, isWithin, partsOf, type Undecided, UNDECIDED, undecidedOf } from '../model/contents.ts';
 
 export interface Listing {
@@ -363,6 +364,10 @@ export class StateBackup {
           const read = (): AsyncIterable<Uint8Array> => this.#read(kind, blob);
           return [files.name, await this.#series.copyFiles({ ...files, etag: '', excludes, token }, read)] as const;
         }),
+      chunksOf: (copy, path, file) => {
+        const [, entries = []] = copy[sources.findIndex((source) => source.path === path)] ?? [];
+        return copiedChunks(this.#backup.mesh().repository, entries, file);
+      },
     });
     for (const [name, entries] of result) this.#blobs.set(name, entries);
     return torn === undefined ? [] : [torn];

@@ -21,6 +21,7 @@ import { isTargetFault } from '../storage/errors.ts';
 import { type Entry, totalBytes } from '../model/generations.ts';
 import { isNodeSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import { type Copied, copyConsistently } from '../live/consistent-copy.ts';
+import { copiedChunks } from '../live/copied-chunks.ts';
 
 /** The ETag of a volume that has no snapshots. */
 export const LOCAL = 'local';
@@ -227,6 +228,7 @@ export class VolumeBackup {
       ignored: this.#excludes,
       maySnapshot: local.length === volumes.length,
       copy: (token) => this.#copyOnce(service, volumes, series, token),
+      chunksOf: (copy, path, file) => copiedChunks(this.#folder.repository, copy.get(path) ?? [], file),
     });
   }
 
