@@ -4,7 +4,7 @@ import type { StreamClient } from '#agent/platform/calls/streams.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
-import type { LogQuery, OutputLine } from '#agent/platform/workloads/workloads.ts';
+import type { LogQuery } from '#agent/platform/workloads/workloads.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Parts } from '../cluster/parts.ts';
@@ -21,7 +21,8 @@ const CHARACTERS_PER_LINE = 300;
 /** How many lines are requested first of a whole log. Most logs are shorter, and need no further request. */
 const SHORT_LOG_LINES = 1_000;
 
-type ReadPage = (range: Pick<LogQuery, 'lines' | 'after' | 'isFromStart'>) => Promise<readonly OutputLine[]>;
+type CursorLine = Omit<NodeLogLine, 'node' | 'isError'> & { readonly cursor: string };
+type ReadPage = (range: Pick<LogQuery, 'lines' | 'after' | 'isFromStart'>) => Promise<readonly CursorLine[]>;
 
 interface Source {
   readonly aid: string;
@@ -56,7 +57,7 @@ export function inBatches<Line extends { readonly text: string }>(lines: readonl
 }
 
 /** Yields a node's log from its start to the line with the cursor `end`, so that a busy log ends too. */
-async function* linesUpTo(readPage: ReadPage, end: string): AsyncGenerator<OutputLine> {
+async function* linesUpTo(readPage: ReadPage, end: string): AsyncGenerator<CursorLine> {
   let after: string | undefined;
   do {
     const page = await readPage({ lines: LIMITS.logLinesMax, after, isFromStart: true });
@@ -67,7 +68,7 @@ async function* linesUpTo(readPage: ReadPage, end: string): AsyncGenerator<Outpu
 }
 
 /** Yields the last lines of a node's log. It holds one page in memory, however many lines are wanted. */
-async function* lastLines(readPage: ReadPage, wanted: number | 'all'): AsyncGenerator<OutputLine> {
+async function* lastLines(readPage: ReadPage, wanted: number | 'all'): AsyncGenerator<CursorLine> {
   const fitsOnePage = wanted !== 'all' && wanted <= LIMITS.logLinesMax;
   const last = await readPage({ lines: fitsOnePage ? wanted : SHORT_LOG_LINES });
   const end = last.at(SHORT_LOG_LINES - 1);
@@ -104,7 +105,8 @@ export async function* readLogs(
     };
     const after = cursors.get(aid);
     try {
-      const log = after === undefined ? lastLines(readPage, lines) : await readPage({ lines: LIMITS.logLinesMax, after });
+      const log =
+        after === undefined ? lastLines(readPage, lines) : await readPage({ lines: LIMITS.logLinesMax, after });
       for await (const { cursor, ...line } of log) {
         cursors.set(aid, cursor);
         const isInPeriod = line.at >= (since ?? 0) && line.at <= (until ?? Infinity);
