@@ -99,7 +99,9 @@ export class ProcessDriver implements Driver {
   }
 
   logs(name: string, { lines, after, isFromStart, until = Infinity }: LogQuery): Promise<readonly OutputLine[]> {
-    const log = (this.#logs.get(name) ?? []).filter(({ cursor, at }) => Number(cursor) > Number(after ?? 0) && at <= until);
+    const log = (this.#logs.get(name) ?? []).filter(
+      ({ cursor, at }) => Number(cursor) > Number(after ?? 0) && at <= until,
+    );
     return Promise.resolve(after !== undefined || isFromStart === true ? log.slice(0, lines) : log.slice(-lines));
   }
 

@@ -466,7 +466,15 @@ export const contract = {
       role: 'user',
       risk: 'read',
       touches: 'unprotected',
-      input: z.strictObject({ ...logQuery, lines: z.union([z.int().min(1), z.literal('all')]).default(100).describe('the last ones, on each node'), node: nodeReference.optional(), follow: z.boolean().default(false) }),
+      input: z.strictObject({
+        ...logQuery,
+        lines: z
+          .union([z.int().min(1), z.literal('all')])
+          .default(100)
+          .describe('the last ones, on each node'),
+        node: nodeReference.optional(),
+        follow: z.boolean().default(false),
+      }),
       output: nodeLogLine,
       streams: 'items',
     },

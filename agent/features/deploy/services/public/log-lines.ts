@@ -15,7 +15,10 @@ export function printableOutput(text: string): string {
   const parts = text.split(HARMLESS);
   const plain = (part: string): string => printable(stripVTControlCharacters(part).replaceAll('\r', ' '));
   const lastStyle = parts.findLast((part, index) => index % 2 === 1 && part !== '\t') ?? RESET;
-  return parts.map((part, index) => (index % 2 === 1 ? part : plain(part))).join('') + (IS_RESET.test(lastStyle) ? '' : RESET);
+  return (
+    parts.map((part, index) => (index % 2 === 1 ? part : plain(part))).join('') +
+    (IS_RESET.test(lastStyle) ? '' : RESET)
+  );
 }
 
 /** Merges logs by time, and keeps the order within each. Reads only one line of each log ahead. */

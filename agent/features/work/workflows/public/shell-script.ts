@@ -66,4 +66,3 @@ export function bindScript(template: string): BoundScript {
     language,
   };
 }
-

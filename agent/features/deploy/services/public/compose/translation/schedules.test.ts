@@ -27,13 +27,19 @@ test.each([
   ['cron: 0 3 31 2 *, service: db, command: dump', 'cron: expected'],
   ['cron: 0 3 * * *, service: db', 'needs a `command`'],
   ['cron: 0 3 * * *, service: db, command: []', 'needs a `command`'],
-  ['cron: 0 3 * * *, service: db, command: "dump | gzip >a && mv a b\\nclean"', 'failure before &&'],
-  ['cron: 0 3 * * *, service: db, command: [sh, -c, "dump && mv a b; clean"]', 'failure before &&'],
   ['cron: 0 3 * * *, command: dump', 'choose from: db, web, tools'],
   ['cron: 0 3 * * *, service: db, command: dump, timezone: Berlin', 'Europe/Berlin'],
 ])('{%s} is refused', (schedule, text) => {
   expect(read(schedule).findings.errors).toMatchObject([{ text: expect.stringContaining(text) }]);
 });
+
+test.each(['"dump | gzip >a && mv a b\\nclean"', '[sh, -c, "dump && mv a b; clean"]'])(
+  'the command %s is accepted, with a warning that it may hide a failure',
+  (command) => {
+    const { findings } = read(`cron: 0 3 * * *, service: db, command: ${command}`);
+    expect(findings).toMatchObject({ errors: [], warnings: [{ kind: 'ignoredFailure' }] });
+  },
+);
 
 test('the schedule of a service that is not enabled is left out, with a warning', () => {
   const { app, findings } = read('cron: 0 3 * * *, service: tools, command: dump');
@@ -46,5 +52,5 @@ test.each([
   '[ -f a ] && rm a\ndump',
   "echo 'a && b'\ndump",
 ])('the script %j hides no failure', (script) => {
-  expect(read(`cron: 0 3 * * *, service: db, command: ${JSON.stringify(script)}`).findings.errors).toEqual([]);
+  expect(read(`cron: 0 3 * * *, service: db, command: ${JSON.stringify(script)}`).findings).toMatchObject({ errors: [], warnings: [] });
 });

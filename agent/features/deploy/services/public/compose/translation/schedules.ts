@@ -30,9 +30,10 @@ function scheduleOf(draft: Draft, name: string, entry: Field, running: ReadonlyS
   checkCron(draft, cron);
   const script = words === undefined ? command : words.find((_, index) => /^-[elu]*c$/.test(textOf(words[index - 1])));
   if (script !== undefined && hidesFailure(textOf(script)))
-    throw new FieldError(
+    draft.findings.warn(
+      'ignoredFailure',
       script.at,
-      'the shell would ignore a failure before &&, because another command follows; put each command on a line of its own, or end that line with `|| exit`',
+      'the run would count as a success after a failure before &&, because another command follows; put each command on a line of its own, or end that line with `|| exit`',
     );
 
   const { declaredServices } = draft.project;
