@@ -86,8 +86,15 @@ export async function eventScenarioOf(seed: number, slot: number): Promise<Event
       ...(name === 'two' && tie === 'depends_on' && { depends_on: ['one'] }),
     };
   };
-  const job = { image: PLAIN_IMAGE, command: ['sh', '-c', COUNT_START], volumes: [`${stateFolderOf(project, JOB)}:/state`] };
-  const volumes = [...SERVICES.filter((_name, index) => servers[index]!.hasVolume), ...(tie === 'volume' ? ['shared'] : [])];
+  const job = {
+    image: PLAIN_IMAGE,
+    command: ['sh', '-c', COUNT_START],
+    volumes: [`${stateFolderOf(project, JOB)}:/state`],
+  };
+  const volumes = [
+    ...SERVICES.filter((_name, index) => servers[index]!.hasVolume),
+    ...(tie === 'volume' ? ['shared'] : []),
+  ];
   return {
     seed,
     project,
@@ -98,7 +105,9 @@ export async function eventScenarioOf(seed: number, slot: number): Promise<Event
       stringify(
         {
           services: {
-            ...Object.fromEntries(SERVICES.map((name, index) => [name, serverOf(name, index, versions[name] ?? 'first')])),
+            ...Object.fromEntries(
+              SERVICES.map((name, index) => [name, serverOf(name, index, versions[name] ?? 'first')]),
+            ),
             [JOB]: job,
           },
           volumes: Object.fromEntries(volumes.map((name) => [name, {}])),

@@ -104,7 +104,8 @@ async function perform(system, scenario, step) {
   else if (kind === 'exit') await inState(`echo ${code} >code; mv code exit; sleep ${WATCH_MS / 1_000}`);
   else {
     // Docker accepts the broken version, and roboNet does not. The owner then corrects the file.
-    if (kind === 'broken edit') await up(system, scenario, { ...versions, [container]: 'broken' }).catch(() => undefined);
+    if (kind === 'broken edit')
+      await up(system, scenario, { ...versions, [container]: 'broken' }).catch(() => undefined);
     await up(system, scenario, versions).catch((error) =>
       expect.soft(error.message, `seed ${scenario.seed}: \`${system.up}\` after the ${kind} of ${container}`).toBe(''),
     );
@@ -128,13 +129,18 @@ const describeEvent = ({ kind, container, code }) => `${kind}${kind === 'exit' ?
 async function compareEvent(scenarios, step) {
   const [docker, ours] = await onBoth(async (system) => {
     const before = await stateOf(system, scenarios);
-    const responses = await whileProbing(system, scenarios, () => Promise.all(scenarios.map((each) => perform(system, each, step))));
+    const responses = await whileProbing(system, scenarios, () =>
+      Promise.all(scenarios.map((each) => perform(system, each, step))),
+    );
     const after = await stateOf(system, scenarios);
     return scenarios.map((scenario, index) => effectsOf(scenario, before[index], after[index], responses));
   });
   for (const [index, { seed, events, tiedTo }] of scenarios.entries()) {
     const { kind, container } = events[step];
-    const title = `seed ${seed}, after ${events.slice(0, step + 1).map(describeEvent).join(', ')}`;
+    const title = `seed ${seed}, after ${events
+      .slice(0, step + 1)
+      .map(describeEvent)
+      .join(', ')}`;
     const isEdit = kind.endsWith('edit');
     if (isEdit) expect(docker[index].restarted, title).toContain(container);
     // An update may hold or restart what the file ties to the change. It need not run a finished job again.
@@ -157,7 +163,12 @@ async function compareReboot(scenarios) {
     const running = before[0][index].answering;
     const withRunning = (names) => CONTAINERS.filter((name) => names.includes(name) || running.includes(name));
     const expected = { ...docker, restarted: withRunning(docker.restarted), answering: withRunning(docker.answering) };
-    expectSame(ours, expected, {}, `seed ${scenario.seed}, after ${scenario.events.map(describeEvent).join(', ')}, reboot`);
+    expectSame(
+      ours,
+      expected,
+      {},
+      `seed ${scenario.seed}, after ${scenario.events.map(describeEvent).join(', ')}, reboot`,
+    );
   }
 }
 
@@ -182,7 +193,9 @@ test.each(batches.map((batch) => [batch]))(
       await compareReboot(scenarios);
     } finally {
       if (batch !== batches.at(-1))
-        await onBoth(({ host, down }) => Promise.all(scenarios.map(({ project }) => sh(host, `cd /srv/${project}; ${down}`))));
+        await onBoth(({ host, down }) =>
+          Promise.all(scenarios.map(({ project }) => sh(host, `cd /srv/${project}; ${down}`))),
+        );
     }
   },
   1_800_000,

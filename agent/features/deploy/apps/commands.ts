@@ -1,14 +1,19 @@
 /** The app commands. Their handlers load only when they run. */
 import { clientFor, nodeNames } from '#agent/cli/connection.ts';
 import { parseMoment } from '#agent/cli/moment.ts';
-import { parsed, type Parsed } from '#core/terminal/parsed.ts';
-import { agentSilent, noSuitableNode, notApproved, parseCount, reasonOption } from '#agent/cli/options.ts';
+import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
+import { agentSilent, noSuitableNode, notApproved, reasonOption } from '#agent/cli/options.ts';
 import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import { allowOption } from '#agent/features/deploy/ingress/public/publish-options.ts';
 import { fetchOptions } from '#agent/features/deploy/volumes/public/fetch-options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
+
+function parseTail(text: string): Parsed<number> {
+  if (text === 'all') return parsed(Infinity);
+  return /^\d{1,15}$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is neither a number of lines nor \`all\``);
+}
 
 const files: ArgumentSpec = {
   form: '[file...]',
@@ -156,9 +161,9 @@ const verbs: readonly VerbSpec[] = [
       {
         flags: '-n, --tail <lines>',
         text: 'only this many last lines of each container, or `all` (the default)',
-        parse: (text) => (text === 'all' ? parsed(Infinity) : text === '0' ? parsed(0) : parseCount(text)),
+        parse: parseTail,
       },
-      { flags: '--lines <number>', text: 'the same as --tail', parse: parseCount, hidden: true },
+      { flags: '--lines <number>', text: 'the same as --tail', parse: parseTail, hidden: true },
       { flags: '--since <time>', text: 'only from this time on, such as 10m or "2026-03-01 03:12"', parse: parseTime },
       { flags: '--until <time>', text: 'only up to this time', parse: parseTime },
       { flags: '-t, --timestamps', text: 'the default', hidden: true },

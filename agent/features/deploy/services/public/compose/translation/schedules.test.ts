@@ -52,5 +52,8 @@ test.each([
   '[ -f a ] && rm a\ndump',
   "echo 'a && b'\ndump",
 ])('the script %j hides no failure', (script) => {
-  expect(read(`cron: 0 3 * * *, service: db, command: ${JSON.stringify(script)}`).findings).toMatchObject({ errors: [], warnings: [] });
+  expect(read(`cron: 0 3 * * *, service: db, command: ${JSON.stringify(script)}`).findings).toMatchObject({
+    errors: [],
+    warnings: [],
+  });
 });
