@@ -1,8 +1,10 @@
 /** Says what a secret holds, for the secrets whose names roboNet has made up. Pure. */
 
+const APP_SECRET = /^app\.([a-z\d-]+)\.[\da-f]{12}$/;
+
 /** The patterns of the generated names, each with its title. An app's and a backup's name end in a digest. */
 const TITLES: readonly (readonly [name: RegExp, title: string])[] = [
-  [/^app\.([a-z\d-]+)\.[\da-f]{12}$/, 'the passwords of $1'],
+  [APP_SECRET, 'the passwords of $1'],
   [/^backup\.[\da-f]{12}$/, "the credentials of a backup's storage"],
   [/^https\.local$/, "the key of the mesh's HTTPS certificate"],
 ];
@@ -26,5 +28,7 @@ export function itemWords(title: string): string {
 }
 
 /** Describes the deletion of a secret. An app has several versions of its passwords, and a request may delete only some. */
-export const revocationText = (name: string): string =>
-  `revoke ${secretTitle(name).replace(/^the passwords /, 'stored passwords ')}`;
+export function revocationText(name: string): string {
+  const app = APP_SECRET.exec(name)?.[1];
+  return `revoke ${app === undefined ? secretTitle(name) : `stored passwords of ${app}`}`;
+}

@@ -37,7 +37,9 @@ export async function planService(item: StateItem<SavedService>, restore: Restor
   );
   const spec = { ...saved, on, replicas };
   if (replicas < saved.replicas) notes.push(`${replicas} of its ${saved.replicas} replicas`);
-  if (spec.mode === 'global') notes.push(`on ${describeNodes(spec).replace(/,$/, '')}, each with its own data`);
+  // The description of every node ends in a comma of its own.
+  const comma = on.length > 0 ? ',' : '';
+  if (spec.mode === 'global') notes.push(`on ${describeNodes(spec)}${comma} each with its own data`);
   else if (spec.volumes !== undefined || on.length > 0) notes.push(`on ${node}`);
 
   const volumes = restore.planVolumes(item.name, Object.keys(spec.volumes ?? {}), node);
