@@ -7,6 +7,7 @@ import { found } from './stage/mesh.ts';
 import { robonetProgram } from './stage/programs.ts';
 
 const COMPOSE = `name: pair
+x-robonet: {on_unhealthy: restart}
 services:
   db: {image: 'localhost/tiny:1', restart: always, ports: ['8080:8080']}
   web:

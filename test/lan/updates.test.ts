@@ -125,7 +125,8 @@ test('a failed version keeps what it has fetched, also on a new network, and a l
       stop_grace_period: '1s',
       volumes: ['data:/data'],
     };
-    const compose = JSON.stringify({ services: { web }, volumes: { data: {} } });
+    const deadline = isHealthy ? {} : { start_period: '20s' };
+    const compose = JSON.stringify({ services: { web }, volumes: { data: {} }, 'x-robonet': deadline });
     return sh('mkdir -p ../inbox; cd ../inbox; cat >compose.yaml; robonet app up --on a --yes || true', 'a', compose);
   };
   const files = () => sh('robonet app exec inbox -- sh -c "cat /data/*-mail 2>/dev/null; true"');

@@ -10,6 +10,7 @@ import { systemdHasController } from '../sandbox/this-machine.ts';
 import { containerUnit, podmanName } from './container-arguments.ts';
 import { withheldContainers } from './container-devices.ts';
 import { execThroughRuntime } from './container-exec.ts';
+import { hasCompleted, markFinished } from './container-exits.ts';
 import { networkFiles, guestFiles, serviceFiles } from './container-files.ts';
 import { ServiceFolder } from './container-folder.ts';
 import { inspectJob, startJob } from './container-jobs.ts';
@@ -22,7 +23,6 @@ import {
   serviceOfNetwork,
 } from './container-network.ts';
 import {
-  hasCompleted,
   hostPortsOf,
   isKept,
   keepsVolumes,
@@ -98,7 +98,9 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
       { service, group, plan, folder: folder.path, hasMemoryController },
       folder.read('peers.records'),
     );
-    const finished = previous === undefined ? [] : await this.#takeOver(service, previous);
+    const kept = previous === undefined ? [] : await this.#takeOver(service, previous);
+    const skipped = service.finished?.filter((each) => !kept.includes(each)) ?? [];
+    const finished = [...kept, ...skipped];
     const missing = plan.containers.map((each) => each.name).filter((each) => !finished.includes(each));
     const settled = [...finished, ...(service.unstarted ?? [])];
     const withheld = withheldContainers(specsOf(group), service.missingDevices, settled);
@@ -107,6 +109,7 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     );
     folder.writeText('waiting', 'its containers are starting');
     folder.remove(['failure', 'peers.applied', ...missing.flatMap((each) => [`${each}.exit`, `${each}.error`])]);
+    for (const each of skipped) markFinished(each, folder);
     folder.install(files);
     folder.writePlan({ ...plan, withheld });
     await gateContainers(new GateSetup(dirname(this.#root)), name, folder);
@@ -338,13 +341,14 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     if (version === undefined)
       throw new Error(`an earlier release started ${service}; run \`robonet app restart ${service}\` first`);
     const isUnstarted = unstarted.includes(name) || !containers.some((each) => each.name === name);
-    if (!isUnstarted && folder.read(`${name}.hosts`) === undefined)
-      throw new Error(`container ${name} has not been started yet`);
+    const isPrepared = folder.read(`${name}.hosts`) !== undefined;
+    const hasFinishedBefore = !isPrepared && folder.read(`${name}.exit`) !== undefined;
+    if (!isUnstarted && !isPrepared && !hasFinishedBefore) throw new Error(`container ${name} has not been started yet`);
     this.#oneOffs = (this.#oneOffs + 1) % ONE_OFF_HOSTS.count;
     const id = `_run-${randomBytes(4).toString('hex')}`;
     const container = podmanName(service, id);
     const hostNumber = String(ONE_OFF_HOSTS.first + this.#oneOffs);
-    const action = isUnstarted ? 'alone' : 'once';
+    const action = isUnstarted || hasFinishedBefore ? 'alone' : 'once';
     const words = folder.script(`${name}.sh`, action, container, hostNumber, user, terminal?.term ?? '', ...command);
     const unit = {
       name: containerUnit(service, id),
@@ -382,7 +386,7 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
       const unit = units[index] ?? {};
       folder.writeText(`${name}.restarts`, unit['NRestarts'] ?? '0');
       const isDone =
-        !isPermanent && previous.version === next.version && hasCompleted(container, (file) => folder.read(file));
+        !isPermanent && previous.version === next.version && hasCompleted(container, folder);
       return isDone || !hasEnded(unit) ? name : [];
     });
   }

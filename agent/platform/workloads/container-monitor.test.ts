@@ -6,9 +6,7 @@ import { ContainerChecks } from './container-checks.ts';
 import { ContainerMonitor } from './container-monitor.ts';
 import { planOf } from './container-plan.ts';
 import { showUnits } from './container-units.ts';
-import { listenersOf } from './listening.ts';
 
-vi.mock('./listening.ts', { spy: true });
 vi.mock('./container-units.ts', async (original) => ({
   ...(await original()),
   showUnits: vi.fn(),
@@ -95,34 +93,43 @@ test('an exit after an inspection is found without another', async () => {
   expect(findExited()).toBe('db');
 });
 
-test.each([
-  ['has listened', 'failed', { listens: true }],
-  ['another awaits as healthy', 'failed', { awaited: 'healthy' }],
-  ['has never listened', 'completed', { awaited: 'started' }],
-  ['another awaits as completed', 'completed', { listens: true, awaited: 'completed' }],
-  ["shares the host's network", 'completed', { listens: true, network: 'host' }],
-])('after exit code 0, a container that %s is %s', async (_, expected, { listens, awaited, network }) => {
-  vi.mocked(listenersOf).mockReturnValue([{ isLoopback: true }, ...(listens ? [{ isLoopback: false }] : [])]);
-  onTestFinished(() => listenersOf.mockReset());
-  const files = { 'db.pid': String(process.pid) };
-  vi.spyOn(ContainerMonitor.prototype, 'isAlive').mockImplementation(() => files['db.exit'] === undefined);
-  onTestFinished(() => ContainerMonitor.prototype.isAlive.mockRestore());
-  const db = { spec: { restart: 'no', network }, image: {} };
+/** Returns a function that observes the container `db` after its last exit, with its unit in the given state. */
+function afterExit(spec, awaited?, moreFiles = {}) {
+  const files = { 'db.exit': 'exited 0', ...moreFiles };
   const web = { spec: { dependsOn: awaited && { db: awaited } }, image: {} };
-  const plan = planOf({ version: '1', fingerprints: new Map([['db', 'first']]) }, { containers: { db, web } });
-  const folder = {
-    read: (name) => files[name],
-    writeText: (name, text) => Reflect.set(files, name, text),
-    readPlan: () => plan,
+  const group = { containers: { db: { spec: { restart: 'no', ...spec }, image: {} }, web } };
+  const plan = planOf({ version: '1', fingerprints: new Map([['db', 'first']]) }, group);
+  const folder = { read: (name) => files[name], readPlan: () => ({ ...plan, containers: [plan.containers[0]] }) };
+  const monitor = new ContainerMonitor('shop', folder, {});
+  return (SubState, restarts = 0, exit = 'exited 0') => {
+    files['db.exit'] = exit;
+    const parent = { LoadState: 'loaded', SubState: 'exited', ExecMainPID: '7' };
+    showUnits.mockReset().mockResolvedValue([parent, {}, { LoadState: 'loaded', SubState, NRestarts: String(restarts) }]);
+    return monitor.observe();
   };
-  const stateWith = async (SubState) => {
-    const unit = { LoadState: 'loaded', SubState, ActiveEnterTimestampMonotonic: '0' };
-    showUnits.mockReset().mockResolvedValue([{ LoadState: 'loaded', SubState: 'exited' }, {}, unit, unit]);
-    // Each monitor is new, as after a restart of the agent.
-    const { containers } = await new ContainerMonitor('shop', folder, { wasFrozenWithin: () => false }).observe();
-    return containers.find(({ name }) => name === 'db').state;
-  };
-  expect(await stateWith('running')).toBe('running');
-  files['db.exit'] = 'exited 0';
-  expect(await stateWith('dead')).toBe(expected);
+}
+
+const PORTS = { ports: [{ host: 80, container: 80 }] };
+
+test.each([
+  ['has a port', 'failed', PORTS, undefined],
+  ['has a health check in its definition', 'failed', { healthCheck: { command: ['check'] } }, undefined],
+  ['another awaits as healthy', 'failed', {}, 'healthy'],
+  ['has neither a port nor a check', 'completed', {}, 'started'],
+  ['has a port, and that another awaits as completed', 'completed', PORTS, 'completed'],
+])('after exit code 0, a container that %s is %s', async (_, expected, spec, awaited) => {
+  const { containers, finished } = await afterExit(spec, awaited)('dead');
+  expect([containers[0].state, finished]).toEqual([expected, expected === 'completed' ? ['db'] : undefined]);
+});
+
+test('a container that exits with 0 because it is stopped has not finished', async () => {
+  expect((await afterExit({}, undefined, { 'db.stopped': '' })('dead')).finished).toBeUndefined();
+});
+
+test('only the failed runs of a job that is always restarted count as exits', async () => {
+  const observe = afterExit({ restart: 'always' });
+  const between = await observe('auto-restart', 40);
+  expect(between).toMatchObject({ version: '1', pid: 7, restarts: 0, unready: undefined });
+  expect(between.finished).toBeUndefined();
+  expect(await observe('auto-restart', 41, 'exited 1')).toMatchObject({ pid: 0, restarts: 1 });
 });

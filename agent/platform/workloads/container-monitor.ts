@@ -5,7 +5,8 @@ import { MINUTE, SECOND } from '#core/time/time.ts';
 import { invocationOf } from '../sandbox/systemd-run.ts';
 import { ContainerChecks, type MonitorHost } from './container-checks.ts';
 import type { ServiceFolder } from './container-folder.ts';
-import { hasCompleted, isKnownServer, type Plan, type PlannedContainer } from './container-plan.ts';
+import { FailureCounter, hasCompleted, hasFinished, isRepeating } from './container-exits.ts';
+import type { Plan, PlannedContainer } from './container-plan.ts';
 import { containerUnit } from './container-arguments.ts';
 import { hasEnded, isStopping, showUnits, starterUnit, type Unit } from './container-units.ts';
 import type { ContainerFigures, ContainerStatus } from './containers.ts';
@@ -65,8 +66,7 @@ export class ContainerMonitor {
   #shown: { readonly signs: string; readonly until: number; readonly units: readonly Unit[] } | undefined;
   /** Each container's process id and socket counts when it was last seen listening, by container name. */
   readonly #listening = new Map<string, { readonly signs: string; readonly until: number }>();
-  /** By container, its process ID and socket counts when it was last found not to listen. */
-  readonly #withoutListener = new Map<string, string>();
+  readonly #failures = new FailureCounter();
   #watcher: FSWatcher | undefined;
   #uptimeTimer: NodeJS.Timeout | undefined;
 
@@ -120,7 +120,7 @@ export class ContainerMonitor {
     const isStarting = plan.version !== undefined && waiting !== undefined && !hasEnded(starter);
     const isUnfinished = plan.version !== undefined && waiting !== undefined;
     // Somebody has stopped its unit, which systemd does not undo.
-    const wasStopped = inState('failed', 'completed').some(({ isPermanent }) => isPermanent);
+    const wasStopped = inState('failed', 'completed').some(({ isPermanent, unit }) => isPermanent && hasEnded(unit));
     const version = plan.version ?? (parent['Description'] ?? '').slice(DESCRIPTION_PREFIX.length);
 
     const down = inState('restarting', 'failed');
@@ -128,34 +128,35 @@ export class ContainerMonitor {
     const isWithheld = ({ name }: Observed): boolean => withheld.some(({ container }) => container === name);
     const allUnready = inState('waiting', 'starting', 'unhealthy').filter((each) => !isWithheld(each));
     const [unready] = allUnready;
-    const exited = inState('completed').filter(({ published = [] }) => published.length > 0);
+    const finished = inState('completed').flatMap((each) => (hasFinished(each, this.#folder) ? each.name : []));
+    const lasting = containers.filter((each) => !isRepeating(each, this.#folder));
     const notListening = inState('running', 'healthy').flatMap((each) => {
       const why = this.#whyNotListening(each);
       return why === undefined ? [] : { name: each.name, why: `container ${each.name} ${why}` };
     });
     const names =
       waiting === undefined
-        ? this.#checks.names(containers.filter(({ unit }) => unit['SubState'] === 'running'))
+        ? this.#checks.names(lasting.filter(({ unit }) => unit['SubState'] === 'running'))
         : 'starting';
-    const isOtherwiseReady = names === 'healthy' && down.length === 0 && exited.length === 0;
+    const isOtherwiseReady = names === 'healthy' && down.length === 0;
     const awaitsOnlyUptime =
       unready !== undefined &&
       isOtherwiseReady &&
       allUnready.every((each) => each.lacksUptime === true && this.#whyNotListening(each) === undefined);
-    const culprits = [down, inState('unhealthy'), inState('starting'), exited].find(({ length }) => length > 0);
+    const culprits = [down, inState('unhealthy'), inState('starting')].find(({ length }) => length > 0);
     const isLeftToPolicy = ({ state, hasRestartLimit }: Observed): boolean =>
       hasRestartLimit === true && (state === 'restarting' || state === 'failed');
     this.failing =
       names === 'unhealthy' ? undefined : culprits?.flatMap((each) => (isLeftToPolicy(each) ? [] : each.name));
 
-    const restarts = containers.reduce((total, each) => total + this.#restartsOf(each), 0);
-    const ended = down[0] ?? containers.find((each) => this.#restartsOf(each) > 0);
+    const failures = containers.map((each) => this.#failures.count(each, this.#restartsOf(each), this.#folder));
+    const restarts = failures.reduce((total, each) => total + each, 0);
+    const ended = down[0] ?? containers[failures.findIndex((each) => each > 0)];
     const figures = Object.fromEntries(containers.map((each) => [each.name, this.#figuresOf(each)]));
     const usages = Object.values(figures);
     const sum = (key: 'cpuSeconds' | 'memoryBytes'): number => usages.reduce((total, each) => total + each[key], 0);
-    const pids = inState('running', 'healthy').map(({ name }) => ({ name, pid: this.#pidOf(name) }));
+    const pids = inState('running', 'healthy').filter((each) => lasting.includes(each)).map(({ name }) => ({ name, pid: this.#pidOf(name) }));
     const ofContainer = unready && `container ${unready.name} is ${unready.state}`;
-    const ofExited = exited[0] && `container ${exited[0].name} has exited, so its ports are closed`;
     return {
       version: !isStarting && (isUnfinished || wasStopped) ? PARTLY_STOPPED : version,
       pid: down.length === 0 ? Number(parent['ExecMainPID']) + restarts : 0,
@@ -166,6 +167,7 @@ export class ContainerMonitor {
       figures,
       ...(unstarted.length > 0 && { unstarted }),
       ...(withheld.length > 0 && { withheld }),
+      ...(finished.length > 0 && { finished }),
       ...(restartsTogether(plan) && { restartsTogether: true }),
       ...(isStopping(parent) && { isStopping: true }),
       ...(awaitsOnlyUptime && { awaitsOnlyUptime }),
@@ -173,7 +175,7 @@ export class ContainerMonitor {
       findExited: () => pids.find(({ pid }) => !isRunning(pid))?.name,
       hasBrokenDns: names === 'unhealthy',
       unready:
-        names === 'unhealthy' ? NAME_PROBLEMS[names] : (waiting ?? ofContainer ?? ofExited ?? NAME_PROBLEMS[names]),
+        names === 'unhealthy' ? NAME_PROBLEMS[names] : (waiting ?? ofContainer ?? NAME_PROBLEMS[names]),
     };
   }
 
@@ -225,13 +227,17 @@ export class ContainerMonitor {
     const { name, check } = container;
     if (hasEnded(unit)) {
       if (this.#folder.read(`${name}.exit`) === undefined) return { state: 'waiting' };
-      return { state: hasCompleted(container, (file) => this.#folder.read(file)) ? 'completed' : 'failed' };
+      return { state: hasCompleted(container, this.#folder) ? 'completed' : 'failed' };
     }
-    if (unit['SubState']?.startsWith('auto-restart') === true) return { state: 'restarting' };
     const upMs = uptimeOf(unit);
-    if (unit['SubState'] !== 'running' || !this.isAlive(name)) return { state: 'starting' };
-    this.#noteServer(container);
+    const isUp = unit['SubState'] === 'running' && this.isAlive(name);
+    const isRepeated = isRepeating(container, this.#folder);
+    if (isRepeated && !(isUp && upMs >= UPTIME_MS_MIN)) return { state: 'completed' };
+    if (unit['SubState']?.startsWith('auto-restart') === true) return { state: 'restarting' };
+    if (!isUp) return { state: 'starting' };
     const state = check === undefined ? 'running' : this.#checks.health(name, unit['MainPID'] ?? '', check);
+    // Its runs may be shorter than its check's interval, and must not make the service unready each time.
+    if (isRepeated && state === 'starting') return { state: 'running' };
     if (upMs < UPTIME_MS_MIN) {
       clearTimeout(this.#uptimeTimer);
       this.#uptimeTimer = systemClock
@@ -240,18 +246,6 @@ export class ContainerMonitor {
       return { state: 'starting', lacksUptime: state === 'running' || state === 'healthy' };
     }
     return { state };
-  }
-
-  /** Records that a running container accepts connections from others, so that it is no job. */
-  #noteServer(container: PlannedContainer): void {
-    const { name, isServer, fingerprint = '' } = container;
-    if (isServer === undefined || isKnownServer(container, (file) => this.#folder.read(file))) return;
-    const pid = this.#pidOf(name);
-    const signs = `${pid} ${socketCountsOf(pid)}`;
-    if (this.#withoutListener.get(name) === signs) return;
-    const listens = listenersOf(pid, ['tcp']).some(({ isLoopback }) => !isLoopback);
-    if (listens) this.#folder.writeText(`${name}.server`, fingerprint);
-    else this.#withoutListener.set(name, signs);
   }
 
   /**

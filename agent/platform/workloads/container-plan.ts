@@ -4,6 +4,7 @@ import { healthCheckOf, resolverOf } from './container-arguments.ts';
 import {
   type Containers,
   type ContainerSpec,
+  mustKeepRunning,
   namespaceOwnersOf,
   type PublishedPort,
   publishedPorts,
@@ -33,11 +34,8 @@ export interface PlannedContainer {
   readonly hasRestartLimit?: boolean;
   /** True if the container can change its firewall, and so may block DNS on purpose, as a VPN client does. */
   readonly hasOwnFirewall?: boolean;
-  /**
-   * When the container counts as a server, which has failed even if it exits with 0. Absent if its restart policy
-   * starts it again, or if it is known to be a job.
-   */
-  readonly isServer?: 'always' | 'once-it-listens' | undefined;
+  /** See `mustKeepRunning`. Read it with `isPlannedServer`. */
+  readonly mustKeepRunning?: boolean;
 }
 
 export interface Plan {
@@ -97,35 +95,13 @@ export function planOf(service: ServiceWorkload, group: ContainerGroup, previous
       fingerprint: service.fingerprints?.get(name),
       hostNumber: hostNumbers.get(name),
       hasRestartLimit: spec.restartsMax !== undefined,
-      isServer: serverRuleOf(name, spec, specs),
+      mustKeepRunning: mustKeepRunning(name, specs),
       hasOwnFirewall:
         spec.privileged === true || (spec.addCapabilities ?? []).some((each) => /NET_ADMIN|ALL/i.test(each)),
     };
   });
   const { version, volumes, unstarted } = service;
   return { version, containers, unstarted, ports: hostPortsOf(group).map(portLabel), volumes };
-}
-
-function serverRuleOf(name: string, spec: ContainerSpec, specs: Containers): PlannedContainer['isServer'] {
-  const awaited = Object.values(specs).map(({ dependsOn }) => dependsOn?.[name]);
-  if ((spec.restart ?? 'always') === 'always' || awaited.includes('completed')) return undefined;
-  if (awaited.includes('healthy')) return 'always';
-  // In a shared network, a listening socket may be another program's.
-  const isShared = spec.network !== undefined || Object.values(specs).some((other) => networkOwnerOf(other) === name);
-  return isShared ? undefined : 'once-it-listens';
-}
-
-/** Whether a container has done its work, given the files in its service's folder. */
-export function hasCompleted(container: PlannedContainer, read: (file: string) => string | undefined): boolean {
-  return read(`${container.name}.exit`) === 'exited 0' && !isKnownServer(container, read);
-}
-
-/** The file `NAME.server` has the fingerprint with which the container was seen listening. */
-export function isKnownServer(
-  { name, isServer, fingerprint = '' }: PlannedContainer,
-  read: (file: string) => string | undefined,
-): boolean {
-  return isServer === 'always' || (isServer === 'once-it-listens' && read(`${name}.server`) === fingerprint);
 }
 
 export function isKept({ name, fingerprint }: PlannedContainer, next: ServiceWorkload): boolean {

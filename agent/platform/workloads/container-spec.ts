@@ -385,6 +385,21 @@ export function neededBy(spec: ContainerSpec): readonly string[] {
   return [...Object.keys(spec.dependsOn ?? {}), ...namespaceOwnersOf(spec)];
 }
 
+/** Whether another container waits until this one has completed, or is healthy. */
+export function isAwaited(name: string, containers: Containers, condition: 'completed' | 'healthy'): boolean {
+  return Object.values(containers).some(({ dependsOn }) => dependsOn?.[name] === condition);
+}
+
+/**
+ * Whether the definition says that a container is a server, which has failed even if it exits with 0. An image's health
+ * check says nothing, because jobs often use the image of their server.
+ */
+export function mustKeepRunning(name: string, containers: Containers): boolean {
+  if (isAwaited(name, containers, 'completed')) return false;
+  const { ports = [], healthCheck } = containers[name] ?? {};
+  return ports.length > 0 || (healthCheck?.command ?? []).length > 0 || isAwaited(name, containers, 'healthy');
+}
+
 /** Returns the container names in dependency order. Throws if a dependency is unknown or circular. */
 export function startOrder(containers: Containers): readonly string[] {
   const order: string[] = [];

@@ -5,17 +5,25 @@
  *   sandboxed commands.
  * - Releases up to 0.3 gave each service a fence process of its own, and wrote no file with a health check's command.
  * - The scripts of releases up to 0.4 have no `on_resolv`.
+ * - The plans of releases up to 0.7 have no `mustKeepRunning`.
  */
 import { shellVariables } from './container-arguments.ts';
 import type { ServiceFolder } from './container-folder.ts';
 import { eachFileFunction, SUBPATHS } from './container-mounts.ts';
 import { networkScript } from './container-network.ts';
+import type { PlannedContainer } from './container-plan.ts';
 import { UNGATED_DATA } from './containers.ts';
 import { KEEP_FUNCTIONS, STORE_FUNCTIONS } from './shell/scripts.ts';
 
 /** Whether release 0.2 started the service, whose containers can then be replaced only together. */
 export function restartsTogether(plan: { readonly version?: string }): boolean {
   return plan.version === undefined;
+}
+
+/** Whether a container has failed even if it exits with 0. */
+export function isPlannedServer(container: PlannedContainer & { readonly isServer?: string }): boolean {
+  const { mustKeepRunning, isServer, published = [] } = container;
+  return mustKeepRunning ?? (isServer === 'always' || published.length > 0);
 }
 
 const KEEP = 'with_containers keep_containers';

@@ -60,6 +60,8 @@ export interface ServiceWorkload
    * They keep their own files.
    */
   readonly unstarted?: readonly string[] | undefined;
+  /** The jobs that have finished under this version before. They count as completed, and are not started. */
+  readonly finished?: readonly string[] | undefined;
   readonly network?: ServiceNetwork | undefined;
   /** If true, the service's containers reach only each other, and their ports are not published. */
   readonly isOffline?: boolean | undefined;
@@ -92,6 +94,7 @@ export interface ProcessState {
   readonly version: string;
   /** The process id, or 0 between an exit and the restart. For containers, a number that changes when one restarts. */
   readonly pid: number;
+  /** For containers, without the restarts of jobs that had exited with 0. */
   readonly restarts: number;
   /** How the last process ended, while `pid` is 0. For a container, also after its restart. */
   readonly exit?: Exit | undefined;
@@ -107,6 +110,8 @@ export interface ProcessState {
    * none.
    */
   readonly withheld?: readonly WithheldContainer[];
+  /** The jobs that have exited with 0 by themselves, and that no policy restarts. Absent if there are none. */
+  readonly finished?: readonly string[];
   /** The containers were started as one unit, so none can keep running through an update. */
   readonly restartsTogether?: boolean;
   /** The whole service is being stopped, as for a move of its volumes, so exits are no failures. */

@@ -1,6 +1,6 @@
 /** An app of two containers with a volume each, and the truth about it: every write that it has acknowledged. */
 import type { SimMachine } from './machine.ts';
-import type { AppProgram, Behaviour } from './program.ts';
+import {type AppProgram, type Behaviour, HANG_DEADLINE } from './program.ts';
 
 export const IMAGE = 'localhost/tiny:1';
 /** In both volumes: the number of the last write. */
@@ -79,6 +79,7 @@ export class App {
   /** Every third release also changes the database's container. */
   nextCompose(behaviour: Behaviour): string {
     this.#releases += 1;
+    const deadline = behaviour === 'hangs' ? `x-robonet: {start_period: ${HANG_DEADLINE}}` : '';
     return `services:
   web:
     image: ${this.image}
@@ -94,7 +95,7 @@ export class App {
     environment: {PASSWORD: '\${PASSWORD}', SCHEMA: '${Math.floor(this.#releases / 3)}'}
     volumes: ['database:/data']
 volumes: {files: {}, database: {}}
-${this.extras}`;
+${this.extras || deadline}`;
   }
 }
 

@@ -4,7 +4,7 @@ import { HEAD_FILE, IMAGE } from './app.ts';
 import type { SimMachine } from './machine.ts';
 import { SHARED_FOLDER } from './os/files.ts';
 import { now } from './os/time.ts';
-import { type Behaviour, SPOILT_FILE } from './program.ts';
+import { type Behaviour, SPOILT_FILE, HANG_DEADLINE } from './program.ts';
 import type { World } from './world.ts';
 
 const PORT = 8_200;
@@ -67,7 +67,7 @@ export class GlobalApp {
     volumes: ['data:/data']
     deploy: {mode: ${this.mode}, update_config: {${this.updateConfig}}}
 volumes: {data: {}}
-x-robonet: {${this.settings}}
+x-robonet: {${behaviour === 'hangs' ? `start_period: ${HANG_DEADLINE}, ` : ''}${this.settings}}
 `,
     );
     this.#world.history.note(`release ${this.release} of sensor: ${behaviour}`);

@@ -4,7 +4,7 @@ import { IMAGE } from './app.ts';
 import type { SimMachine } from './machine.ts';
 import { SHARED_FOLDER } from './os/files.ts';
 import { now } from './os/time.ts';
-import { type AppProgram, type Behaviour, SPOILT_FILE } from './program.ts';
+import { type AppProgram, type Behaviour, SPOILT_FILE, HANG_DEADLINE } from './program.ts';
 import type { World } from './world.ts';
 
 const FOLDER = `${SHARED_FOLDER}/inbox`;
@@ -53,8 +53,10 @@ export class Inbox {
       volumes: ['data:/data'],
       ...settings,
     };
+    const hangs = (behaviour === 'hangs' || 'BUSY' in web.environment) && !('healthcheck' in settings);
+    const deadline = hangs && { 'x-robonet': { start_period: HANG_DEADLINE } };
     mkdirSync(FOLDER, { recursive: true });
-    writeFileSync(`${FOLDER}/compose.yaml`, JSON.stringify({ services: { web }, volumes: { data: {} } }));
+    writeFileSync(`${FOLDER}/compose.yaml`, JSON.stringify({ services: { web }, volumes: { data: {} }, ...deadline }));
     return this.#world.robonet(['app', 'up', FOLDER, '--yes']);
   }
 

@@ -5,6 +5,8 @@ import type { Program, ProgramContext } from './fakes/programs.ts';
 
 /** A bad version first spoils its volumes, as a failed migration does. */
 export type Behaviour = 'good' | 'exits' | 'hangs';
+/** The `start_period` of a version that hangs. Only that ends its trial, and the default would make each run slow. */
+export const HANG_DEADLINE = '12s';
 export const SPOILT_FILE = 'spoilt';
 const EXIT_MS = 800;
 
@@ -18,12 +20,13 @@ export class AppProgram implements Program {
   readonly #behaviour: Behaviour;
 
   constructor(host: FakeHost, context: ProgramContext) {
-    const { BEHAVIOUR = 'good', PORT, BUSY, HTTP_STATUS } = context.environment;
+    const { BEHAVIOUR = 'good', PORT, BUSY, HTTP_STATUS, JOB } = context.environment;
     this.context = context;
     this.ports = PORT === undefined ? [] : [Number(PORT)];
     this.isBusy = BUSY !== undefined;
     this.httpStatus = HTTP_STATUS === undefined ? undefined : Number(HTTP_STATUS) || null;
     this.#behaviour = BEHAVIOUR as Behaviour;
+    if (JOB !== undefined) host.after(EXIT_MS, () => this.#finish(JOB));
     if (this.#behaviour === 'good') return;
     for (const volume of context.volumes.values()) volume.write(SPOILT_FILE, context.version);
     if (this.#behaviour === 'exits') host.after(EXIT_MS, () => context.exit(1));
@@ -35,6 +38,13 @@ export class AppProgram implements Program {
 
   onEnd(how: 'stopped' | 'killed'): void {
     this.ending = how;
+  }
+
+  /** Appends `text` to the file `runs` of each volume, and exits with 0. */
+  #finish(text: string): void {
+    if (this.ending !== undefined) return;
+    for (const volume of this.context.volumes.values()) volume.write('runs', (volume.read('runs') ?? '') + text);
+    this.context.exit(0);
   }
 
   /** Answers one HTTP request with the app's name. */

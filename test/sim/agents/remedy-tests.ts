@@ -32,6 +32,7 @@ export const REMEDY_TESTS: Readonly<Record<string, readonly string[]>> = {
   'disks: a move that fails leaves the data in place, and can be cancelled or resumed': ['DATA_DISK_MOVING'],
   "disks: a single node's app returns with its image after its disk has died": ['RESTORE_NEEDED'],
   'disks: status leads from the card to a disk and past its loss, and its return changes nothing': ['DISK_UNUSED'],
+  'exits: an app that has exited is reported until it is restarted, stopped or accepted': ['SERVICE_EXITED'],
   'replacement: an app that failed over is offered the old copy, and a lost certificate authority is no failure': [
     'BOARD_REFLASHED',
   ],

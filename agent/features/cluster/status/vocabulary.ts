@@ -14,6 +14,7 @@ const RISKS = {
   SECURITY_FINDING: 'security finding, scan finding',
   DISK_UNUSED: 'unused disk',
   SERVICE_ADDRESS_CHANGED: 'changed address',
+  SERVICE_EXITED: 'exited app, finished app',
   SERVICES_UNEVEN: 'uneven load, uneven apps',
 };
 

@@ -85,7 +85,7 @@ async function awaitContainers(
       (each) => replica?.containers?.find((container) => container.name === each)?.state ?? 'waiting',
     );
     const areReady = states.every((state) => ['running', 'healthy', 'completed'].includes(state));
-    if (wanted.length === 0 ? replica?.state === 'healthy' : areReady) return;
+    if (wanted.length === 0 ? replica?.state === 'healthy' || replica?.state === 'exited' : areReady) return;
     const hasFailed = states.some((state) => ['failed', 'restarting', 'unhealthy'].includes(state));
     if (hasFailed || systemClock.mono() - startedAt > patienceFor(view))
       throw new Fault(

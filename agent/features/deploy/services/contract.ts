@@ -666,6 +666,7 @@ export const contract = {
     OUT_OF_MEMORY: 'a container or another process was killed for lack of memory',
     SERVICE_FAILING:
       'a replica on this node cannot start, has exited, fails its health check, or fails again and again',
+    SERVICE_EXITED: "all containers of an app, or one in the host's network, have exited with 0",
     SERVICE_DEGRADED: 'a service has fewer replicas on reachable nodes than it should',
   },
 } as const satisfies Contract;

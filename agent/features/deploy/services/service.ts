@@ -24,6 +24,7 @@ import { formerHostsOf, inBatches, readLogs } from './replicas/logs.ts';
 import { Nodes } from './cluster/nodes.ts';
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { Obligations } from './replicas/obligations.ts';
+import { exitedContainers } from './status/exited.ts';
 import { overviewOf } from './status/overview.ts';
 import type { Parts } from './cluster/parts.ts';
 import { Permissions } from './cluster/permissions.ts';
@@ -55,6 +56,7 @@ import { Preloader } from './replicas/preloader.ts';
 import { DiskGuard } from './disk-guard/disk-guard.ts';
 import { forecastProblems } from './disk-guard/disk-problems.ts';
 import { DiskStops } from './records/disk-stops.ts';
+import { FinishedJobs } from './records/finished-jobs.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { touchesOf } from './rights.ts';
 import { setOnNode } from './scheduling/node-overrides.ts';
@@ -84,6 +86,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     devices: new LocalDevices(platform, hardware),
     replacedFolders: new ReplacedFolders(platform, records),
     diskStops: new DiskStops(platform, records),
+    finishedJobs: new FinishedJobs(platform, records),
     appKeys: new AppKeys(platform, records),
     progress: new EventEmitter<{ change: [] }>().setMaxListeners(0),
   };
@@ -384,7 +387,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     ],
     inventory: (outlook) => serviceInventory(parts, outlook, { foldersOn, handover }),
     obligations: () => obligations.list(local.report()),
-    metrics: () => samples(local.report()),
+    metrics: () => samples(records, local.report()),
     highRiskCommands: {
       'services.allow-run': (input) => Promise.resolve(guests.allow(input)),
       'services.prepare-node': (input) => preparation.perform(input),
@@ -398,13 +401,14 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   };
 }
 
-function samples({ replicas }: NodeReport): readonly Sample[] {
+function samples(records: Records, { replicas }: NodeReport): readonly Sample[] {
+  const exited = replicas.flatMap((each) => (exitedContainers(records, each.name, each).length > 0 ? each.name : []));
   return replicas.flatMap(({ name: service, state, restarts, withheld }): Sample[] => [
     {
       name: 'robonet_service_healthy',
       help: 'Whether the replica on this node is healthy.',
       type: 'gauge',
-      value: Number(state === 'healthy' && withheld === undefined),
+      value: Number(state === 'healthy' && withheld === undefined && !exited.includes(service)),
       labels: { service },
     },
     {

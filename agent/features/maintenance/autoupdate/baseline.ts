@@ -104,7 +104,8 @@ async function failedApp({ api, members, workloads }: Platform, names: readonly 
     }
     // The service list may still show the state from before the reboot.
     const process = await workloads.services.inspect(name);
-    if (own.state !== 'healthy' || process === undefined || process.pid === 0) return name;
+    const hasStarted = own.state === 'healthy' || own.state === 'exited';
+    if (!hasStarted || process === undefined || process.pid === 0) return name;
   }
   return undefined;
 }

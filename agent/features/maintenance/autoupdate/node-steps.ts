@@ -179,7 +179,7 @@ export class NodeSteps {
     for (;;) {
       await clock.sleep(LIMITS.pollMs, { signal });
       const unhealthy = (await api.call('services.list', {})).filter(
-        ({ name, state }) => names.includes(name) && state !== 'healthy',
+        ({ name, state }) => names.includes(name) && state !== 'healthy' && state !== 'exited',
       );
       if (unhealthy.length === 0) return;
       if (clock.mono() > deadline)

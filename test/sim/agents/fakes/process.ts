@@ -1,6 +1,7 @@
 /** One container or command under the fake service manager, through its restarts. */
 import { healthCheckOf, resolverOf } from '#agent/platform/workloads/container-arguments.ts';
-import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
+import { specsOf } from '#agent/platform/workloads/container-plan.ts';
+import { type ContainerSpec, mustKeepRunning } from '#agent/platform/workloads/container-spec.ts';
 import type { ContainerStatus, HealthCheck } from '#agent/platform/workloads/containers.ts';
 import { type Exit, exitCodeOf } from '#agent/platform/workloads/exit.ts';
 import type { ServiceWorkload } from '#agent/platform/workloads/workloads.ts';
@@ -27,7 +28,10 @@ export class FakeProcess<Running extends Program> {
   /** Undefined while nothing runs. */
   program: Running | undefined;
   exit: Exit | undefined;
+  /** Without those after a completed run. */
   restarts = 0;
+  /** True from a completed run until a failure, if its policy restarts it. */
+  isRepeating = false;
   readonly #host: ProcessHost<Running>;
   #state: ContainerStatus['state'] = 'waiting';
   /** Counts starts and ends, so that the timers and the exit of an earlier run do nothing. */
@@ -46,7 +50,8 @@ export class FakeProcess<Running extends Program> {
   /** Also runs the health check. It is unhealthy once the checks have failed for all their retries. */
   state(): ContainerStatus['state'] {
     const { check, program } = this;
-    if (check === undefined || program === undefined || this.#state === 'starting') return this.#state;
+    if (check === undefined || program === undefined || ['starting', 'completed'].includes(this.#state))
+      return this.#state;
     if (program.isHealthy()) {
       this.#cancelVerdict?.();
       this.#cancelVerdict = undefined;
@@ -76,7 +81,7 @@ export class FakeProcess<Running extends Program> {
     const exit = (code: number): void => {
       if (run === this.#run) this.#onExit({ kind: 'exited', code });
     };
-    this.#state = 'starting';
+    this.#state = this.isRepeating ? 'completed' : 'starting';
     this.#after(UPTIME_MS_MIN, () => this.#enter('running'));
     try {
       const program = this.#host.createProgram({
@@ -102,7 +107,13 @@ export class FakeProcess<Running extends Program> {
     this.program = undefined;
     this.#cancelVerdict = undefined;
     this.#state = 'waiting';
+    this.isRepeating = false;
     program?.onEnd(how);
+  }
+
+  /** As if it had exited with 0. */
+  markFinished(): void {
+    this.#state = 'completed';
   }
 
   /** As the kernel does. The restart policy applies. */
@@ -119,15 +130,18 @@ export class FakeProcess<Running extends Program> {
     this.end('killed');
     this.exit = { ...exit, container: this.spec && this.name };
     const isRestarted = restart === 'always' || (restart === 'on-failure' && hasFailed);
-    if (!isRestarted || this.restarts >= restartsMax) return this.#enter(hasFailed ? 'failed' : 'completed');
+    const { group } = this.workload;
+    const hasCompleted = !hasFailed && group !== undefined && !mustKeepRunning(this.name, specsOf(group));
+    this.isRepeating = hasCompleted && isRestarted;
+    if (!isRestarted || this.restarts >= restartsMax) return this.#enter(hasCompleted ? 'completed' : 'failed');
     this.#after(this.workload.restartMs, () => this.#restart());
-    this.#enter('restarting');
+    this.#enter(hasCompleted ? 'completed' : 'restarting');
   }
 
   #restart(): void {
     const waitsForThaw = this.spec !== undefined && this.#host.isFrozen(this.workload.name);
     if (waitsForThaw) return void this.#after(THAW_POLL_MS, () => this.#restart());
-    this.restarts += 1;
+    this.restarts += Number(!this.isRepeating);
     try {
       this.launch();
     } catch {

@@ -39,7 +39,7 @@ export class FakeService<Running extends Program> {
   start(next: ServiceWorkload): void {
     this.stop(this.changedBy(next));
     const needsNoStart = (process: FakeProcess<Running>): boolean =>
-      process.state() === 'completed'
+      process.state() === 'completed' && !process.isRepeating
         ? next.version === this.workload.version
         : !['waiting', 'failed'].includes(process.state());
     const kept = this.processes.filter(needsNoStart);
@@ -53,6 +53,8 @@ export class FakeService<Running extends Program> {
     this.processes = names.map(
       (name) => kept.find((each) => each.name === name) ?? new FakeProcess(this.#host, next, name),
     );
+    for (const process of this.processes)
+      if (next.finished?.includes(process.name) === true && !kept.includes(process)) process.markFinished();
     this.workload = next;
     this.failure = undefined;
     this.#isUnfinished = next.group !== undefined;
@@ -87,6 +89,7 @@ export class FakeService<Running extends Program> {
     this.failing = [down, inState('unhealthy'), inState('starting')]
       .find(({ length }) => length > 0)
       ?.filter((each) => !down.includes(each) || each.spec?.restartsMax === undefined);
+    const finished = inState('completed').flatMap(({ name, isRepeating }) => (isRepeating ? [] : name));
     const ofStarter = this.#isUnfinished ? 'its containers are starting' : undefined;
     return {
       version: this.#isUnfinished && this.#cancelStarter === undefined ? PARTLY_STOPPED : this.workload.version,
@@ -107,6 +110,7 @@ export class FakeService<Running extends Program> {
         ),
         ...(this.workload.unstarted && { unstarted: this.workload.unstarted }),
         ...(this.#withheld.length > 0 && { withheld: this.#withheld }),
+        ...(finished.length > 0 && { finished }),
         ...(awaitsOnlyUptime && { awaitsOnlyUptime }),
         notListening: inState('running', 'healthy')
           .filter(({ program, spec }) => program?.httpStatus === null && spec?.network !== 'host')

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { IMAGE } from '../app.ts';
 import { visit } from '../browser.ts';
+import { inject } from '../faults.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
@@ -10,10 +11,10 @@ import type { Scenario, World } from '../world.ts';
 
 const CONTAINER = { image: IMAGE, restart: 'always', healthcheck: { test: 'true', interval: '3s' } };
 
-function up(world: World, changes = {}, others = {}, flags = '--yes') {
+function up(world: World, changes = {}, others = {}, flags = '--yes', settings: object = { start_period: '60s' }) {
   const folder = `${SHARED_FOLDER}/films`;
   const web = { ...CONTAINER, ports: ['8081:8080'], volumes: ['data:/data'], ...changes };
-  const compose = { services: { ...others, web }, volumes: { data: {} }, 'x-robonet': { start_period: '60s' } };
+  const compose = { services: { ...others, web }, volumes: { data: {} }, 'x-robonet': settings };
   mkdirSync(folder, { recursive: true });
   writeFileSync(`${folder}/compose.yaml`, JSON.stringify(compose));
   return world.robonet(`app up ${folder} ${flags}`.trim());
@@ -57,7 +58,7 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(await world.must('top --once --json'), /"failed_services":1/);
   },
 
-  async 'the name works while a side container fails, and not while its own does'(world) {
+  async 'the name works while a side container fails'(world) {
     await Owner.setUp(world, 1, 0);
     await up(world, {}, { helper: CONTAINER });
     await sleep(3_000);
@@ -67,22 +68,50 @@ export const scenarios: Record<string, Scenario> = {
       await sleep(1_000);
     }
     assert.match(await statusOf(world), /^warning .*container helper is unhealthy/m);
-    programOf(world).isBusy = true;
-    await sleep(25_000);
-    assert.match(await visit('films'), /503/);
   },
 
-  async 'an unhealthy container is restarted only once it has stopped working'(world) {
+  async 'a failing check restarts nothing, and the only replica keeps its requests'(world) {
     await Owner.setUp(world, 1, 0);
     await up(world);
-    const web = Object.assign(programOf(world), { isBusy: true });
-    for (let second = 0; second < 40; second += 1) {
-      world.machines[0].workloads.manager.services.get('films').cpuSeconds += 1;
-      await sleep(1_000);
-    }
+    const web = Object.assign(programOf(world), { isBusy: true, httpStatus: 200 });
+    // The program itself responds with 500 while it is busy.
+    await sleep(40_000);
+    assert.match(await visit('films'), /500 Error/);
+    assert.match(await statusOf(world), /^critical .*container web is unhealthy/m);
+    await inject(world, 'agent-restart', world.machines[0], 1_000);
+    await sleep(5_000);
+    assert.match(await visit('films'), /500 Error/);
     assert.equal(web.ending, undefined);
-    await sleep(15_000);
-    assert.equal(web.ending, 'stopped');
+  },
+
+  async 'a replica that fails its check gets requests only while no other is healthy'(world) {
+    await Owner.setUp(world, 2, 0);
+    assert.equal((await up(world, { volumes: [] }, {}, '--yes', { replicas: 2 })).code, 0);
+    const [first, second] = world.machines.map((machine) => machine.programs('films')[0]);
+    first.isBusy = true;
+    await sleep(25_000);
+    for (let request = 0; request < 4; request += 1) assert.equal(await visit('films'), null);
+    second.isBusy = true;
+    await sleep(25_000);
+    assert.match(await visit('films'), /500 Error/);
+  },
+
+  async 'an unhealthy container is restarted if the file asks for that'(world) {
+    await Owner.setUp(world, 1, 0);
+    await up(world, {}, { helper: CONTAINER }, '--yes', { on_unhealthy: 'restart' });
+    const helper = programOf(world, 'helper');
+    const web = Object.assign(programOf(world), { isBusy: true });
+    await sleep(40_000);
+    assert.deepEqual([web.ending, helper.ending, await visit('films')], ['stopped', undefined, null]);
+  },
+
+  async 'a new version that is unhealthy during its migration passes its trial afterwards'(world) {
+    await Owner.setUp(world, 1, 0);
+    await up(world, {}, {}, '--yes', {});
+    const update = up(world, { environment: { BUSY: '1' } }, {}, '--yes', {});
+    await sleep(50_000);
+    const migrating = Object.assign(programOf(world), { isBusy: false });
+    assert.deepEqual([(await update).code, migrating.ending, migrating.context.environment.BUSY], [0, undefined, '1']);
   },
 
   async 'a side container that never gets healthy keeps neither the name nor the link from working (long)'(world) {

@@ -39,6 +39,7 @@ export const APP_WORDINGS: Wordings = {
     'Whatever that command saves or cleans up is out of date.',
     'Start or restart the app.',
   ],
+  SERVICE_EXITED: ['{apps} {has|have} exited', UNAFFECTED, 'Restart the app, unless it was meant to end.'],
   SERVICE_PEER_UNREACHABLE: ['{text}', 'The app may not work until it can connect.'],
   SERVICE_FILES_KEPT: ['{text}', 'The app keeps the files that it had.'],
   SERVICE_DEVICE_AMBIGUOUS: [

@@ -10,6 +10,7 @@ import type { VolumeLink } from '../data/volume-link.ts';
 import type { AppKeys } from './app-keys.ts';
 import type { Layouts } from './layouts.ts';
 import type { DiskStops } from '../records/disk-stops.ts';
+import type { FinishedJobs } from '../records/finished-jobs.ts';
 import type { EventEmitter } from 'node:events';
 import type { CatalogUpdates } from '../public/catalog-update.ts';
 
@@ -24,6 +25,7 @@ export interface Parts {
   readonly devices: LocalDevices;
   readonly replacedFolders: ReplacedFolders;
   readonly diskStops: DiskStops;
+  readonly finishedJobs: FinishedJobs;
   readonly appKeys: AppKeys;
   /** Set by the catalog feature, which runs wherever the mesh has a catalogue. */
   catalogUpdates?: CatalogUpdates;

@@ -58,6 +58,7 @@ type Reported = Pick<
   | 'detail'
   | 'page'
   | 'isServing'
+  | 'isReachable'
   | 'isUpdating'
   | 'withheld'
   | 'stopped'
@@ -65,8 +66,9 @@ type Reported = Pick<
 
 /** Returns a replica's report without its counters, which differ in every report and affect no publication. */
 function withoutCounters(replica: Reported): Reported {
-  const { name, version, runningVersion, state, detail, page, isServing, isUpdating, withheld, stopped } = replica;
-  return { name, version, runningVersion, state, detail, page, isServing, isUpdating, withheld, stopped };
+  const { name, version, runningVersion, state, detail, page, withheld, stopped } = replica;
+  const { isServing, isReachable, isUpdating } = replica;
+  return { name, version, runningVersion, state, detail, page, withheld, stopped, isServing, isReachable, isUpdating };
 }
 
 export class Publisher {
@@ -298,7 +300,8 @@ export class Publisher {
       const placement = this.#records.placementOf(name);
       const { versions } = placement;
       const nearby = this.#nodes.replicasOf(name).filter(({ node }) => !isRemote(this.#nodes.find(node)));
-      const backends = nearby.map(({ node, version }): Backend => {
+      const reachable = new Set<string>();
+      const judged = nearby.map(({ node, version }): Backend => {
         const status = statuses.get(node)?.get(name)?.[0];
         const isUpdating = status !== undefined && (status.version !== version || status.isUpdating === true);
         // The earlier version serves while the node loads the new images.
@@ -322,6 +325,7 @@ export class Publisher {
           return { ...backend, state: 'failing', detail: 'its container is stopped' };
         if (earlier?.containers !== undefined || status?.isServing === true)
           return { ...backend, state: 'healthy', detail: 'healthy' };
+        if (status?.isReachable === true) reachable.add(node);
         const { state = 'starting', detail } = status ?? {};
         return {
           ...backend,
@@ -329,6 +333,10 @@ export class Publisher {
           detail: detail ?? state,
         };
       });
+      // A failed check withdraws a replica only in favour of a healthy one.
+      const backends = judged.some(({ state }) => state === 'healthy')
+        ? judged
+        : judged.map((each): Backend => (reachable.has(each.node) ? { ...each, state: 'healthy' } : each));
       const self = this.#platform.members.self();
       const specsHere = (): readonly ServiceSpec[] => this.#nodes.assignedTo(self.aid).map((each) => each.spec);
       const confinement = confinementOf(presenceOn(self, spec, placement), specsHere);

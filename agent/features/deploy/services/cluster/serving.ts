@@ -34,7 +34,7 @@ function frontendsOf(spec: ServiceSpec, http = httpPortOf(spec)): readonly strin
 }
 
 /** Returns the containers that share the network of the container `owner`, such as a VPN client. */
-export function sharersOf({ containers = {} }: ServiceSpec, owner: string): readonly string[] {
+function sharersOf({ containers = {} }: ServiceSpec, owner: string): readonly string[] {
   return Object.entries(containers).flatMap(([name, each]) => (networkOwnerOf(each) === owner ? name : []));
 }
 
@@ -57,6 +57,19 @@ export function frontendsWork(spec: ServiceSpec, running: ProcessState, http?: n
   const serves = (owner: string): boolean =>
     [owner, ...sharersOf(spec, owner)].some((name) => isWorking(running, name));
   return frontends.length > 0 && frontends.every(serves) && whyFrontendIsClosed(spec, running, http) === undefined;
+}
+
+/**
+ * Whether the containers behind the service's name run, whatever their health checks say. One that is still starting
+ * counts only if the app's page responds.
+ */
+export function frontendsRun(spec: ServiceSpec, running: ProcessState, isResponding: boolean, http?: number): boolean {
+  const frontends = frontendsOf(spec, http);
+  const runs = (container: string): boolean => {
+    const state = running.containers?.find(({ name }) => name === container)?.state;
+    return isWorking(running, container) || state === 'unhealthy' || (state === 'starting' && isResponding);
+  };
+  return frontends.length > 0 && frontends.every(runs);
 }
 
 /** Whether a container behind the service's name is among those that were left out. */

@@ -8,6 +8,7 @@ import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { snapshotOf, snapshotsOf } from '../status/version-history.ts';
 import { hasVolumes } from '../data/volume-link.ts';
 import type { Draft } from './draft.ts';
+import { isSettled } from '../public/state-words.ts';
 import { listServices } from '../status/views.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 
@@ -122,5 +123,5 @@ async function restarted({ parts, name }: Draft, signal: AbortSignal): Promise<v
   const { clock } = parts.platform;
   const deadline = clock.mono() + 2 * LIMITS.backoffMsMax;
   do await clock.sleep(LIMITS.checkMs + LIMITS.startingCheckMs, { signal });
-  while (clock.mono() < deadline && (await listServices(parts, name))[0]?.state !== 'healthy');
+  while (clock.mono() < deadline && !(await listServices(parts, name)).some(isSettled));
 }

@@ -103,6 +103,15 @@ export function startPeriodOf({ startPeriodMs, containers }: ServiceSpec): numbe
 }
 
 /**
+ * Whether failed checks restart a replica. A container's own check only reports, as in Docker. A program's checks, and
+ * those of `--health` and `--health-cmd`, exist to restart it.
+ */
+export function restartsWhenUnhealthy({ onUnhealthy, containers, health, healthCommand }: ServiceSpec): boolean {
+  if (onUnhealthy !== undefined) return onUnhealthy === 'restart';
+  return containers === undefined || health !== undefined || healthCommand !== undefined;
+}
+
+/**
  * Returns the most milliseconds that stopping a replica takes. Containers stop one after another, each within its own
  * timeout.
  */

@@ -70,6 +70,14 @@ export const SERVICE_FIELDS: readonly ServiceField[] = [
     isForApps: true,
   },
   {
+    field: 'onUnhealthy',
+    name: 'on-unhealthy',
+    kind: 'text',
+    help: '`report` or `restart` a replica that fails its checks (default: report for the check of an image)',
+    expected: 'report or restart',
+    isForApps: true,
+  },
+  {
     field: 'stopTimeoutMs',
     name: 'stop-timeout',
     kind: 'duration',

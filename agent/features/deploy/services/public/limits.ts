@@ -83,13 +83,8 @@ export const SERVICE_LIMITS = {
    * The new version may have caused the restart.
    */
   interruptionsMax: 2,
-  /** Failed checks in a row after which a replica is restarted. */
+  /** Failed checks in a row after which a replica is restarted, unless its checks only report. */
   failedChecksMax: 3,
-  /**
-   * The share of one core, in percent, from which containers are not restarted for failed checks: they may only be too
-   * busy to respond.
-   */
-  busyCpuPercent: 50,
   /** The default time within which a new process must pass a health check, or else is restarted. */
   startPeriodMs: 2 * MINUTE,
   /**

@@ -5,7 +5,9 @@ import type { ServiceSpec } from './spec.ts';
  * Each option that was added since the previous release, with the test for it. The first entry raises `SPEC_FORMAT`.
  * The list is emptied after each release.
  */
-const NEW_OPTIONS: readonly (readonly [string, (spec: ServiceSpec) => boolean])[] = [];
+const NEW_OPTIONS: readonly (readonly [string, (spec: ServiceSpec) => boolean])[] = [
+  ['the setting on_unhealthy', ({ onUnhealthy }) => onUnhealthy !== undefined],
+];
 
 /** Returns the first option of the definition that needs `SPEC_FORMAT`. */
 export function newOptionOf(spec: ServiceSpec): string | undefined {

@@ -19,6 +19,7 @@ const TONES: Readonly<Record<string, Tone>> = {
   'scaled to 0': 'muted',
   stopped: 'muted',
   completed: 'muted',
+  exited: 'warning',
 };
 
 export const toneCell = (state: string): Cell => ({ text: state, tone: TONES[state] ?? 'critical' });

@@ -141,7 +141,8 @@ export async function awaitStart(name: string, node: NodeView | undefined, conte
     const starting = replicas.find(({ state }) => state === 'starting');
     if (node === undefined && starting === undefined) return true;
     const state = node && replicas[0]?.state;
-    if (state === 'healthy' || state === 'unreachable') return state === 'healthy';
+    if (state === 'healthy' || state === 'exited') return true;
+    if (state === 'unreachable') return false;
     if (replicas.some(({ detail }) => !details.has(detail))) progressAt = systemClock.mono();
     for (const { detail } of replicas) details.add(detail);
     if (systemClock.mono() - progressAt > patienceFor(view)) {

@@ -44,8 +44,12 @@ const replicaStatus = z.object({
   failures: z.int().optional().describe('exits and failed starts since it last stayed up for a minute'),
   failedToStart: z.boolean().optional().describe('it failed before a process ran, so its log does not have the cause'),
   isBlocked: z.boolean().optional().describe('it cannot start, because its volumes are unavailable'),
-  isLeftRunning: z.boolean().optional().describe('it keeps failing its checks, but a restart could harm it'),
+  isLeftRunning: z.boolean().optional().describe('it keeps failing its checks, and is not restarted for that'),
   isServing: z.boolean().optional().describe('it is not healthy, but the containers behind its name work'),
+  isReachable: z
+    .boolean()
+    .optional()
+    .describe('it does not pass its checks, but runs, and gets the requests that no healthy replica can take'),
   closedPort: z.string().optional().describe('it is healthy, but nothing listens behind its name'),
   page: z
     .object({ port: z.int().min(1).max(65_535), isTls: z.boolean(), rejectsForwardedFor: z.boolean() })
@@ -113,10 +117,15 @@ export const serviceView = z.strictObject({
   links: z.array(z.string()).optional().describe('where clients reach it, if it is published'),
   isMovingIn: z.boolean().optional().describe('it is stopped until its data has arrived from Docker'),
   state: z
-    .enum(['healthy', 'starting', 'updating', 'degraded'])
-    .describe('`healthy`: it runs as defined, which includes no replica if `spec.replicas` is 0'),
+    .enum(['healthy', 'starting', 'updating', 'degraded', 'exited'])
+    .describe(
+      '`healthy`: it runs as defined, which includes no replica if `spec.replicas` is 0; `exited`: as for a replica',
+    ),
   replicas: z.array(
     replicaStatus.extend({
+      state: z
+        .enum([...replicaStatus.shape.state.options, 'exited'])
+        .describe("`exited`: nothing has failed, but all its containers have ended, or one in the host's network"),
       node: z.string(),
       aid: z.string(),
       isMonitored: z.boolean().optional().describe('of a global service: its stage of an update has not ended'),

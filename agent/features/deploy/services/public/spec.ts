@@ -72,6 +72,10 @@ export const serviceSpec = z.strictObject({
     .max(24 * HOUR, { error: 'expected at most 24h' })
     .optional()
     .describe('time for a new process to pass its first health check'),
+  onUnhealthy: z
+    .enum(['report', 'restart'])
+    .optional()
+    .describe('what failed checks cause; default: `report` for containers without `health` or `healthCommand`'),
   stopTimeoutMs: z
     .int()
     .min(SECOND, { error: 'expected at least 1s' })
@@ -104,5 +108,5 @@ export const serviceSpec = z.strictObject({
   generation: z.int().min(0).optional().describe('change it to restart the replicas'),
 });
 /** Rises with each value that an agent of the previous release cannot read; see `cluster/spec-format.ts`. */
-export const SPEC_FORMAT = 7;
+export const SPEC_FORMAT = 8;
 export type ServiceSpec = Readonly<z.infer<typeof serviceSpec>>;

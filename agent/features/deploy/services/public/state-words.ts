@@ -41,9 +41,12 @@ export function replicasWanted({ spec, replicas }: Pick<ServiceView, 'spec' | 'r
   return spec.mode === 'global' && spec.replicas > 0 ? Math.max(1, replicas.length) : spec.replicas;
 }
 
+/** Whether a service or a replica has started, and nothing of it has failed. */
+export const isSettled = ({ state }: { readonly state: string }): boolean => state === 'healthy' || state === 'exited';
+
 /** Whether all of the replica's containers that have their devices are healthy. */
 export const hasPassedChecks = ({ state, runsInPart }: ServiceView['replicas'][number]): boolean =>
-  state === 'healthy' || runsInPart === true;
+  isSettled({ state }) || runsInPart === true;
 
 /**
  * Whether a service's rollout is complete. A global service does not wait for its offline nodes, which catch up later.

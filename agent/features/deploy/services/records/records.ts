@@ -22,6 +22,7 @@ import { describeSnapshot } from '#agent/features/deploy/volumes/public/describe
 export const KEYS = {
   diskStops: 'trusted/disk-stops/',
   scheduleRuns: 'trusted/schedule-runs/',
+  finishedJobs: 'trusted/finished-jobs/',
   definitions: 'trusted/definitions/',
   placements: 'trusted/placements/',
   histories: 'trusted/histories/',

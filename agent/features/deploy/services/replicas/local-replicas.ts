@@ -321,6 +321,7 @@ export class LocalReplicas {
       },
       unstartedOf: (each) => unstartedOf(this.#parts, each),
       assignmentOf: (version) => this.#assignmentOf(first.name, version),
+      recordFinished: (each, containers) => this.#recordFinished(each, containers),
       lacksMemory: () => lacksMemory(this.#parts.platform),
       wasFrozenInLast: (ms) => this.#parts.platform.machine.use(FENCES).wasFrozenSince(first.name, sinceBoot() - ms),
       onFailing: (detail) => {
@@ -338,11 +339,20 @@ export class LocalReplicas {
       onStopped: () => {
         this.#replicas.delete(first.name);
         this.#parts.devices.forget(first.name);
+        this.#parts.finishedJobs.onDeparture(replica.assignment);
         this.sync();
       },
     });
     this.#replicas.set(first.name, replica);
     this.#choices.set(replica, choice);
+  }
+
+  async #recordFinished(version: Assignment, containers: readonly string[]): Promise<void> {
+    const { finishedJobs, platform } = this.#parts;
+    // A shutdown ends containers with 0 too.
+    if (!finishedJobs.differs(version, containers) || (await this.#supervisor.isSystemStopping())) return;
+    // A full disk is no failure of the replica. The next check tries again.
+    await platform.health.loop('saving the finished jobs of apps').run(() => finishedJobs.record(version, containers));
   }
 
   #assignmentOf(name: string, version: string): Assignment | undefined {

@@ -5,10 +5,10 @@ import { ControlLoop } from '#agent/platform/control/control-loop.ts';
 import { type AttachedVolumes, PARTLY_STOPPED } from '#agent/platform/workloads/workloads.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { startPeriodOf } from '../public/containers.ts';
+import { restartsWhenUnhealthy, startPeriodOf } from '../public/containers.ts';
 import type { ReplicaStatus } from '../public/schemas.ts';
 import { Health, type RestartRule } from './health.ts';
-import { frontendsWork, sharersOf, whyFrontendIsClosed } from '../cluster/serving.ts';
+import { frontendsRun, frontendsWork, whyFrontendIsClosed } from '../cluster/serving.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import { probe } from './probe.ts';
 import type { Assignment } from '../records/records.ts';
@@ -43,6 +43,8 @@ interface Host {
   assignmentOf?(version: string): Assignment | undefined;
   /** The containers that must not run. */
   unstartedOf?(assignment: Assignment): readonly string[];
+  /** Remembers the jobs that have finished, so that no later start of this version runs them. */
+  recordFinished?(assignment: Assignment, containers: readonly string[]): Promise<void>;
   lacksMemory?(): boolean;
   wasFrozenInLast?(ms: number): boolean;
   onFailing(detail: string): void;
@@ -89,6 +91,8 @@ export class Replica {
    * restart.
    */
   #isServing = false;
+  /** True while the containers behind its name run, whatever their checks say, and those checks only report. */
+  #isReachable = false;
   /**
    * True once the containers behind the service's name have listened since it was assigned, so that their ports are no
    * longer optional.
@@ -132,6 +136,7 @@ export class Replica {
       ...this.#health.waitAt(systemClock.mono()),
       ...this.#host.update.statusOf(version),
       ...(this.#isServing && { isServing: true }),
+      ...(this.#isReachable && !isHealthy && { isReachable: true }),
       ...(closedPort !== undefined && { closedPort }),
       ...(page && { page: { port: page.port, isTls: page.isTls, rejectsForwardedFor: page.rejectsForwardedFor } }),
       ...(this.#running && this.#meter.usage),
@@ -208,6 +213,7 @@ export class Replica {
 
   #startOver(): void {
     this.#isServing = false;
+    this.#isReachable = false;
     this.#hasListened = false;
     this.#hasRepaired = false;
     this.#mayBeMigrating = false;
@@ -281,6 +287,7 @@ export class Replica {
     if (health !== this.#health) return 0;
     const isUp = running !== undefined && (facts.process === 'assigned' || facts.process === 'other');
     this.#isServing &&= isUp && frontendsWork(assignment.spec, running, update.pages.page?.port);
+    this.#isReachable &&= facts.process === 'assigned';
     this.#noteStarted(running, assignment);
     const step = nextStep(facts);
     // If the assigned version is only partly stopped, its start is a repair, which never waits.
@@ -350,6 +357,7 @@ export class Replica {
       case 'start':
         return this.#launch(round);
       case 'check':
+        await this.#host.recordFinished?.(round.assignment, round.running?.finished ?? []);
         return (await this.#followStops(round)) ? 0 : this.#watch(step, round);
       case 'judge':
         return this.#watch(step, round);
@@ -531,7 +539,7 @@ export class Replica {
     const awaitedPort = health.awaitsPorts(pid, now, ofChecks === null) ? notListening[0]?.why : undefined;
     const lostPort = this.#hasListened ? whyFrontendIsClosed(spec, running, http) : undefined;
     const failure = ofChecks ?? awaitedPort ?? lostPort ?? regression;
-    const rule = ofChecks === null ? 'never' : restartRuleOf(assignment, running, this.#meter.usage.cpuPercent);
+    const rule = ofChecks === null ? 'never' : restartRuleOf(assignment, running);
     const hasFailed = health.observe(running, failure, now, this.#host.lacksMemory?.(), rule);
     this.#mayBeMigrating = health.status.state === 'failing' && update.mayBeMigrating(assignment, running);
     const mustStop = hasFailed && !this.#mayBeMigrating;
@@ -542,8 +550,11 @@ export class Replica {
     const servesEarly = health.status.state === 'starting' && (update.pages.page?.status ?? 500) < 500;
     this.#isServing =
       containers.length > 1 && (isImpaired || servesEarly) && !failsAsWhole && frontendsWork(spec, running, http);
+    const programRuns = pid !== 0 && health.status.state === 'failing';
+    const runs = containers.length === 0 ? programRuns : frontendsRun(spec, running, update.pages.isResponding, http);
+    this.#isReachable = runs && !restartsWhenUnhealthy(spec);
     this.#hasListened ||= failure === null && containers.length > 0 && frontendsWork(spec, running, http);
-    if (this.#isServing && hasUnhealthy) await update.admitClients('failing');
+    if ((this.#isServing || this.#isReachable) && hasUnhealthy) await update.admitClients('failing');
     else if (failure === null || health.status.state !== 'starting') await update.admitClients(health.status.state);
     if (!mustStop) return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
     await supervisor.stopFailing(name, this.#isServing);
@@ -566,12 +577,11 @@ function processOf(running: ProcessState | undefined, { version }: Assignment): 
   return running.version === version ? 'assigned' : 'other';
 }
 
-function restartRuleOf({ spec }: Assignment, { containers, hasBrokenDns }: ProcessState, cpuPercent = 0): RestartRule {
-  if (containers === undefined || hasBrokenDns === true) return 'always';
-  const wouldCutOffOthers = containers.some(
-    ({ name, state }) => state === 'unhealthy' && sharersOf(spec, name).length > 0,
-  );
-  return wouldCutOffOthers || cpuPercent >= LIMITS.busyCpuPercent ? 'never' : 'once-passed';
+/** Returns when failed checks restart the replica. Broken name resolution is the node's fault, which a restart repairs. */
+function restartRuleOf({ spec }: Assignment, { containers, hasBrokenDns }: ProcessState): RestartRule {
+  if (hasBrokenDns === true) return 'always';
+  if (!restartsWhenUnhealthy(spec)) return 'never';
+  return containers === undefined ? 'always' : 'once-passed';
 }
 
 /**

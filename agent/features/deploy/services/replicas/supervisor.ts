@@ -89,7 +89,8 @@ export function supervisorOf(parts: Parts, relay: Relay): Supervisor {
       const workload = prepared(assignment, secrets);
       const group = workload.group && devices.resolve(assignment.name, workload.group);
       const network = group && (await peers.forStart(assignment));
-      await services.start({ ...workload, group, missingDevices, volumes, network });
+      const finished = parts.finishedJobs.of(assignment);
+      await services.start({ ...workload, group, missingDevices, volumes, network, finished });
     },
     releaseDevices,
     stopChanged: async (assignment, secrets, keepsServing) => {

@@ -75,18 +75,11 @@ export class Trial {
     if (now >= this.#steadyAt && running.awaitsOnlyUptime !== true) return { state: 'passed' };
     if (problem === null) return { state: 'waiting', detail: 'checking that the new version stays up' };
 
-    const hasEnded = containers.some(
-      ({ name, state }) => state === 'failed' || (state === 'completed' && this.#hasPorts(name)),
-    );
+    const hasEnded = containers.some(({ state }) => state === 'failed');
     if (!this.canRestore && (this.mayBeMigrating(running) || !(isDown || hasEnded)))
       return { state: elapsedMs < limitMs ? 'waiting' : 'overdue', detail: problem };
     if (hasEnded) return { state: 'failed', detail: problem };
     if (isDown && exits >= exitsMax && !this.#mayAwaitOthers(running, now)) return { state: 'failed', detail: problem };
-    // An image's own check does not allow for a long migration, and the owner's start period overrules any check.
-    const hasOwnCheck = (name: string): boolean => this.#spec.containers?.[name]?.healthCheck?.command !== undefined;
-    const unhealthy = containers.find(({ name, state }) => state === 'unhealthy' && hasOwnCheck(name));
-    if (unhealthy !== undefined && this.#spec.startPeriodMs === undefined)
-      return { state: 'failed', detail: `container ${unhealthy.name} is unhealthy; ${MORE_TIME}` };
     if (elapsedMs >= limitMs)
       return { state: 'failed', detail: `after ${formatLimit(limitMs)}, ${problem}; ${MORE_TIME}` };
     return { state: 'waiting', detail: problem };

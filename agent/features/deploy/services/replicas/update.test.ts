@@ -130,8 +130,14 @@ test('clients are held from before the snapshot until the commit has succeeded',
   expect(await settle()).not.toContain('undo');
 });
 
-test.each(['failed', 'unhealthy', 'completed'])('a new container that is %s is undone with its data', async (web) => {
-  const { replica, settle } = update({ web });
+test.each([
+  ['failed', 0],
+  ['unhealthy', 300_000],
+])('a new container that is %s is undone with its data after %i ms', async (web, deadlineMs) => {
+  const { node, replica, settle } = update({ web });
+  await settle();
+  expect(replica.status.isRejected === true).toBe(deadlineMs === 0);
+  node.now += deadlineMs;
   await settle();
   expect(replica.status.isRejected).toBe(true);
   replica.assign(OLD);
@@ -189,7 +195,7 @@ test('a trial whose traffic was not paused keeps its data', async () => {
   expect(steps[0]).toBe('keep');
 });
 
-test('the start period overrules a health check, and ends a hang', () => {
+test('a longer start period postpones the end of a hang', () => {
   const trial = new Trial(specOf('web:2', 'db:1', { startPeriodMs: 3_600_000 }), OLD.spec, 0);
   expect(trial.observe(stateOf('unhealthy'), 'unhealthy', 3_599_000).state).toBe('waiting');
   expect(trial.observe(stateOf('starting'), 'starting', 3_600_000)).toEqual({
@@ -215,8 +221,8 @@ test('a rejected version is replaced on its node, even if that node accepts no n
   expect(next).toMatchObject({ replicas: [{ node: 'a', version: 'old' }], failed: ['new'] });
 });
 
-test("an image's own health check does not shorten a trial", () => {
-  const trial = new Trial(serviceSpec.parse({ containers: { web: { image: 'web:2' } } }), OLD.spec, 0);
+test('a failing health check does not shorten a trial', () => {
+  const trial = new Trial(NEW.spec, OLD.spec, 0);
   const verdicts = [299_000, 300_000].map((now) => trial.observe(stateOf('unhealthy'), 'unhealthy', now).state);
   expect(verdicts).toEqual(['waiting', 'failed']);
 });

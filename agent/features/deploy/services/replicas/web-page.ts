@@ -26,6 +26,8 @@ export const isPage = ({ status, container }: Page): boolean =>
 export class PageFinder {
   /** The last page that `refresh` has found. */
   page: Page | undefined;
+  /** True if the last search got a response that is no server error. Otherwise `page` may be from an earlier search. */
+  isResponding = false;
   readonly #workloads: Workloads;
   readonly #service: string;
   #search = { signs: '', since: 0, nextAt: 0 };
@@ -47,6 +49,7 @@ export class PageFinder {
       !containers.some(({ name, state }) => name === container && state === 'waiting');
     const found = await this.find(spec, targets.filter(hasStarted));
     this.page = found ?? (targets.some(({ port }) => port === this.page?.port) ? this.page : undefined);
+    this.isResponding = found !== undefined && found.status < 500;
     const isFinal = found !== undefined && isPage(found) && found.port === httpPortsOf(spec)[0];
     this.#search.nextAt = isFinal ? Infinity : now + (now - this.#search.since) / 2 + LIMITS.restartMs;
   }

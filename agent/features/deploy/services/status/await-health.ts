@@ -3,6 +3,7 @@ import { patienceFor } from '../public/patience.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { ServiceView } from '../public/schemas.ts';
+import { isSettled } from '../public/state-words.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { listServices } from './views.ts';
 
@@ -28,7 +29,7 @@ export async function awaitHealth(
     if (view?.version !== version)
       return parts.records.deploymentsOf(name).last?.undo?.reason ?? 'another command changed it';
     const now = clock.mono();
-    if (view.state === 'healthy') {
+    if (isSettled(view)) {
       if (view.spec.replicas === 0 || now - unhealthyAt >= STEADY_MS) return null;
       continue;
     }

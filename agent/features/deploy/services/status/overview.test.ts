@@ -15,6 +15,7 @@ test('a service counts as healthy only if it is confirmed to serve and to store 
   }));
   const [{ text }] = await overviewOf({
     platform: {
+      store: { raw: { local: new Map() } },
       use: () => ({
         obligations: () => obligations,
         current: () => ({ problems: [{ problem: { service: 'dead', isOutage: true } }] }),

@@ -24,6 +24,7 @@ import { deviceProblems, missingDevice, outOfReach } from './device-problems.ts'
 import { diskStopProblem } from '../disk-guard/disk-problems.ts';
 import { describeFailures, isMissingOn, whyUpdateWaits, isExpectedlyAbsent } from '../cluster/global-services.ts';
 import type { ServiceSpec } from '../public/spec.ts';
+import { exitedProblem } from './exited.ts';
 import { keptUpdateProblem } from './kept-update.ts';
 import { plainPasswords, readablePasswords } from './readable-passwords.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -129,13 +130,14 @@ export class Problems {
         missingDevice(name, device) ??
         ofDisk ??
         failing(replica, this.#restoreOf(replica))[0] ??
-        this.#afterCrashLoop(replica)[0];
+        this.#afterCrashLoop(replica)[0] ??
+        exitedProblem(this.#parts, replica, roleFor(this.#parts, name));
       if (problem === undefined) return [];
       const isDown = state === 'failing' || replica.isServing === true || problem.severity === 'critical';
       const needsDisk = device === undefined && (replica.isBlocked === true || replica.failedToStart === true);
       const isOnlyReplica = this.#parts.nodes.replicasOf(name).length <= 1;
       const links = isDown && {
-        isOutage: isOnlyReplica && state !== 'healthy' && replica.isServing !== true,
+        isOutage: isOnlyReplica && state !== 'healthy' && replica.isServing !== true && replica.isReachable !== true,
         explains: [fact('serving', name)],
         dependsOn: [
           fact('storing', this.#parts.volumes.setOf(name)),

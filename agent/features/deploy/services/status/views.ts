@@ -7,11 +7,12 @@ import type { ServiceSpec } from '../public/spec.ts';
 import { leftBehind } from '../replicas/left-data.ts';
 import type { Reports } from '../cluster/nodes.ts';
 import type { Parts } from '../cluster/parts.ts';
+import { describeExited, exitedContainers } from './exited.ts';
 import { stallOf } from './problems.ts';
 import type { Definition } from '../records/records.ts';
 import { versionOf, isGlobal } from '../public/versions.ts';
 import { nodesAwaitingReplica, whyIncomplete } from '../cluster/global-services.ts';
-import { describeWithheld, replicasWanted } from '../public/state-words.ts';
+import { describeWithheld, isSettled, replicasWanted } from '../public/state-words.ts';
 import { isAway } from '#agent/platform/peers/absence.ts';
 
 export function listServices(
@@ -71,6 +72,7 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
         aid: replica.node,
         version: replica.version,
         ...status,
+        ...asExited(exitedContainers(records, name, { version: replica.version, ...status })),
         ...asFailingInPart(status),
         ...asFollowingStops(spec, status),
         ...(replica.isMonitored === true && { isMonitored: true }),
@@ -115,6 +117,10 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
     leftBehind: leftBehind(parts, name).map(({ node, path }) => ({ node: nodes.nameOf(node), path })),
   };
   return { ...view, state: stateOf(view) };
+}
+
+function asExited(containers: readonly string[]): Partial<ServiceView['replicas'][number]> {
+  return containers.length === 0 ? {} : { state: 'exited', detail: describeExited(containers) };
 }
 
 /**
@@ -164,5 +170,6 @@ function stateOf({
   )
     return 'updating';
   if (pendingOn !== undefined) return 'starting';
-  return replicas.filter(({ state }) => state === 'healthy').length === wanted ? 'healthy' : 'starting';
+  if (replicas.filter(isSettled).length !== wanted) return 'starting';
+  return replicas.some(({ state }) => state === 'exited') ? 'exited' : 'healthy';
 }

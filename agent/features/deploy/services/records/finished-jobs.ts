@@ -1,0 +1,133 @@
+/**
+ * Which containers of an app have finished, so that a boot or a move does not run them again. The node's disk has the
+ * record, so that it needs no quorum, and the store has a copy, so that it follows the app to another node.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import type { Platform } from '#agent/platform/feature.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { type FeatureStore, ignoreLostQuorum } from '#agent/platform/store/store.ts';
+import { mustKeepRunning } from '#agent/platform/workloads/container-spec.ts';
+import { effectiveContainers } from '../public/containers.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import { isGlobal } from '../public/versions.ts';
+import { type Assignment, KEYS, type Records } from './records.ts';
+
+const finishedJobs = z.object({
+  /** The store revision that created the app. An app of the same name that was created later runs its jobs. */
+  created: z.int(),
+  version: z.string(),
+  containers: z.array(z.string()).readonly(),
+});
+type Jobs = z.infer<typeof finishedJobs>;
+
+const ownRecord = z.object({ jobs: finishedJobs, isPublished: z.boolean() });
+type OwnRecord = z.infer<typeof ownRecord>;
+
+export class FinishedJobs {
+  readonly #platform: Platform;
+  readonly #records: Records;
+  readonly #file: StateFile;
+  readonly #copies: FeatureStore<Jobs>;
+  readonly #publishing: { wake(): void };
+  /** By app. */
+  #own: ReadonlyMap<string, OwnRecord>;
+  /** The apps whose replica has left this node. Their records are deleted once the store has them. */
+  readonly #departed = new Set<string>();
+
+  constructor(platform: Platform, records: Records) {
+    this.#platform = platform;
+    this.#records = records;
+    this.#file = platform.state.file({ name: 'finished-jobs.json' });
+    this.#copies = platform.store.at(KEYS.finishedJobs, finishedJobs).cached();
+    const saved = this.#file.readJson((json) => z.record(z.string(), ownRecord).parse(json)).value;
+    this.#own = new Map(Object.entries(saved ?? {}));
+    this.#publishing = platform.loop('recording the finished jobs of apps', { every: 3 * LIMITS.checkMs }, () =>
+      this.#publish().catch(ignoreLostQuorum),
+    );
+  }
+
+  /** Returns the containers that a start of this version leaves out. Any trusted member can write the store's copy. */
+  of({ name, version, spec }: Assignment): readonly string[] {
+    // Early in a boot, this node's copy of the store may be older than its own record.
+    const created = this.#records.definitions.local.get(name)?.created ?? 0;
+    const isValid = (jobs: Jobs | undefined): boolean => jobs?.version === version && jobs.created >= created;
+    const { containers = [] } = [this.#own.get(name)?.jobs, this.#copyOf(name)].find(isValid) ?? {};
+    const specs = effectiveContainers(spec);
+    const isJob = (container: string): boolean => {
+      const { restart = 'always', restartsMax } = specs[container] ?? {};
+      return (restart !== 'always' || restartsMax !== undefined) && !mustKeepRunning(container, specs);
+    };
+    return containers.filter(isJob);
+  }
+
+  /** Whether `record` would change anything. */
+  differs({ name, version }: Assignment, containers: readonly string[]): boolean {
+    const own = this.#own.get(name)?.jobs;
+    const wereNone = ((own ?? this.#copyOf(name))?.containers.length ?? 0) === 0;
+    if (wereNone && containers.length === 0) return false;
+    return this.#departed.has(name) || !isDeepStrictEqual(own, this.#jobsOf(name, version, containers));
+  }
+
+  /** Records the finished jobs of a version whose data can no longer be undone. */
+  record({ name, version }: Assignment, containers: readonly string[]): void {
+    this.#set(name, { jobs: this.#jobsOf(name, version, containers), isPublished: false });
+    this.#departed.delete(name);
+    this.#publishing.wake();
+  }
+
+  /** Call this when a replica has left this node. As under Compose, the start of a stopped app runs its jobs again. */
+  onDeparture(assignment: Assignment): void {
+    const { name } = assignment;
+    if (!this.#own.has(name)) return;
+    const isStopped = this.#records.keepsContainers(name, this.#platform.members.self().aid);
+    if (isStopped) this.record(assignment, []);
+    this.#departed.add(name);
+    this.#publishing.wake();
+  }
+
+  async #publish(): Promise<void> {
+    for (const [name, own] of this.#own) {
+      const isDue = !own.isPublished && this.#follows(name) && !this.#isOvertaken(name, own.jobs);
+      if (isDue) await this.#copies.put(name, own.jobs);
+      if (this.#own.get(name) !== own) continue;
+      if (this.#departed.delete(name)) this.#set(name, undefined);
+      else if (!own.isPublished) this.#set(name, { ...own, isPublished: true });
+    }
+    const orphans = this.#copies.local.list('').entries.filter(({ key }) => !this.#follows(key));
+    if (orphans.length > 0 && this.#platform.members.self().leader)
+      for (const { key } of orphans) await this.#copies.delete(key);
+  }
+
+  /** Whether another node has recorded the jobs of the present version while this one was away. */
+  #isOvertaken(name: string, own: Jobs): boolean {
+    const copy = this.#copyOf(name);
+    const { replicas } = this.#records.placementOf(name);
+    return copy?.version !== own.version && replicas.some(({ version }) => version === copy?.version);
+  }
+
+  #jobsOf(name: string, version: string, containers: readonly string[]): Jobs {
+    const created = this.#records.definitions.local.get(name)?.created ?? 0;
+    return { created: Math.max(created, this.#own.get(name)?.jobs.created ?? 0), version, containers };
+  }
+
+  #copyOf(name: string): Jobs | undefined {
+    return this.#follows(name) ? this.#copies.local.get(name)?.value : undefined;
+  }
+
+  /** Whether the app has one replica, which may move. Otherwise each replica runs its own jobs. */
+  #follows(name: string): boolean {
+    const spec = this.#records.definitions.local.get(name)?.value.spec;
+    return spec !== undefined && spec.replicas <= 1 && !isGlobal(spec) && !isRemote(this.#platform.members.self());
+  }
+
+  #set(name: string, record: OwnRecord | undefined): void {
+    const next = new Map(this.#own);
+    if (record === undefined) next.delete(name);
+    else next.set(name, record);
+    if (next.size > 0) this.#file.writeJson(Object.fromEntries(next));
+    else this.#file.remove();
+    this.#own = next;
+  }
+}

@@ -1,0 +1,100 @@
+/** An exit with 0 is no failure of a job, what has finished stays finished, and an app that has exited is not healthy. */
+import assert from 'node:assert/strict';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { IMAGE } from '../app.ts';
+import { inject } from '../faults.ts';
+import { followFirstRemedy, problemsOf } from '../first-remedy.ts';
+import { SHARED_FOLDER } from '../os/files.ts';
+import { sleep } from '../os/time.ts';
+import { Owner } from '../owner.ts';
+import type { Scenario, World } from '../world.ts';
+
+const COMMON = { image: IMAGE, volumes: ['data:/data'] };
+const WEB = { ...COMMON, restart: 'always', ports: ['8081:8080'] };
+const JOB = { ...COMMON, environment: { JOB: 'x' } };
+const AFTER_JOB = { ...WEB, depends_on: { load: { condition: 'service_completed_successfully' } } };
+
+function up(world: World, services: object) {
+  const folder = `${SHARED_FOLDER}/shop`;
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(`${folder}/compose.yaml`, JSON.stringify({ services, volumes: { data: {} } }));
+  return world.robonet(`app up ${folder} --yes`);
+}
+
+const isWeb = ({ context }) => context.container === 'web';
+const holderOf = (world: World) => world.machines.find((machine) => machine.programs('shop').some(isWeb));
+const webOf = (world: World) => holderOf(world)?.programs('shop').find(isWeb);
+const stateOf = async (world: World) => (await world.terminal().api('services.list'))[0].state;
+const exitedProblem = async (world: World) => (await problemsOf(world)).find(({ code }) => code === 'SERVICE_EXITED');
+
+/** How often the job has run, once the app is healthy again. */
+async function runsOf(world: World): Promise<number> {
+  await sleep(10_000);
+  assert(await world.until(async () => webOf(world) !== undefined && (await stateOf(world)) === 'healthy'));
+  return webOf(world).context.volumes.get('/data').read('runs').length;
+}
+
+export const scenarios: Record<string, Scenario> = {
+  async 'a job that is always restarted undoes no update, and is no crash loop'(world) {
+    await Owner.setUp(world, 1, 0);
+    await up(world, { web: WEB });
+    const { code, err } = await up(world, { web: WEB, sync: { ...JOB, restart: 'always' } });
+    assert.equal(code, 0, err);
+    await sleep(30_000);
+    assert((await runsOf(world)) > 10);
+    assert.doesNotMatch((await world.robonet('status')).out, /failing|exited|undone/);
+  },
+
+  async 'a finished job runs again only for a new version, or after a stop'(world) {
+    await Owner.setUp(world, 1, 0);
+    await up(world, { load: JOB, web: AFTER_JOB });
+    await inject(world, 'power-cut', world.machines[0], 5_000);
+    assert.equal(await runsOf(world), 1);
+    const failed = await up(world, { load: JOB, web: { ...AFTER_JOB, environment: { BEHAVIOUR: 'exits' } } });
+    assert.match(failed.err, /was undone/);
+    assert.equal(await runsOf(world), 1);
+    await world.must('app restart shop --yes');
+    assert.equal(await runsOf(world), 2);
+    await world.must('app stop shop --yes');
+    await world.must('app start shop --yes');
+    assert.equal(await runsOf(world), 3);
+    await world.must('app down shop --yes');
+    await up(world, { load: JOB, web: AFTER_JOB });
+    assert.equal(await runsOf(world), 4);
+  },
+
+  async 'a finished job stays finished through a move and a failover'(world) {
+    await Owner.setUp(world, 3, 0);
+    await up(world, { load: JOB, web: AFTER_JOB });
+    assert.equal(await runsOf(world), 1);
+    const target = world.machines.findLast((machine) => machine !== holderOf(world));
+    await world.must(`volume move shop --to ${target.name}`);
+    assert.deepEqual([await runsOf(world), holderOf(world).name], [1, target.name]);
+    await sleep(20_000);
+    await inject(world, 'power-cut', target, 90_000);
+    assert.equal(await runsOf(world), 1);
+    assert.notEqual(holderOf(world), target);
+  },
+
+  async 'an app that has exited is reported until it is restarted, stopped or accepted'(world) {
+    await Owner.setUp(world, 1, 0);
+    const onHost = { ...COMMON, network_mode: 'host' };
+    const quit = async () => {
+      webOf(world).context.exit(0);
+      await sleep(15_000);
+      assert.equal(await stateOf(world), 'exited');
+      assert.match((await world.robonet('status')).out, /^warning .*shop has exited/m);
+    };
+    await up(world, { web: onHost, db: { ...COMMON, restart: 'always' } });
+    await quit();
+    await followFirstRemedy(world, await exitedProblem(world));
+    assert(await world.until(async () => (await stateOf(world)) === 'healthy' && !(await exitedProblem(world))));
+
+    await up(world, { web: COMMON });
+    await quit();
+    await world.must('status accept SERVICE_EXITED');
+    await sleep(10_000);
+    assert.equal(await exitedProblem(world), undefined);
+    assert.match((await world.robonet('status --verbose')).out, /0 of 1 service healthy, 1 exited/);
+  },
+};
