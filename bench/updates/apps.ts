@@ -61,7 +61,11 @@ export interface Failure {
 export const EXIT = 'exit 1';
 export const FAILURES: readonly Failure[] = [
   { name: 'exit, restart: always', script: EXIT, container: { restart: 'always' } },
-  { name: 'failed health check', container: { healthcheck: { test: 'false', interval: '1s', retries: 2 } }, settings: { start_period: '8s' } },
+  {
+    name: 'failed health check',
+    container: { healthcheck: { test: 'false', interval: '1s', retries: 2 } },
+    settings: { start_period: '8s' },
+  },
   { name: 'exit, no restart policy', script: EXIT, container: {} },
   {
     name: 'hang',

@@ -98,7 +98,8 @@ test("a client of a container in the host's network never reaches a version that
       volumes: ['data:/data'],
       ...more,
     };
-    const compose = JSON.stringify({ services: { web }, volumes: { data: {} } });
+    const deadline = 'healthcheck' in more ? { start_period: '20s' } : {};
+    const compose = JSON.stringify({ services: { web }, volumes: { data: {} }, 'x-robonet': deadline });
     return sh(
       `mkdir -p ../home; cd ../home; cat >compose.yaml; robonet app up --on ${node} --yes || true`,
       'a',

@@ -343,7 +343,8 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     const isUnstarted = unstarted.includes(name) || !containers.some((each) => each.name === name);
     const isPrepared = folder.read(`${name}.hosts`) !== undefined;
     const hasFinishedBefore = !isPrepared && folder.read(`${name}.exit`) !== undefined;
-    if (!isUnstarted && !isPrepared && !hasFinishedBefore) throw new Error(`container ${name} has not been started yet`);
+    if (!isUnstarted && !isPrepared && !hasFinishedBefore)
+      throw new Error(`container ${name} has not been started yet`);
     this.#oneOffs = (this.#oneOffs + 1) % ONE_OFF_HOSTS.count;
     const id = `_run-${randomBytes(4).toString('hex')}`;
     const container = podmanName(service, id);
@@ -385,8 +386,7 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
       const { name, isPermanent } = container;
       const unit = units[index] ?? {};
       folder.writeText(`${name}.restarts`, unit['NRestarts'] ?? '0');
-      const isDone =
-        !isPermanent && previous.version === next.version && hasCompleted(container, folder);
+      const isDone = !isPermanent && previous.version === next.version && hasCompleted(container, folder);
       return isDone || !hasEnded(unit) ? name : [];
     });
   }

@@ -104,7 +104,9 @@ function afterExit(spec, awaited?, moreFiles = {}) {
   return (SubState, restarts = 0, exit = 'exited 0') => {
     files['db.exit'] = exit;
     const parent = { LoadState: 'loaded', SubState: 'exited', ExecMainPID: '7' };
-    showUnits.mockReset().mockResolvedValue([parent, {}, { LoadState: 'loaded', SubState, NRestarts: String(restarts) }]);
+    showUnits
+      .mockReset()
+      .mockResolvedValue([parent, {}, { LoadState: 'loaded', SubState, NRestarts: String(restarts) }]);
     return monitor.observe();
   };
 }

@@ -155,7 +155,9 @@ export class ContainerMonitor {
     const figures = Object.fromEntries(containers.map((each) => [each.name, this.#figuresOf(each)]));
     const usages = Object.values(figures);
     const sum = (key: 'cpuSeconds' | 'memoryBytes'): number => usages.reduce((total, each) => total + each[key], 0);
-    const pids = inState('running', 'healthy').filter((each) => lasting.includes(each)).map(({ name }) => ({ name, pid: this.#pidOf(name) }));
+    const pids = inState('running', 'healthy')
+      .filter((each) => lasting.includes(each))
+      .map(({ name }) => ({ name, pid: this.#pidOf(name) }));
     const ofContainer = unready && `container ${unready.name} is ${unready.state}`;
     return {
       version: !isStarting && (isUnfinished || wasStopped) ? PARTLY_STOPPED : version,
@@ -174,8 +176,7 @@ export class ContainerMonitor {
       notListening,
       findExited: () => pids.find(({ pid }) => !isRunning(pid))?.name,
       hasBrokenDns: names === 'unhealthy',
-      unready:
-        names === 'unhealthy' ? NAME_PROBLEMS[names] : (waiting ?? ofContainer ?? NAME_PROBLEMS[names]),
+      unready: names === 'unhealthy' ? NAME_PROBLEMS[names] : (waiting ?? ofContainer ?? NAME_PROBLEMS[names]),
     };
   }
 

@@ -1,6 +1,6 @@
 /** An app of two containers with a volume each, and the truth about it: every write that it has acknowledged. */
 import type { SimMachine } from './machine.ts';
-import {type AppProgram, type Behaviour, HANG_DEADLINE } from './program.ts';
+import { type AppProgram, type Behaviour, HANG_DEADLINE } from './program.ts';
 
 export const IMAGE = 'localhost/tiny:1';
 /** In both volumes: the number of the last write. */

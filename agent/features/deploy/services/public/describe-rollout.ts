@@ -25,7 +25,9 @@ export function describeRollout(
   const pending = isUnderWay ? [] : (view.pendingOn ?? []);
   const lines = [
     `${name}: ${healthy.length} of ${replicasWanted(view)} replicas healthy${healthy.length > 0 ? ` on ${healthy.join(', ')}` : ''}`,
-    ...replicas.flatMap(({ node, state, detail }) => (state === 'exited' ? `It has exited on ${node}: ${detail ?? ''}.` : [])),
+    ...replicas.flatMap(({ node, state, detail }) =>
+      state === 'exited' ? `It has exited on ${node}: ${detail ?? ''}.` : [],
+    ),
     ...pinned.map(({ node }) => `${node} is pinned to another version.`),
     ...stoppedOn.map((node) => `It stays stopped on ${node}.`),
     ...links.map((link) => `  ${link}`),

@@ -121,7 +121,9 @@ export function troubleOf(
 function confirmedState(app: ServiceView, { obligations, problems }: Verdict): Cell {
   const isUnknown = isOutOfReach(problems, app.name) && !isDown(problems, app.name);
   if (isUnknown) return { text: 'out of reach', tone: 'warning' };
-  const hasServingReplica = app.replicas.some(({ state, isServing, isReachable }) => state === 'healthy' || isServing === true || isReachable === true);
+  const hasServingReplica = app.replicas.some(
+    ({ state, isServing, isReachable }) => state === 'healthy' || isServing === true || isReachable === true,
+  );
   const isOutage =
     isDown(problems, app.name) ||
     (app.state === 'degraded' && !hasServingReplica && !app.replicas.some(({ isAway }) => isAway));

@@ -373,7 +373,8 @@ async function awaitHealthy(name: string, api: ApiCaller): Promise<void> {
     const started = app?.replicas.filter(
       ({ containers }) => containers !== undefined || app.spec.containers === undefined,
     );
-    if (app?.spec.replicas === 0 || started?.some(({ state }) => state === 'healthy' || state === 'exited') === true) return;
+    if (app?.spec.replicas === 0 || started?.some(({ state }) => state === 'healthy' || state === 'exited') === true)
+      return;
     await systemClock.sleep(SECOND);
   }
   throw new Error(`its data is back, but it is not healthy yet; see \`robonet service list ${name}\``);

@@ -20,7 +20,9 @@ export async function workingNow(platform: Platform): Promise<Observed> {
   const { aid } = platform.members.self();
   const services = platform.featuresInUse().includes('services') ? await platform.api.call('services.list', {}) : [];
   const own = services.flatMap(({ name, replicas }) =>
-    replicas.filter((replica) => replica.aid === aid).map(({ state }) => ({ name, isHealthy: state === 'healthy' || state === 'exited' })),
+    replicas
+      .filter((replica) => replica.aid === aid)
+      .map(({ state }) => ({ name, isHealthy: state === 'healthy' || state === 'exited' })),
   );
   return {
     services: own.filter(({ isHealthy }) => isHealthy).map(({ name }) => name),
