@@ -38,7 +38,7 @@ export const scenarios: Record<string, Scenario> = {
   async 'a job that is always restarted undoes no update, and is no crash loop'(world) {
     await Owner.setUp(world, 1, 0);
     await up(world, { web: WEB });
-    const { code, err } = await up(world, { web: WEB, sync: { ...JOB, restart: 'always' } });
+    const { code, err } = await up(world, { sync: { ...JOB, restart: 'always' }, web: WEB });
     assert.equal(code, 0, err);
     await sleep(30_000);
     assert((await runsOf(world)) > 10);
