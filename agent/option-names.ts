@@ -180,6 +180,7 @@ declare module '#core/node/command-line/invocation.ts' {
     nextKey: true;
     node: true;
     on: true;
+    onUnhealthy: true;
     operator: true;
     out: true;
     outputDir: true;
