@@ -76,6 +76,20 @@ export const scenarios: Record<string, Scenario> = {
     assert.notEqual(holderOf(world), target);
   },
 
+  async 'a server that exits with 0 during a shutdown starts at the next boot'(world) {
+    await Owner.setUp(world, 1, 0);
+    await up(world, { web: COMMON });
+    const [machine] = world.machines;
+    machine.workloads.manager.isSystemStopping = true;
+    webOf(world).context.exit(0);
+    await sleep(10_000);
+    const boot = inject(world, 'power-cut', machine, 5_000);
+    await sleep(1_000);
+    machine.workloads.manager.isSystemStopping = false;
+    await boot;
+    assert(await world.until(() => webOf(world)));
+  },
+
   async 'an app that has exited is reported until it is restarted, stopped or accepted'(world) {
     await Owner.setUp(world, 1, 0);
     const onHost = { ...COMMON, network_mode: 'host' };

@@ -1,0 +1,49 @@
+import { expect, test, vi } from 'vitest';
+import { serviceSpec } from '../public/spec.ts';
+import { FinishedJobs } from './finished-jobs.ts';
+
+const spec = serviceSpec.parse({
+  containers: {
+    load: { image: 'load', restart: 'no' },
+    web: { image: 'web', restart: 'no', ports: [{ host: 80, container: 80 }] },
+    sync: { image: 'sync' },
+  },
+});
+const SHOP = { name: 'shop', version: 'v1', spec };
+
+/** Returns a node on which the app was created at revision 5. `startAgent` keeps its disk and its store. */
+function node(copy?) {
+  const state = { file: undefined, definitions: new Map([['shop', { created: 5, value: { spec } }]]), publish: null };
+  const copies = { local: { get: () => copy && { value: copy }, list: () => ({ entries: [] }) }, put: vi.fn() };
+  const file = { readJson: () => ({ value: state.file }), writeJson: (json) => Object.assign(state, { file: json }) };
+  const platform = {
+    state: { file: () => file },
+    store: { at: () => ({ cached: () => copies }) },
+    members: { self: () => ({}) },
+    loop: (_name, _options, publish) => Object.assign(state, { publish, wake: vi.fn() }),
+  };
+  const records = { definitions: { local: state.definitions }, placementOf: () => ({ replicas: [{ version: 'v2' }] }) };
+  return { state, copies, startAgent: () => new FinishedJobs(platform, records) };
+}
+
+test('a finished job is known after a boot without the store, but not for another version or a later app', () => {
+  const { state, startAgent } = node();
+  startAgent().record(SHOP, ['load']);
+  state.definitions.clear();
+  const jobs = startAgent();
+  expect([jobs.of(SHOP), jobs.of({ ...SHOP, version: 'v2' })]).toEqual([['load'], []]);
+  state.definitions.set('shop', { created: 9, value: { spec } });
+  expect(jobs.of(SHOP)).toEqual([]);
+});
+
+test('a record in the store cannot keep a server or a restarted container from starting', () => {
+  const { startAgent } = node({ created: 5, version: 'v1', containers: ['load', 'web', 'sync'] });
+  expect(startAgent().of(SHOP)).toEqual(['load']);
+});
+
+test("a node that was away does not overwrite the record of the app's present version", async () => {
+  const { state, copies, startAgent } = node({ created: 5, version: 'v2', containers: ['load'] });
+  startAgent().record(SHOP, ['load']);
+  await state.publish();
+  expect(copies.put).not.toHaveBeenCalled();
+});
