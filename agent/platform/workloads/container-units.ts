@@ -1,4 +1,5 @@
 /** The systemd units of a service with containers. */
+import { Mutex } from 'async-mutex';
 import { SECOND } from '#core/time/time.ts';
 import { systemClock } from '../time/clock.ts';
 import { containerUnit } from './container-arguments.ts';
@@ -37,8 +38,14 @@ export function isStopping({ SubState = '', Job = '' }: Unit): boolean {
 export const launchErrorOf = (output: string): string =>
   output.split('\n').findLast((line) => !/^$|level=warning|^Job for|^See /.test(line)) ?? '';
 
+/**
+ * One query runs at a time. systemd runs its jobs only while it has no request to serve, so on a busy node the
+ * overlapping polls of many services would delay the very stops and starts that they wait for.
+ */
+const queries = new Mutex();
+
 export async function showUnits(names: readonly string[]): Promise<readonly Unit[]> {
-  const shown = await run(['systemctl', 'show', `--property=${PROPERTIES}`, ...names]);
+  const shown = await queries.runExclusive(() => run(['systemctl', 'show', `--property=${PROPERTIES}`, ...names]));
   return shown
     .split('\n\n')
     .map((block) =>
