@@ -94,7 +94,10 @@ async function prepare(ageMs = WRITEBACK_MS) {
   await sleep(ageMs);
   await until('the apps that may fail over have a complete standby', async () => {
     const volumes = await volumesOn('a');
-    expect(MOBILE.filter((name) => !volumes.get(name).copies.some(({ isComplete }) => isComplete))).toEqual([]);
+    const waiting = MOBILE.map((name) => volumes.get(name)).filter(
+      ({ copies }) => !copies.some(({ isComplete }) => isComplete),
+    );
+    expect(waiting, JSON.stringify(waiting)).toEqual([]);
     return true;
   });
   await saveEverywhere();

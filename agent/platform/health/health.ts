@@ -36,8 +36,6 @@ export type Spare =
       readonly behindMs?: Millis | undefined;
       /** True if it has not taken over because it may lack what the service had synced. */
       readonly isIncomplete?: boolean | undefined;
-      /** True if the service mounts a writable file. The copy lacks what it has saved beside that. */
-      readonly mountsFile?: boolean | undefined;
     }
   | { readonly kind: 'backup' | 'none' };
 

@@ -32,7 +32,7 @@ import {
   portLabel,
   specsOf,
 } from './container-plan.ts';
-import { upgradeRemoval } from './migrations.ts';
+import { journalRegistrations, upgradeRemoval } from './migrations.ts';
 import { awaitStarts, bindTo, hasEnded, launchErrorOf, showUnits, starterUnit, stopUnits } from './container-units.ts';
 import type { ContainerGroup, ExecOptions, Job, JobState, ServiceNetwork } from './containers.ts';
 import { DockerNeighbours } from './docker-neighbours.ts';
@@ -241,6 +241,8 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     for (const service of services)
       if (existsSync(join(NETWORKS_FOLDER, `robonet-${service}.json`)))
         await runAsRoot('update of a firewall', ['/bin/sh', '-c', networkScript(service, 'add_sandbox_chain')]);
+    for (const command of services.flatMap((service) => journalRegistrations(this.#folderOf(service))))
+      await runAsRoot('registration of mounted files', command);
   }
 
   /** Runs a command in the service's container that starts last. */

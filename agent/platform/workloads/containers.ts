@@ -8,6 +8,8 @@ export const CONTAINERS_SKILL = 'containers';
 export const CONTAINER_DATA = '/var/lib/robonet-containers';
 /** `$RECORDS` in shell/sync-gate/ungated-data.pl. */
 export const UNGATED_DATA = `${CONTAINER_DATA}/.ungated`;
+/** Names the mounted files whose journals belong into each snapshot (shell/stored-files.sh). */
+export const JOURNAL_REGISTRY = `${UNGATED_DATA}/.journals`;
 export const IMAGE_REPOSITORY = 'localhost/robonet';
 
 /** The range of the peers' virtual addresses, which is reserved for benchmarks (RFC 2544) and so not routed. */

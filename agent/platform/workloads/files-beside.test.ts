@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { hash } from 'node:crypto';
 import {
   existsSync,
   mkdirSync,
@@ -17,7 +18,7 @@ import { SUBPATHS } from './container-mounts.ts';
 import { networkScript } from './container-network.ts';
 import { containerFiles } from './container-script.ts';
 import { CONTAINER_DATA } from './containers.ts';
-import { upgradeRemoval } from './migrations.ts';
+import { journalRegistrations, upgradeRemoval } from './migrations.ts';
 
 const WAL = { 'layer/own/app/app.db-wal': 'commits' };
 const LOG = { 'layer/own/app/log': 'line' };
@@ -181,6 +182,49 @@ test('the volume has no copy of a WAL while the container runs', () => {
   expect(unstored(node)).toBe('/app/app.db-wal\n');
 });
 
+/** The copy of a WAL that a snapshot of the running container has. */
+const journalsIn = (volume, wal) => ({
+  [`${volume}/app.db`]: 'pages',
+  [`${volume}/.robonet-beside/web/app.db.journals/journals`]: 'versions',
+  [`${volume}/.robonet-beside/web/app.db.journals/stored.app.db-wal`]: wal,
+  [`${volume}/.robonet-beside/web/app.db.journals/stamp`]: `-> 5 ${hash('md5', 'pages')}`,
+});
+const REGISTRATION = 'data/.ungated/.journals/robonet-notes.web/volume_app.db';
+
+test.each([
+  ['a stop', WAL, ['exited']],
+  ['a power cut', WAL, []],
+  ['a stop with an empty WAL', { 'layer/own/app/app.db-wal': '' }, ['exited']],
+])('a container gets the WAL of a snapshot that was restored after %s', (_case, files, actions) => {
+  const node = nodeWith({ names: '', ...journalsIn('restored', 'earlier commits') });
+  node.container('run');
+  node.write(files);
+  for (const action of actions) node.container(action);
+  node.container('run', { volume: 'restored' });
+  expect(node.read('layer/own/app/app.db-wal')).toBe('earlier commits');
+});
+
+test.each([
+  ['a stop', ['exited']],
+  ['a power cut', []],
+])('a journal that the app has deleted does not return after %s', (_case, actions) => {
+  const { container, read } = runningWith(journalsIn('volume', 'outdated'));
+  for (const action of actions) container(action);
+  container('run');
+  expect(read('layer/own/app/app.db-wal')).toBeUndefined();
+});
+
+test.each([
+  ['stops', (node) => node.container('exited')],
+  ['is kept', (node) => node.sh(networkScript('notes', 'remove_service'))],
+])('snapshots get the journals of a container until it %s', (_case, end) => {
+  const node = runningWith(WAL);
+  const fields = ['notes', `${node.root}/layer/own`, '/app/app.db', `${node.root}/volume`, 'app.db'];
+  expect(node.read(REGISTRATION)).toBe([...fields, '.robonet-beside/web/app.db.journals', ''].join('\0'));
+  end(node);
+  expect(node.read(REGISTRATION)).toBeUndefined();
+});
+
 test('a WAL is given to a database whose time alone has changed', () => {
   const { sh, container, read } = runningWith(WAL);
   container('exited');
@@ -288,6 +332,7 @@ test('a service that 0.7 started keeps a container with a WAL', () => {
 test('a container that 0.7 started passes its WAL on to the one that replaces it', () => {
   const { root, sh, read, write, container } = nodeWith({ ...WAL, 'plan.json': '{"containers":[{"name":"web"}]}' });
   const script = String.raw`NAME=web container=robonet-notes.web FILLING=.filling
+inspect() { echo running; }
 enter_folder() { mkdir -p "$1" && cd "$1"; }
 prepare_mounts() {
   hold_file '${SUBPATHS}/notes.web.0' '${root}/volume' 'app.db'
@@ -305,6 +350,8 @@ action=$1
 "on_$action"`;
   write({ 'web.sh': script });
   upgradeRemoval('notes', new ServiceFolder(root));
+  for (const [, , action] of journalRegistrations(new ServiceFolder(root))) sh(read('web.sh'), action);
+  expect(read(REGISTRATION)).toContain('/app/app.db');
   for (const action of ['exited', 'run']) sh(read('web.sh'), action);
   expect(read(`${STORE}/app.db.companions/stored.app.db-wal`)).toBeUndefined();
   sh(read('web.sh'), 'exited');

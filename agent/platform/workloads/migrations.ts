@@ -27,6 +27,9 @@ export function isPlannedServer(container: PlannedContainer & { readonly isServe
 }
 
 const KEEP = 'with_containers keep_containers';
+const REGISTRATION = `register_file() { select_file journals "$@" && register; }
+on_register() { [ "$(inspect '{{.State.Status}}')" != running ] || { read_layers && each_file register_file; }; }
+`;
 const REMOVAL = '\nremove_service() {\n';
 
 /**
@@ -41,6 +44,15 @@ export function upgradeRemoval(service: string, folder: ServiceFolder): void {
   folder.writeText('start', script.replace(REMOVAL, `${REMOVAL}  sh ./keep || return # ${KEEP}\n`));
 }
 
+/** Returns the commands that put the journals of running containers that release 0.7 started into snapshots. */
+export function journalRegistrations(folder: ServiceFolder): readonly (readonly string[])[] {
+  return folder
+    .readPlan()
+    .containers.map(({ name }) => `${name}.sh`)
+    .filter((name) => folder.read(name)?.includes(REGISTRATION) === true)
+    .map((name) => folder.script(name, 'register'));
+}
+
 /** Makes the script of a container that release 0.7 started store those files at a stop, and restore them at a start. */
 function upgradeContainer(service: string, name: string, folder: ServiceFolder): void {
   const script = folder.read(name);
@@ -52,7 +64,7 @@ function upgradeContainer(service: string, name: string, folder: ServiceFolder):
   if (files.length === 0) return;
   const variables = shellVariables({ SERVICE: service, SETTINGS: 'unknown', SUBPATHS, UNGATED_DATA });
   const removal = 'remove() { store_files || true; discard_container "$container" "$(cat ./network)"; }\n';
-  const added = variables + eachFileFunction(files) + KEEP_FUNCTIONS + STORE_FUNCTIONS + removal;
+  const added = variables + eachFileFunction(files) + KEEP_FUNCTIONS + STORE_FUNCTIONS + removal + REGISTRATION;
   const upgraded = script
     .replace('\n  echo "$LABEL" >"$NAME.settings"\n', '$&  restore_files\n')
     .replace('\n    is_stopped || remove\n  fi\n', '$&  store_files || true\n')

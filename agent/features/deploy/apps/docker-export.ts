@@ -13,7 +13,10 @@ export const PROJECT_FOLDER = 'project';
 const SEEDS = '/.robonet';
 
 export const volumeFile = (volume: string): string => `volume-${volume}.tar`;
-/** An archive with only the volume's top folder, whose owner and mode Docker does not take from `volumeFile`. */
+/**
+ * An archive that goes on top of `volumeFile`. It has the volume's top folder, whose owner and mode Docker does not take
+ * from that, and the databases to which their journals were applied.
+ */
 export const ownerFile = (volume: string): string => `owner-${volume}.tar`;
 export const imageFile = (digest: string): string => `image-${digest.slice('sha256:'.length, 19)}.tar`;
 

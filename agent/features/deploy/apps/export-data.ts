@@ -1,10 +1,10 @@
 /** The part of `robonet app export --with-data` that fetches an app's volumes and images. */
-import { createReadStream, mkdirSync, writeFileSync } from 'node:fs';
+import { createReadStream, mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { type ExportedImage, exportImage } from '#agent/features/deploy/images/public/export-image.ts';
-import { tarOf } from '#agent/features/deploy/images/public/tar-archive.ts';
+import { type ArchiveEntry, tarOf } from '#agent/features/deploy/images/public/tar-archive.ts';
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
 import { readSource, refusal } from '#agent/features/deploy/services/public/compose/read-source.ts';
 import { PRIVATE_VALUES } from '#agent/features/deploy/services/public/containers.ts';
@@ -14,7 +14,7 @@ import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import { child, entriesOf } from '#agent/lib/compose/field.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { type ContainerSpec, mountsWritableFile } from '#agent/platform/workloads/container-spec.ts';
+import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -31,7 +31,7 @@ import {
   volumeFile,
   volumesOf,
 } from './docker-export.ts';
-import { besideRunning, besideStopped } from './export-files-beside.ts';
+import { recoverDatabases, writableFilesOf } from './export-files-beside.ts';
 import { containerNames, findApp } from './find-app.ts';
 
 /** Host paths that belong to the system, and hold none of an app's data. */
@@ -87,7 +87,6 @@ export async function planDataExport(client: AgentClient, order: Order, context:
     const seeds = [...volumesOf(spec), ...(container === running[0] ? ofInactive : [])];
     const image = await exportImage(client, spec.pin, signal);
     omitted.push(...foldersOutsideVolumes(container, spec, image));
-    if (app.spec.replicas > 0) omitted.push(...besideRunning(container, spec));
     const isInRegistry = listed.some((each) => each.digest === digest && !each.isPushed);
     if (isInRegistry)
       return {
@@ -124,7 +123,6 @@ export async function planDataExport(client: AgentClient, order: Order, context:
   });
   const save = (file: string, content: AsyncIterable<Uint8Array>): Promise<void> =>
     writeFile(join(dataFolder, file), withProgress(content, context, { bytes: 0 }), { mode: 0o600, flush: true });
-  const mountsFile = containers.some(({ spec }) => mountsWritableFile(spec));
   const write = async (): Promise<void> => {
     mkdirSync(dataFolder, { mode: 0o700 });
     // One snapshot has all replicated volumes as of the same instant.
@@ -135,8 +133,11 @@ export async function planDataExport(client: AgentClient, order: Order, context:
       output.note(printable(`Copying the volume ${volume}.`));
       const input = { volume: `${set}/${volume}`, snapshot: isLocal ? undefined : snapshot };
       await save(volumeFile(volume), client.stream('volumes.export', input, { signal }));
-      if (mountsFile) omitted.push(...(await besideStopped(join(dataFolder, volumeFile(volume)))));
-      await save(ownerFile(volume), await topFolderOf(join(dataFolder, volumeFile(volume)), volume));
+      const archive = join(dataFolder, volumeFile(volume));
+      using scratch = mkdtempDisposableSync(join(dataFolder, 'scratch-'));
+      const recovery = await recoverDatabases(archive, writableFilesOf(containers, volume), scratch.path);
+      omitted.push(...recovery.omitted);
+      await save(ownerFile(volume), await topFolderOf(archive, volume, recovery.databases));
     }
     for (const [file, image] of embedded) await save(file, image.files());
     for (const [path, text] of texts) writeFileSync(join(folder, path), text, { flush: true });
@@ -181,9 +182,16 @@ async function volumesToExport(
   return volumes;
 }
 
-/** Returns an archive with only the first entry of another, under a new name. */
-async function topFolderOf(archive: string, name: string): Promise<AsyncIterable<Uint8Array>> {
+/** Returns an archive with the first entry of another under a new name, and with `files` in that folder. */
+async function topFolderOf(
+  archive: string,
+  name: string,
+  files: readonly ArchiveEntry[],
+): Promise<AsyncIterable<Uint8Array>> {
   for await (const { header } of archiveEntries(createReadStream(archive)))
-    return tarOf([{ header: { ...header, name, pax: null } }]);
+    return tarOf([
+      { header: { ...header, name, pax: null } },
+      ...files.map((file) => ({ ...file, header: { ...file.header, name: `${name}/${file.header.name}` } })),
+    ]);
   throw new Error(`${archive} is empty`);
 }

@@ -1,21 +1,62 @@
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
+import { DatabaseSync } from 'node:sqlite';
 import { expect, onTestFinished, test } from 'vitest';
-import { besideRunning, besideStopped } from './export-files-beside.ts';
+import { packPath } from '#core/node/local-archive.ts';
+import { recoverDatabases } from './export-files-beside.ts';
 
-test('an export names the WAL in the volume of a stopped app', async () => {
+/** Exports a volume whose database has its only row in the WAL. `edit` runs before the stamp is made. */
+async function exported(kind, { edit = (_volume, _store) => undefined, stamp = undefined } = {}) {
   const folder = mkdtempSync(`${tmpdir()}/export-`);
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const store = `${folder}/volume/.robonet-beside/web/app.db.companions`;
+  const volume = `${folder}/volume`;
+  const store = `${volume}/.robonet-beside/web/app.db.${kind}`;
   mkdirSync(store, { recursive: true });
-  for (const path of [`${folder}/volume/app.db`, `${store}/stored.app.db-wal`, `${store}/unused.app.db-wal`])
-    writeFileSync(path, 'x'.repeat(300_000));
-  execFileSync('tar', ['-cf', `${folder}/volume.tar`, '-C', `${folder}/volume`, '.']);
-  expect(await besideStopped(`${folder}/volume.tar`)).toEqual([expect.stringMatching(/^app.db-wal, which Docker/)]);
+  using running = new DatabaseSync(`${folder}/app.db`);
+  running.exec("PRAGMA journal_mode = WAL; CREATE TABLE t (text); INSERT INTO t VALUES ('saved')");
+  copyFileSync(`${folder}/app.db`, `${volume}/app.db`);
+  for (const name of ['app.db-wal', 'app.db-shm']) copyFileSync(`${folder}/${name}`, `${store}/stored.${name}`);
+  edit(volume, store);
+  const bytes = readFileSync(`${volume}/app.db`);
+  symlinkSync(stamp ?? `${bytes.length} ${createHash('md5').update(bytes).digest('hex')}`, `${store}/stamp`);
+  await writeFile(`${folder}/volume.tar`, packPath(volume, '.'));
+  const files = [{ container: 'web', subpath: 'app.db' }];
+  const { databases, omitted } = await recoverDatabases(`${folder}/volume.tar`, files, folder);
+  const rows = await Array.fromAsync(databases, async ({ content }) => {
+    await writeFile(`${folder}/docker.db`, content);
+    using docker = new DatabaseSync(`${folder}/docker.db`);
+    return docker.prepare('SELECT text FROM t').get().text;
+  });
+  return { rows, omitted };
+}
+
+test.each([
+  ['stopped', 'companions'],
+  ['running', 'journals'],
+])('the exported database of a %s app has the commits of its WAL', async (_, kind) => {
+  expect(await exported(kind)).toEqual({ rows: ['saved'], omitted: [] });
 });
 
-test('an export of a running app names each writable mounted file', () => {
-  const mounts = [false, true].map((readOnly) => ({ type: 'volume', isFile: true, readOnly, target: `/${readOnly}` }));
-  expect(besideRunning('web', { mounts })).toEqual([expect.stringContaining('beside web:/false')]);
+function encrypt(volume, store) {
+  for (const path of [`${volume}/app.db`, `${store}/stored.app.db-wal`]) writeFileSync(path, 'encrypted'.repeat(500));
+}
+
+test.each([
+  ['belongs to other contents of the database', { stamp: '4096 other' }],
+  ['SQLite cannot apply', { edit: encrypt }],
+])('an export names a WAL that %s', async (_, options) => {
+  expect(await exported('companions', options)).toEqual({
+    rows: [],
+    omitted: [expect.stringMatching(/^app\.db-wal /)],
+  });
+});
+
+test('an export names a companion that is not a journal', async () => {
+  const edit = (_volume, store) => writeFileSync(`${store}/stored.app.db.old`, 'text');
+  expect(await exported('companions', { edit })).toEqual({
+    rows: ['saved'],
+    omitted: [expect.stringMatching(/^app\.db\.old /)],
+  });
 });

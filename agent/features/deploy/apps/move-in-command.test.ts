@@ -1,4 +1,5 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { hash } from 'node:crypto';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -15,7 +16,7 @@ test.each([
 });
 
 /** Stops a container that mounts /app/app.db and has these files in its own layer. `onStop` runs in that layer. */
-function stopWith(files, { onStop = ':', RW = true } = {}) {
+function stopWith(files, { onStop = ':', RW = true, isImported = true } = {}) {
   const folder = mkdtempSync(`${tmpdir()}/docker-`);
   onTestFinished(() => {
     vi.unstubAllEnvs();
@@ -30,17 +31,30 @@ cd ${folder}/layer
 case $1 in
   stop) ${onStop} ;;
   diff) find . -mindepth 1 -printf 'A /%P\\n' ;;
-  cp) [ -e ../broken ] || exec tar -c ".\${2#*:}" ;;
+  cp) if [ "$3" != - ]; then cp ".\${2#*:}" "$3"; elif [ ! -e ../broken ]; then exec tar -c ".\${2#*:}"; fi ;;
 esac`;
   writeFileSync(`${folder}/docker`, script, { mode: 0o755 });
-  writeFileSync(`${folder}/app.db`, '');
+  writeFileSync(`${folder}/app.db`, 'pages');
   vi.stubEnv('PATH', `${folder}:${process.env.PATH}`);
   const Mounts = [{ Type: 'bind', Source: `${folder}/app.db`, Destination: '/app/app.db', RW }];
-  return stopForCopy([{ Id: '1', Name: '/shop-db-1', container: 'db', HostConfig: { RestartPolicy: {} }, Mounts }]);
+  return stopForCopy(
+    [{ Id: '1', Name: '/shop-db-1', container: 'db', HostConfig: { RestartPolicy: {} }, Mounts }],
+    isImported ? [`${folder}/app.db`] : [],
+    folder,
+  );
 }
 
-test('refuses a container that has a write-ahead log beside a mounted file after its stop', async () => {
-  await expect(stopWith({ 'app.db-wal': 'row'.repeat(100_000) })).rejects.toThrow(
+test('puts the write-ahead log of a container into the volume of its mounted file', async () => {
+  const [[, volume]] = await stopWith({ 'app.db-wal': 'rows', 'app.db-shm': 'index' });
+  const store = `${volume}/.robonet-beside/db/app.db.companions`;
+  expect(readdirSync(store).sort()).toEqual(['stamp', 'stored.app.db-wal']);
+  expect(readFileSync(`${store}/stored.app.db-wal`, 'utf8')).toBe('rows');
+  expect(readlinkSync(`${store}/stamp`)).toBe(`5 ${hash('md5', 'pages')}`);
+  expect(readFileSync(`${volume}/app.db`, 'utf8')).toBe('pages');
+});
+
+test('refuses a write-ahead log beside a mounted file that gets no volume of its own', async () => {
+  await expect(stopWith({ 'app.db-wal': 'row'.repeat(100_000) }, { isImported: false })).rejects.toThrow(
     'db has /app/app.db-wal beside the mounted file /app/app.db',
   );
 });
@@ -55,5 +69,5 @@ test.each([
   ['only other files', { 'app.db': 'mount point', 'other.log': 'line', 'app.db.d/file': 'text' }, {}],
   ['a file beside a read-only mount', { 'app.db.bak': 'text' }, { RW: false }],
 ])('accepts a container with %s', async (_, files, options) => {
-  await expect(stopWith(files, options)).resolves.toBeUndefined();
+  await expect(stopWith(files, options)).resolves.toEqual(new Map());
 });

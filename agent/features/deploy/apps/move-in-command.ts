@@ -2,6 +2,7 @@
  * `robonet app up --from-docker`. It never changes Docker's data. It first stores the app stopped, with every approval,
  * and only then stops Docker's containers (docs/internals/deployments.md#moving-in).
  */
+import { mkdtempDisposableSync } from 'node:fs';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor, selectClient, socketPath } from '#agent/cli/connection.ts';
 import { applyChange } from '#agent/features/cluster/changes/public/apply.ts';
@@ -22,7 +23,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { requireNoFilesBeside } from './docker-files-beside.ts';
+import { includeFilesBeside } from './docker-files-beside.ts';
 import { requireKnownInternal, sharedWithDocker } from './docker-networks.ts';
 import {
   docker,
@@ -47,7 +48,14 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
   const inDocker = await dockerContainers();
   const containers = matchContainers(app, source.project ?? name, inDocker);
   await requireKnownInternal(client, app, containers);
-  await requireNoFilesBeside(containers.filter(({ State }) => !State.Running));
+  // /tmp may be in memory, and too small for a database.
+  using scratch = mkdtempDisposableSync('/var/tmp/robonet-move-');
+  const imported = [...app.files.values()];
+  await includeFilesBeside(
+    containers.filter(({ State }) => !State.Running),
+    imported,
+    scratch.path,
+  );
   const shared = sharedWithDocker(name, containers, inDocker);
   const images = new Map(containers.map(({ image, Image }) => [image, Image]));
   const fromDocker = await volumesToCopy(app, containers);
@@ -94,16 +102,16 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
       signal.throwIfAborted();
       output.note(`Stopping ${name} in Docker.`);
       stopped = containers;
-      await stopForCopy(containers);
+      const substitutes = await stopForCopy(containers, imported, scratch.path);
       // A program may write its files as it stops.
       const { source: files } = collectSource(readApp(reading.options));
-      const request = { ...requestFor(files, false), folder: files.directory };
+      const request = { ...requestFor(files, false), folder: files.directory, substitutes };
       return await runDeployment(request, invocation, context, { confirmed });
     } finally {
       output.note(await conclude(client, name, stopped).catch(messageOf));
     }
   };
-  return runLocalChange(
+  return await runLocalChange(
     { plan: { steps, warnings: [...remarks, ...shared.warnings] }, asks: 'always', run },
     invocation,
     context,
@@ -153,14 +161,18 @@ export async function requireUnused(client: AgentClient, name: string): Promise<
     );
 }
 
-/** Stops the containers. Throws if one then has data beside a mounted file, which the copy would lack. */
-export async function stopForCopy(containers: readonly Matched[]): Promise<void> {
+/** Stops the containers. Returns or throws what `includeFilesBeside` then does. */
+export async function stopForCopy(
+  containers: readonly Matched[],
+  imported: readonly string[],
+  scratch: string,
+): Promise<ReadonlyMap<string, string>> {
   for (const { Id, HostConfig } of containers.toReversed()) {
     // Docker would otherwise start the container again at the next boot.
     if (HostConfig.RestartPolicy.Name === 'always') await docker('update', '--restart=unless-stopped', Id);
     await docker('stop', Id);
   }
-  await requireNoFilesBeside(containers);
+  return includeFilesBeside(containers, imported, scratch);
 }
 
 /**

@@ -4,7 +4,6 @@ import { dataPathsOf } from './public/host-data.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import type { OptionalPart, StateItem } from '#agent/platform/contract/backup.ts';
 import type { Platform, StateKind } from '#agent/platform/feature.ts';
-import { filesBesideOf } from './backups/files-beside.ts';
 import { packHostPath, resolveHostPath } from './backups/host-paths.ts';
 import { overridesOf } from './backups/overrides.ts';
 import { planService } from './backups/restore.ts';
@@ -55,7 +54,6 @@ async function itemOf(
       omitted.push(
         `${path} on ${member.name}, which is in no volume of ${name} (deploy the app again, move the data to a volume, or delete it)`,
       );
-  omitted.push(...(await filesBesideOf(platform, name, spec)));
   const overrides = overridesOf(members, spec, records.placementOf(name));
   return {
     name,

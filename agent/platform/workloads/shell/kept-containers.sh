@@ -9,10 +9,17 @@ with_containers() {
   "$1" $(echo "$names" | grep "^robonet-$SERVICE\\.[^_]")
 }
 
+# unregister PODMAN_NAME: ends the copying of its journals into snapshots (stored-files.sh).
+unregister() {
+  registry=$UNGATED_DATA/.journals/$1
+  [ ! -d "$registry" ] || flock "$registry" rm -rf "$registry"
+}
+
 # keep_container PODMAN_NAME NETWORK: renames it, so that it never starts again. Its files would damage a mounted file
 # that has changed since.
 keep_container() {
   podman stop --time=0 "$1" || true
+  unregister "$1" || return
   # The removal of a network would remove its containers.
   [ -z "$2" ] || podman network disconnect --force "$2" "$1" || true
   kept=robonet_kept.${1#robonet-}.$(cut -c 1-8 /proc/sys/kernel/random/uuid)
@@ -41,6 +48,7 @@ discard_container() (
       exit 0
     fi
   fi
+  unregister "$1" || exit
   podman rm --force --ignore --depend --time=0 "$1"
 )
 

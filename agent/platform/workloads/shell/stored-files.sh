@@ -9,6 +9,11 @@
 #   stored.NAME    the copies
 #   unused.NAME    copies that did not apply, which only the owner deletes
 #
+# While the container runs, each snapshot gets its *journals*: the companions whose names end in `wal` or `journal`.
+# volumes/disk/shell/copy-journals.pl keeps them in CONTAINER/FILE.journals, with a stamp that holds in the snapshot. It
+# does so for each *registration*, a file in $UNGATED_DATA/.journals/PODMAN_NAME. A registration lasts from when the layer
+# has the journals until the stop has stored them, also through a boot. Meanwhile the layer is newer than those copies.
+#
 # Another container may have the volume mounted, so these functions follow no link in it.
 
 read_layers() {
@@ -25,7 +30,8 @@ select_file() {
   shift 3
   subpath=$(IFS=/ && printf %s "$*")
   store=$(IFS=_ && printf %s "$*").$kind
-  if [ "$kind" = companions ]; then
+  registration=$UNGATED_DATA/.journals/$container/${volume##*/}_${store%.*}
+  if [ "$kind" != others ]; then
     prefix=$target stored=stored.${subpath##*/}
   else
     prefix=${target%/*}/ stored=stored.
@@ -36,15 +42,41 @@ select_file() {
 # checksum covers its first 64 MiB, so that a stop stays short. Other files apply only to a container with the same
 # settings, because one that is replaced starts without them under Docker.
 print_stamp() {
-  [ "$kind" = companions ] || exec printf %s "$SETTINGS"
+  [ "$kind" != others ] || exec printf %s "$SETTINGS"
   stat --printf='%s ' "$volume/$subpath" &&
-    dd if="$volume/$subpath" iflag=nofollow,nonblock bs=1M count=64 status=none | cksum
+    dd if="$volume/$subpath" iflag=nofollow,nonblock bs=1M count=64 status=none | md5sum | cut -c 1-32
 }
 
 enter_store() {
   cd -P "$volume" || exit
   for part in .robonet-beside "$NAME" "$store"; do enter_folder "$part"; done
 }
+
+print_registration() {
+  printf '%s\0' "$SERVICE" "$own" "$target" "$volume" "$subpath" ".robonet-beside/$NAME/${store%.*}.journals"
+}
+
+is_registered() { print_registration | cmp -s - "$registration"; }
+
+# The copying needs Perl.
+register() (
+  if is_registered || [ ! -x /usr/bin/perl ]; then exit 0; fi
+  umask 077
+  registry=${registration%/*}
+  mkdir -p "$registry" && print_registration >"$registry/.new" && sync "$registry/.new" &&
+    mv -T "$registry/.new" "$registration" && sync "$registry" "${registry%/*}"
+)
+
+# The stored companions replace the copies of the journals. If there are none, the app has deleted its journals.
+forget_journals() (
+  select_file journals "$@" || exit
+  if [ -e "$registration" ]; then exec 9<"${registration%/*}" && flock 9 || exit; fi
+  if [ -e "$volume/.robonet-beside/$NAME/$store/journals" ]; then
+    enter_store
+    rm -rf stamp ./stored.* journals file && sync -f . || exit
+  fi
+  rm -f "$registration"
+)
 
 # Files are read and written through the mounted layers, because the layer alone may have only a file's metadata.
 mount_root() {
@@ -75,12 +107,18 @@ store_kind() (
   printf '%s\n' "$files" >>"$notes/robonet.stored"
 )
 
+# A container that has not started since a restore has no journals yet, and the copies are then the only ones.
+store_companions() (
+  store_kind companions "$@" && select_file journals "$@" || exit
+  if is_registered; then forget_journals "$@"; fi
+)
+
 # A file that cannot be stored stays in the layer only, and kept-containers.sh then keeps the container.
 store_files() (
   read_layers || exit
   # After a crash, the volumes may have been restored or moved before the container is looked at.
   has_same_mounts || exit
-  each_file store_kind companions && each_file store_kind others
+  each_file store_companions && each_file store_kind others
 )
 
 # Without the note, nothing tells which files a container with other settings had mounted.
@@ -113,7 +151,7 @@ restore_kind() (
     path=$prefix${copy#"./$stored"}
     if [ -L "$copy" ] || [ ! -f "$copy" ]; then continue; fi
     # shellcheck disable=SC3013 # dash has -nt
-    if [ -f "$own$path" ] && ! [ "$copy" -nt "$own$path" ]; then continue; fi
+    if [ -s "$own$path" ] && ! [ "$copy" -nt "$own$path" ]; then continue; fi
     if [ "$(readlink stamp)" = "$stamp" ]; then
       mkdir -p "$folder" && cp -aT --remove-destination "$copy" "$folder/$FILLING" && sync "$folder/$FILLING" &&
         mv -T "$folder/$FILLING" "$root$path" || exit
@@ -123,7 +161,21 @@ restore_kind() (
       log_for_app "roboNet: container $NAME starts without $path, which it had saved beside $target. The volume ${volume##*/} has that file as .robonet-beside/$NAME/$store/$unused"
     fi
   done
-  sync -f "$own" && rm stamp && sync -f . && rm -rf ./stored.*
+  sync -f "$own" || exit
+  [ "$kind" = others ] || register || exit
+  # The copies of journals stay, so that every snapshot has them.
+  [ "$kind" = journals ] || { rm stamp && sync -f . && rm -rf ./stored.*; }
+)
+
+# The copies of journals apply only if the volume comes from a snapshot of a running container.
+restore_companions() (
+  select_file companions "$@" || exit
+  if [ -L "$volume/.robonet-beside/$NAME/$store/stamp" ]; then
+    forget_journals "$@" && restore_kind companions "$@" || exit
+  elif ! is_registered; then
+    restore_kind journals "$@" || exit
+  fi
+  register
 )
 
 log_for_app() {
@@ -135,7 +187,7 @@ log_for_app() {
 restore_files() (
   read_layers || exit
   each_file delete_stored_companions && rm -f "$notes/robonet.stored" || exit
-  each_file restore_kind companions && each_file restore_kind others || exit
+  each_file restore_companions && each_file restore_kind others || exit
   each_file printf '%s\n' >"$notes/robonet.mounts" || true
   # This records the files for the sync gate, whose filter an earlier run may have lacked.
   files_beside "$container" >/dev/null

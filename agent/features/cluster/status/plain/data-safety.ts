@@ -105,8 +105,7 @@ function sparesOf(compared: readonly Located[], down: readonly string[]): readon
     }
     const behindMs = Math.max(...copies.map((copy) => copy.behindMs ?? Infinity));
     const oldestAt = Math.min(...copies.map(({ at }) => at));
-    const beside = copies.some((copy) => copy.mountsFile === true) ? ', without any files beside a mounted file' : '';
-    const sentence = `${copies[0].node} has ${data} from ${describeDataAge(oldestAt, behindMs)}${beside}.`;
+    const sentence = `${copies[0].node} has ${data} from ${describeDataAge(oldestAt, behindMs)}.`;
     const isIncomplete = copies.some((copy) => copy.isIncomplete === true);
     return isIncomplete
       ? `${sentence} That copy may lack the last saved changes, so it is not used by itself.`

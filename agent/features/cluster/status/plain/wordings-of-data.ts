@@ -66,7 +66,7 @@ export const DATA_WORDINGS: Wordings = {
   ],
   VOLUME_FILES_BESIDE: [
     '{apps} would not move to another node after a failure',
-    'Spare copies and backups lack some of the saved files.',
+    'A spare copy could lack the last saves.',
   ],
   VOLUME_CONTAINER_KEPT: [
     '{nodes} {keeps|keep} a former container of {apps}',

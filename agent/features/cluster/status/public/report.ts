@@ -21,7 +21,6 @@ const spare = z.union([
     at: time,
     behindMs: time.optional(),
     isIncomplete: z.boolean().optional(),
-    mountsFile: z.boolean().optional(),
   }),
   z.object({ kind: z.enum(['backup', 'none']) }),
 ]);

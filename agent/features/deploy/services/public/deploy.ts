@@ -26,9 +26,12 @@ const DIFFERENCES_FROM_DOCKER =
 export interface CommandRequest extends DeployRequest {
   /** The project's folder in the portable form, if the source was read on this computer. */
   readonly folder?: string | undefined;
+  /** Folders that are imported in place of the project's files, by the absolute paths of those. */
+  readonly substitutes?: ReadonlyMap<string, string> | undefined;
 }
 
-export const requestOf = ({ folder: _folder, ...request }: CommandRequest): DeployRequest => request;
+export const requestOf = ({ folder: _folder, substitutes: _substitutes, ...request }: CommandRequest): DeployRequest =>
+  request;
 
 export interface Layout {
   /** The type of the JSON document with the service's state. */
@@ -162,7 +165,7 @@ export async function confirmEffects(
 /** Fills the new volumes from this computer's folders. */
 export async function importFolders(
   client: AgentClient,
-  { name, folder }: CommandRequest,
+  { name, folder, substitutes }: CommandRequest,
   { imports }: DeploymentPlan,
   context: VerbContext,
 ): Promise<void> {
@@ -170,7 +173,8 @@ export async function importFolders(
   if (folder === undefined) return;
   for (const { volume, path, on } of imports) {
     output.note(printable(`Copying ${path} into the volume ${volume}.`));
-    const body = withProgress(archiveOf(nativePath(resolve(folder, path))), context, { bytes: 0 });
+    const source = resolve(folder, path);
+    const body = withProgress(archiveOf(nativePath(substitutes?.get(source) ?? source)), context, { bytes: 0 });
     await client.call('volumes.import', { volume: `${name}/${volume}`, on }, { signal, body });
   }
 }

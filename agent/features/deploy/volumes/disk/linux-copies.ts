@@ -1,15 +1,19 @@
 import { batched } from '#agent/platform/control/batched.ts';
 import { batchesOf } from '#agent/platform/control/concurrency.ts';
+import { pauseServices } from '#agent/platform/workloads/pause.ts';
 import { streamAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { joinIntoBlocks } from '#core/node/block-pool.ts';
+import { SECOND } from '#core/time/time.ts';
 import { type CopyCalls, type SnapshotOrder, STAGING } from './calls.ts';
+import { runJournalScript, snapshotWithJournals } from './journals.ts';
 import type { PoolHelpers } from './pool-helpers.ts';
 import { linesOf, outputOf, pathsOf, run } from './run.ts';
 import * as scripts from './shell/scripts.ts';
 
 const IDS_PER_LINK = 50;
+const PAUSE_MS_MAX = 10 * SECOND;
 
-export function linuxCopies(helpers: PoolHelpers): CopyCalls {
+export function linuxCopies(helpers: PoolHelpers, runDirectory: string): CopyCalls {
   const takeSnapshot = batched(takeSnapshots);
   return {
     load: (copy) => linesOf(scripts.LOAD, copy),
@@ -19,12 +23,23 @@ export function linuxCopies(helpers: PoolHelpers): CopyCalls {
         : run(scripts.CLONE_LIVE, copy, live, origin.base, origin.newest, STAGING, ...origin.volumes),
     wasWritten: (copy, live, latest) => helpers.wasWritten(`${copy}/${live}`, `${copy}/snapshots/${latest}`),
     snapshot: async (copy, order) => {
-      const forgetWrites = await helpers.noteWrites(`${copy}/${order.live}`);
-      const outcome = await helpers.timed(takeSnapshot({ copy, ...order }));
-      if (outcome === 'lost') return outcome;
-      if (outcome !== 'taken' && outcome !== 'unchanged') throw new Error(outcome?.replaceAll('\n', '; '));
-      forgetWrites();
-      return outcome;
+      const live = `${copy}/${order.live}`;
+      let forgetWrites: (() => void) | undefined;
+      const result = await snapshotWithJournals({
+        copy: () => runJournalScript('copy', live),
+        check: () => runJournalScript('check', live, `${copy}/snapshots/${order.id}`),
+        take: async (isRepeated) => {
+          forgetWrites = await helpers.noteWrites(live);
+          const repetition = isRepeated ? { surplus: [], unlessSameAs: undefined } : {};
+          const outcome = await helpers.timed(takeSnapshot({ copy, ...order, ...repetition }));
+          if (outcome === 'lost' || outcome === 'taken' || outcome === 'unchanged') return outcome;
+          throw new Error(outcome?.replaceAll('\n', '; '));
+        },
+        drop: () => run(scripts.DROP, copy, `snapshots/${order.id}`),
+        pause: (services) => pauseServices(runDirectory, services, PAUSE_MS_MAX),
+      });
+      if (result !== 'lost') forgetWrites?.();
+      return result;
     },
     drop: (copy, subvolumes) => run(scripts.DROP, copy, ...subvolumes),
     send: (copy, id, parent = '') => joinIntoBlocks(streamAsRoot({ script: scripts.SEND, words: [copy, id, parent] })),

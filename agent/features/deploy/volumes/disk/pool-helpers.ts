@@ -9,11 +9,11 @@ import { type RootUnit, startRootUnit } from '#agent/platform/workloads/root-uni
 import { releaseIfHandedOver } from '#core/node/block-pool.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { POOL } from './calls.ts';
+import { JOURNAL_ARGUMENTS, PERL } from './journals.ts';
 import { CHANGE_WATCH, RECEIVER } from './shell/scripts.ts';
 
 const IDLE_MS = 3 * MINUTE;
 const QUICK_MS = 2 * SECOND;
-const PERL = '/usr/bin/perl';
 /** The number of the system call `fanotify_init` on x86-64 and on ARM64. */
 const FANOTIFY_INIT = process.arch === 'x64' ? 300 : 262;
 
@@ -71,6 +71,8 @@ interface Reading extends Pick<Watcher, 'saved'> {
   /** The btrfs transaction of the last change to an inode in the subvolume. A snapshot inherits this number. */
   readonly transaction: number;
   readonly writes: number;
+  /** True if a journal beside a mounted file has changed since it was copied into the subvolume. */
+  readonly hasNewerJournal: boolean;
 }
 
 export class PoolHelpers {
@@ -100,6 +102,7 @@ export class PoolHelpers {
   async wasWritten(live: string, snapshot: string): Promise<boolean | undefined> {
     const [present, earlier] = await Promise.all([this.#read(live), this.#read(snapshot)]);
     if (present === undefined || earlier === undefined) return undefined;
+    if (present.hasNewerJournal) return true;
     return present.transaction !== earlier.transaction || present.writes !== (present.saved.get(live) ?? 0);
   }
 
@@ -134,14 +137,15 @@ export class PoolHelpers {
   async #readAll(paths: readonly string[]): Promise<readonly (Reading | undefined)[]> {
     if (this.#watcher?.helper.isRunning !== true) {
       if (!existsSync(PERL)) return [];
-      const unit = await startRootUnit([PERL, '-e', CHANGE_WATCH, POOL, String(FANOTIFY_INIT)]);
+      const unit = await startRootUnit([PERL, '-e', CHANGE_WATCH, ...JOURNAL_ARGUMENTS, POOL, String(FANOTIFY_INIT)]);
       this.#watcher = { helper: new Helper(unit), saved: new Map() };
     }
     const { helper, saved } = this.#watcher;
     const response = await helper.request([lineOf(paths.join(' '))]);
     return response.split(' ').map((word) => {
-      const [transaction, writes] = word.split(':').map(Number);
-      return transaction === undefined || writes === undefined ? undefined : { transaction, writes, saved };
+      const [transaction, writes, journals = 0] = word.split(':').map(Number);
+      if (transaction === undefined || writes === undefined) return undefined;
+      return { transaction, writes, hasNewerJournal: journals > 0, saved };
     });
   }
 }

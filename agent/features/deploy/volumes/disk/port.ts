@@ -63,9 +63,9 @@ export const volumeDisk: Port<VolumeDisk> = {
     writeLog: SYNC_MS,
     deleteLog: SYNC_MS,
   },
-  linux: () => {
+  linux: ({ runDirectory }) => {
     const helpers = new PoolHelpers();
-    return inOrder({ ...linuxPool(helpers), ...linuxCopies(helpers), ...linuxFolders, ...linuxLogs() });
+    return inOrder({ ...linuxPool(helpers), ...linuxCopies(helpers, runDirectory), ...linuxFolders, ...linuxLogs() });
   },
 };
 

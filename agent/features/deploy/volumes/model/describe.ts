@@ -25,7 +25,8 @@ export function lossesOf({
 }
 
 export function describeLoss(loss: LostWrites): string {
-  const beside = ", and may lack all that it had saved beside a mounted file, such as SQLite's WAL, however old";
+  const beside =
+    ". Apart from a database's WAL or journal, it may also lack files from beside a mounted file, however old";
   return describePeriod(loss) + (loss.mayLackFilesBeside === true ? beside : '');
 }
 

@@ -4,11 +4,7 @@ import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 export type Move = OutputOf<Api['volumes.move']>;
 
 /** Returns the clause that gives the age of the data with which a moved service goes on, or '' if it loses nothing. */
-export function describeMovedData({ from, lostSince, behindMs, mountsFile }: Move): string {
+export function describeMovedData({ from, lostSince, behindMs }: Move): string {
   if (lostSince === null) return '';
-  const beside =
-    mountsFile === true
-      ? `. Files beside its mounted file stay on ${from}, so an SQLite database there can lack all its changes, however old`
-      : '';
-  return `, with its data from ${describeDataAge(lostSince, behindMs, `${from} was last seen`)}, and without any later changes, even those that it had confirmed${beside}`;
+  return `, with its data from ${describeDataAge(lostSince, behindMs, `${from} was last seen`)}, and without any later changes, even those that it had confirmed`;
 }

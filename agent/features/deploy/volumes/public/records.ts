@@ -63,7 +63,9 @@ export const loss = z.object({
   mayLackFilesBeside: z
     .boolean()
     .optional()
-    .describe('the service may also lack files that it had saved beside a mounted file, however old'),
+    .describe(
+      'the service may also lack files other than journals that it had saved beside a mounted file, however old',
+    ),
   until: z
     .number()
     .nullable()

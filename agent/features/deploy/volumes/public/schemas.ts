@@ -79,7 +79,6 @@ export const moved = z.object({
   to: z.string(),
   lostSince: z.number().nullable().describe('null if nothing is lost'),
   behindMs: z.number().optional().describe('in a dry run, how long before `from` went offline `lostSince` was'),
-  mountsFile: z.boolean().optional().describe('true if files beside a mounted file may be lost, however old'),
 });
 export const restored = z.object({
   service: serviceName,

@@ -95,11 +95,10 @@ export class Requests {
     const unaccepted = lostChangesOf({ ...result, lostSince: at }).find(({ id }) => !acceptLosses.includes(id));
     if (!acceptLoss && unaccepted !== undefined)
       throw refused(unaccepted.text, advise`Bring ${result.from} back. ${inTerminal('Or add --accept-loss.')}`);
-    const mountsFile = servicePlanOf(parts, service)?.mountsFile || undefined;
-    if (dryRun) return { ...result, lostSince: at, behindMs, mountsFile, warnings };
+    if (dryRun) return { ...result, lostSince: at, behindMs, warnings };
     const lostSince = await this.#peers.rpc.call(to, 'volumes.take-over', { service, epoch: record.epoch });
     this.#record(`the volumes of ${service} were failed over to ${name}`);
-    return { ...result, lostSince, mountsFile };
+    return { ...result, lostSince };
   }
 
   async restore({ volume, at, snapshot: given, dryRun }: Input<'volumes.restore'>): Output<'volumes.restore'> {

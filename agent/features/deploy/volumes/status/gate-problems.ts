@@ -61,7 +61,7 @@ function filesBeside({ service }: LocalSet): Problem {
     severity: 'notice',
     subject: service,
     service,
-    text: `${service} cannot fail over, because it saves files beside a mounted file, which its copies and backups lack while it runs`,
+    text: `${service} cannot fail over, because it saves files beside a mounted file, and its saves cannot wait until a standby has those`,
     summary: 'no automatic failover, because of files beside a mounted file',
     next: 'Mount a folder with those files instead of the single file.',
   };
@@ -77,7 +77,7 @@ function keptContainers({ parts, service, workload }: LocalSet): readonly Proble
       severity: 'warning',
       subject: service,
       service,
-      text: `${service} lacks files that it had saved beside a mounted file; they are in the container ${names.join(' and ')}`,
+      text: `${service} may lack the last state of files that it had saved beside a mounted file; they are in the container ${names.join(' and ')}`,
       ...advise`${inTerminal(`On ${node}, copy them with \`podman cp\`, and then run \`podman rm --depend --filter name=robonet_kept.${service}.\`.`)} Removing the volumes of ${service} deletes them too.`,
     },
   ];

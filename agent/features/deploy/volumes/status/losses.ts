@@ -64,7 +64,9 @@ function problemOf(parts: Parts, lost: ServiceLoss, alike: readonly ServiceLoss[
   const data = hasSyncedAll
     ? `As after a power cut, the last changes that ${services} ${fate}. Earlier ones are there.`
     : `The last changes that ${services} ${fate}.`;
-  const beside = mayLackFilesBeside ? ' All that it had saved beside a mounted file may be missing, however old.' : '';
+  const beside = mayLackFilesBeside
+    ? " Apart from a database's, the files that it had saved beside a mounted file may be missing, however old."
+    : '';
   return {
     code: 'VOLUME_CHANGES_LOST',
     severity: loss.isAccepted === true || hasSyncedAll ? 'warning' : 'critical',

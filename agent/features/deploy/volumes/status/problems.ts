@@ -88,12 +88,10 @@ export class Problems {
         continue;
       }
       const isIncomplete = lacksCompleteStandby(set.record) && whyPinned(parts, set.service, set.record) === null;
-      const mountsFile = parts.plans.get(set.service)?.mountsFile === true;
       const spare = ageOfCopy(parts, set.service, set.record, copy);
       this.#spares.set(set.service, {
         ...spare,
         ...(isIncomplete && { isIncomplete }),
-        ...(mountsFile && { mountsFile }),
       });
     }
   }

@@ -38,7 +38,7 @@ export async function takeOverFrom(
       continue;
     }
     const to = nameOf(parts, copy.node);
-    const move = { service, from: lost.name, to, mountsFile: parts.plans.get(service)?.mountsFile || undefined };
+    const move = { service, from: lost.name, to };
     if (dryRun) {
       const { at, behindMs } = ageOfCopy(parts, service, record, copy);
       result.moved.push({ ...move, lostSince: at, behindMs });

@@ -1,9 +1,8 @@
 # Tells whether subvolumes have changed, without the sync that btrfs-progs need for that. It uses only perl-base.
 # btrfs notes the transaction of each change to an inode, except for buffered writes, which fanotify reports.
 #
-# A request is a line of paths. The response has `TRANSACTION:WRITES` for each, or `?`.
-use strict;
-use warnings;
+# A request is a line of paths. The response has `TRANSACTION:WRITES:JOURNALS` for each, or `?`. JOURNALS counts the
+# mounted files whose journals have changed since they were copied into the subvolume.
 
 my ($pool, $fanotify_init) = @ARGV;
 my $fanotify_mark = $fanotify_init + 1;
@@ -54,7 +53,8 @@ sub describe {
   open(my $folder, '<', $path) or return '?';
   ioctl($folder, $BTRFS_IOC_GET_SUBVOL_INFO, $info) or return '?';
   my ($subvolume, $transaction) = unpack("Q \@$TRANSACTION_OFFSET Q", $info);
-  return "$transaction:" . ($writes{$subvolume} // 0);
+  my $journals = grep { has_outdated_copies($_) } registrations_in($path);
+  return join(':', $transaction, $writes{$subvolume} // 0, $journals);
 }
 
 $| = 1;

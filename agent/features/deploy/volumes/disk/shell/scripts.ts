@@ -2,7 +2,8 @@ import { shellScript } from '#core/node/shell-script.ts';
 
 const script = (...files: readonly string[]): string => shellScript(import.meta.url, 'functions.sh', ...files);
 
-export const CHANGE_WATCH = shellScript(import.meta.url, 'change-watch.pl');
+export const CHANGE_WATCH = shellScript(import.meta.url, 'journal-functions.pl', 'change-watch.pl');
+export const COPY_JOURNALS = shellScript(import.meta.url, 'journal-functions.pl', 'copy-journals.pl');
 
 export const LOAD = script('copy-functions.sh', 'load.sh');
 export const CLONE_LIVE = script('copy-functions.sh', 'clone-live.sh');
