@@ -5,10 +5,12 @@ import type { CommandView } from '#mesh/ledger/command-view.ts';
 
 /**
  * Returns a request as this caller may see it. A viewer gets no arguments, reason or details, because they may have
- * passwords. A user gets the details, in which passwords are hidden.
+ * passwords. A user gets the details without an app's values. So does the node that asked, unless it has an operator's
+ * key: it could otherwise read them by asking for any change of the app.
  */
-export function requestFor({ role, deviceMethods = [] }: Principal, view: CommandView): CommandView {
+export function requestFor({ kind, node, role, deviceMethods = [] }: Principal, view: CommandView): CommandView {
   if (role === 'viewer') return { ...withPublicEffects(withoutArguments(view), false), reason: '' };
+  if (kind === 'node' && view.by.aid === node) return withPublicEffects(view, true);
   return role === 'user' && !deviceMethods.includes('services.deploy') ? withPublicEffects(view, true) : view;
 }
 

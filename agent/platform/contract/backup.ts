@@ -2,6 +2,8 @@
  * How a feature's state gets into a backup and back (docs/internals/backups.md). It is listed inside the agent. The
  * command restores it through the ordinary API, so every check and approval applies.
  */
+import type { Touch } from './effects.ts';
+import type { Principal } from './principal.ts';
 import type * as z from 'zod';
 import type { ApiCaller } from './contract.ts';
 
@@ -132,6 +134,8 @@ export interface StateKindOn<Host, Value> {
    * files are checked for changes in every backup.
    */
   blobAccess?(id: string): 'private' | 'host' | undefined;
+  /** Returns the rights that the caller needs to list the items or, with `id`, to read that blob. */
+  touches?(platform: Host, by: Principal, id?: string): readonly Touch[];
   /**
    * Returns the path of a `host` blob on this node, with symbolic links resolved. Throws unless the path may be read.
    */

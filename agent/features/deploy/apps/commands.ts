@@ -422,10 +422,10 @@ const verbs: readonly VerbSpec[] = [
     name: 'export',
     summary: "write an app's files into a folder, or a project for Docker with its data",
     description:
-      "With an admin's key or an approval, they include .env and the other private files. With --with-data, `docker compose up` in the folder starts the app with its present volumes and images.",
+      "Without an admin's key, this needs an approval, except with --public for an app that you deployed. With --with-data, `docker compose up` in the folder starts the app with its present volumes and images.",
     arguments: [appOfCommand, { form: '[folder]', text: 'a new or empty folder' }],
     options: [
-      { flags: '--public', text: 'leave out the private files' },
+      { flags: '--public', text: 'leave out .env and the other encrypted files; the rest may still hold passwords' },
       {
         flags: '--with-data',
         text: "also its volumes and images, for Docker Compose; needs an admin's key or an approval",

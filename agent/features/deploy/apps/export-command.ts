@@ -46,13 +46,18 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
       if (!isFault(error, ERROR_CODE.operatorNotPermitted) && !isFault(error, ERROR_CODE.serviceDefinitionRefused))
         throw error;
       throw new Fault(error, error.message, {
-        next: `${error.next} --public leaves the private files out.`,
+        next: `${error.next} For an app that you deployed, --public leaves the private files out.`,
         lacking: error.lacking,
       });
     });
   if (view === null)
     throw new Fault(errors.appNotFound, `the mesh has no files of an app called ${name}`, {
       next: 'See `robonet app list`. An app that is listed there gets them with its next `robonet app up`.',
+    });
+
+  if (Object.keys(view.source.files).length === 0)
+    throw new Fault(errors.appFilesNotCopied, `somebody else deployed ${name}, so all its files are private`, {
+      next: "Run it with an admin's key, or without --public to ask for an approval.",
     });
 
   const source = withShellFile(view.source);

@@ -3,13 +3,21 @@ import { bundlesOf, imagesOf } from './public/containers.ts';
 import { dataPathsOf } from './public/host-data.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import type { OptionalPart, StateItem } from '#agent/platform/contract/backup.ts';
+import type { Touch } from '#agent/platform/contract/effects.ts';
 import type { Platform, StateKind } from '#agent/platform/feature.ts';
+import { fileTouches, valueTouches } from './cluster/value-access.ts';
 import { packHostPath, resolveHostPath } from './backups/host-paths.ts';
 import { overridesOf } from './backups/overrides.ts';
 import { planService } from './backups/restore.ts';
 import { blobId, parseBlobId, savedService, type SavedService } from './records/saved-service.ts';
 import { Records } from './records/records.ts';
 import { isLost, loadSource, wholeSource } from './records/stored-source.ts';
+
+const VALUES_IN_BACKUP: Touch = {
+  kind: 'admin',
+  action: 'back up apps that somebody else deployed, except by an approved schedule',
+  right: { action: 'read the variables, arguments and files of all apps for a backup', isComplete: true },
+};
 
 async function itemOf(
   platform: Platform,
@@ -77,6 +85,14 @@ const services: StateKind<SavedService> = {
   list: (platform, parts) =>
     Array.fromAsync(new Records(platform.store).all(), ({ key, value }) => itemOf(platform, key, value.spec, parts)),
   blobAccess: (id) => ({ files: undefined, source: 'private', host: 'host' } as const)[parseBlobId(id).type],
+  touches(platform, by, id) {
+    const context = { platform, records: new Records(platform.store) };
+    const touches =
+      id === undefined
+        ? context.records.all().flatMap(({ key, value }) => valueTouches(context, key, by, value.spec))
+        : fileTouches(context, by, parseBlobId(id).type === 'files' ? [parseBlobId(id).reference] : []);
+    return touches.length === 0 ? [] : [VALUES_IN_BACKUP];
+  },
   async *readBlob(platform, id) {
     const { type, service, reference } = parseBlobId(id);
     if (type === 'host') yield* packHostPath(platform, service, reference);

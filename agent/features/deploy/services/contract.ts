@@ -632,6 +632,7 @@ export const contract = {
         lines: z.int().min(1).max(LIMITS.logLinesMax).default(100),
         after: z.string().max(300).optional(),
         isFromStart: z.boolean().optional().describe('the first lines instead of the last'),
+        withValues: z.boolean().optional().describe("the reader's role allows the app's values in the log"),
         takesBatches: z.boolean().optional().describe('a message may then have several lines'),
       }),
       output: z.union([cursorLine.array(), cursorLine]),

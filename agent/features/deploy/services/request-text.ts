@@ -5,6 +5,7 @@ import { authorSchema } from '#agent/platform/authority/author.ts';
 import { describeProgram, nameProgram } from './public/containers.ts';
 import { describeAccess, describeRun, onlyStopsOrScales, purposeOfChange, titleOf } from './deployment/change-text.ts';
 import { fieldDiffs, fieldStep } from './public/difference.ts';
+import type { HiddenValues } from './public/hidden-values.ts';
 import { serviceName, type ServiceSpec } from './public/spec.ts';
 import { isPrivileged, reachesBeyondItself, versionOf } from './public/versions.ts';
 import {
@@ -57,6 +58,24 @@ const withProgram = (effect: Effect, spec: ServiceSpec): Effect => ({
   publicText: `${effect.text}; it runs ${nameProgram(spec)}`,
 });
 
+/** Describes each changed field, except the `omitted` ones. Whoever may not approve gets the texts without values. */
+function fieldDetails(
+  before: ServiceSpec | undefined,
+  after: ServiceSpec,
+  prefix: string,
+  omitted: readonly string[] = [],
+): readonly Effect[] {
+  const textsWith = (hidden: HiddenValues): string[] =>
+    fieldDiffs(before, after, undefined, hidden)
+      .filter(({ field }) => !omitted.includes(field))
+      .map((field) => prefix + fieldStep(field));
+  const publicTexts = after.containers === undefined ? [] : textsWith('all');
+  return textsWith('passwords').map((text, index) => {
+    const publicText = publicTexts[index] ?? text;
+    return { ...detail(text), ...(publicText !== text && { publicText }) };
+  });
+}
+
 /** Marks a definition's effects as ones that a manager may request, unless the definition needs an admin. */
 function ofDefinition(name: string, spec: ServiceSpec, effects: readonly Effect[]): readonly Effect[] {
   const needsAdmin = !serviceName.safeParse(name).success || reachesBeyondItself(name, spec);
@@ -89,7 +108,7 @@ function explainFallback(name: string, { replicas, versions }: Placement, contex
   return Object.values(versions).flatMap((spec) =>
     ofDefinition(name, spec, [
       withProgram(access(`if that fails, run the earlier version of ${name}${describeAccess(name, spec)}`), spec),
-      ...fieldDiffs(next, spec).map((field) => detail(`if that fails, ${fieldStep(field)}`)),
+      ...fieldDetails(next, spec, 'if that fails, '),
     ]),
   );
 }
@@ -130,9 +149,7 @@ function explainDefinition(
   // A stop grants nothing, unless its approval would be the first for these privileges.
   const grantsNothing = isStop && onlyStopsOrScales(stored, spec) && (isApproved || !isPrivileged(spec));
   const run = describeRun(name, { ...spec, on: spec.on.map((node) => nameOf(node)) });
-  const fields = fieldDiffs(isApproved ? stored : undefined, spec).filter(
-    ({ field }) => !FIELDS_IN_SUMMARY.includes(field),
-  );
+  const fields = fieldDetails(isApproved ? stored : undefined, spec, '', FIELDS_IN_SUMMARY);
   // The requester chose both the name of an image and its digest.
   const doubts = Object.entries(spec.containers ?? {}).flatMap(([container, { image, pin }]) => {
     const isKept = isApproved && stored.containers?.[container]?.pin?.digest === pin?.digest;
@@ -152,7 +169,7 @@ function explainDefinition(
         ]),
     ...(isStop && stored !== undefined ? [loss(`keep ${name} stopped until someone starts it; its data stays`)] : []),
     ...(restore === undefined ? [] : [loss(`return the volumes of ${name} to ${describeRestore(spec, restore)}`)]),
-    ...fields.map((field) => detail(fieldStep(field))),
+    ...fields,
   ];
   return ofDefinition(name, spec, inOrderTo(purposeOfChange(name, stored, next), effects));
 }

@@ -7,21 +7,41 @@ import { describePrincipal } from '#agent/platform/contract/principal.ts';
 import { type Execution, rightToExecute } from './public/rights.ts';
 import { partsOfId } from './public/operations.ts';
 import type { Parts } from './cluster/parts.ts';
+import { fileTouches, mayReadSource, valueTouches } from './cluster/value-access.ts';
+import { bundlesIn } from './public/containers.ts';
+import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
 import { privateFilesOf } from './records/stored-source.ts';
 
-export function touchesOf({ platform, permissions, records }: Parts): Touches<'services'> {
+const enterWithValues = (name: string): Touch => ({
+  kind: 'admin',
+  action: 'run commands in it',
+  reason: `${name} has variables, arguments or files that somebody else deployed`,
+});
+
+export function touchesOf(parts: Parts): Touches<'services'> {
+  const { platform, permissions, records } = parts;
   const app =
     (action: string) =>
     ({ name }: { readonly name: string }): readonly Touch[] => [permissions.touchOf(name, action)];
-  const exec = (input: Execution): readonly Touch[] => {
-    const { name } = input;
-    const neighbours = permissions.protectedNeighbours(name, records.definitions.local.get(name)?.value.spec);
+  const exec = (
+    input: Execution & { readonly guest?: { readonly spec: ContainerSpec } | undefined },
+    { principal }: PolicyContext,
+  ): readonly Touch[] => {
+    const { name, guest } = input;
+    const spec = records.definitions.local.get(name)?.value.spec;
+    const neighbours = permissions.protectedNeighbours(name, spec);
+    const { versions, replicas } = records.placementOf(name);
+    // During an update, a container may still have the values of the earlier version.
+    const running = [spec, ...replicas.map(({ version }) => versions[version])].filter((each) => each !== undefined);
+    const [values] = running.flatMap((each) => valueTouches(parts, name, principal, each));
     const right = rightToExecute(input);
     return [
       permissions.touchOf(name, 'run commands in it'),
       ...neighbours.map((other) =>
         permissions.touchOf(other, `run commands in ${name}, which shares a network with it`),
       ),
+      ...(values === undefined ? [] : [enterWithValues(name)]),
+      ...fileTouches(parts, principal, guest === undefined ? [] : bundlesIn(guest.spec)),
     ].map((touch) => ({ ...touch, right }));
   };
   const restart = app('restart its containers');
@@ -49,10 +69,13 @@ export function touchesOf({ platform, permissions, records }: Parts): Touches<'s
       const right = { action: `cancel a deployment that ${author} started`, detail: id };
       return [{ kind: 'admin', action: 'cancel it', reason: `${author} started this deployment`, right }];
     },
-    'services.source': ({ name, withPrivate }, { principal }) =>
-      withPrivate && principal.isManager === true
-        ? [{ kind: 'admin', action: `read the private files of ${name}`, excludesManagers: true }]
-        : [],
+    'services.source': ({ name, version, withPrivate }, { principal }) => {
+      if (!withPrivate) return [];
+      if (principal.isManager === true)
+        return [{ kind: 'admin', action: `read the private files of ${name}`, excludesManagers: true }];
+      const isFree = records.sourceOf(name, version) === undefined || mayReadSource(parts, name, principal, version);
+      return isFree ? [] : [privateFilesOf(platform, name, principal)];
+    },
     'services.private-source': ({ name }, context) =>
       isPlanning(name, context) ? [] : [privateFilesOf(platform, name, context.principal)],
     'services.compare-files': (input, context) =>

@@ -6,7 +6,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { listCatalogUpdates } from './deployment/catalog-updates.ts';
 import { Changes } from './status/changes.ts';
 import type { DataFolder, NodeReport } from './public/schemas.ts';
-import { specFor } from './public/hidden-values.ts';
+import { definitionFor } from './cluster/value-access.ts';
 import { errors } from './public/errors.ts';
 import { compareHere } from './data/deliver-files.ts';
 import { Preparations } from './deployment/preparations.ts';
@@ -21,6 +21,7 @@ import { LocalFolders } from './replicas/local-folders.ts';
 import { Guests } from './guests/guests.ts';
 import { LocalReplicas } from './replicas/local-replicas.ts';
 import { formerHostsOf, inBatches, readLogs } from './replicas/logs.ts';
+import { maskLog, mayAskForValues } from './replicas/log-masks.ts';
 import { Nodes } from './cluster/nodes.ts';
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { Obligations } from './replicas/obligations.ts';
@@ -229,7 +230,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     },
     api: {
       'services.definitions': (_, { principal }) =>
-        records.all().map(({ key, value }) => ({ name: key, spec: specFor(principal, value.spec) })),
+        records.all().map(({ key, value }) => ({ name: key, spec: definitionFor(parts, key, principal, value.spec) })),
       'services.drill': (request, context) => drills.run(request, context),
       'services.fill-host-path': async ({ node, ...input }, { principal, body: upload, signal }) => {
         const results = platform.as(principal).streams.open(node, 'services.fill-here', input, { signal, upload });
@@ -289,8 +290,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         const views = await listServices(parts, name, skipRemote === true ? reportsViaLeader(parts) : undefined);
         return views.map((view) => ({
           ...view,
-          spec: specFor(principal, view.spec),
-          previous: view.previous && specFor(principal, view.previous),
+          spec: definitionFor(parts, view.name, principal, view.spec),
+          previous: view.previous && definitionFor(parts, view.name, principal, view.previous),
         }));
       },
       'services.versions': ({ name }) => listVersions(parts, name),
@@ -304,7 +305,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.history': ({ name }, { principal }) =>
         listHistory(parts, changes, name).map((entry) => ({
           ...entry,
-          spec: entry.spec && specFor(principal, entry.spec),
+          spec: entry.spec && definitionFor(parts, entry.name, principal, entry.spec),
         })),
       async *'services.logs'(query, { principal, signal }) {
         const named = query.node === undefined ? undefined : [members.find(query.node)];
@@ -315,7 +316,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
           return named ?? [...all].flatMap((node) => nodes.find(node) ?? []);
         };
         const former = named === undefined && query.since !== undefined ? formerHostsOf(parts, query.name) : [];
-        yield* readLogs(platform.as(principal).streams, query, sources, signal, former);
+        const request = { ...query, withValues: mayAskForValues(principal) };
+        yield* readLogs(platform.as(principal).streams, request, sources, signal, former);
       },
     },
     rpc: {
@@ -371,8 +373,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       async *'services.fill-here'(input, { upload }) {
         yield await fillHostPath(platform, input, upload);
       },
-      async *'services.tail'({ name, takesBatches, ...query }) {
-        const lines = await local.logs(name, query);
+      async *'services.tail'({ name, takesBatches, withValues = false, ...query }, { principal }) {
+        const lines = await maskLog(parts, name, await local.logs(name, query), principal, withValues);
         yield* takesBatches === true ? inBatches(lines) : lines;
       },
     },

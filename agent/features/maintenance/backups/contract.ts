@@ -183,7 +183,7 @@ export const contract = {
       summary: "The features' state, as a backup holds it.",
       role: 'admin',
       risk: 'read',
-      touches: 'unprotected',
+      touches: 'computed',
       input: z.strictObject({ parts: optionalParts.default([]) }),
       output: exported,
       streams: 'items',

@@ -8,7 +8,7 @@ import { restoreProblem } from './reports/coverage.ts';
 import { secretOf } from './model/keys.ts';
 import type { Registry } from './records/registry.ts';
 import type { Location } from './records/results.ts';
-import { type ExportPolicy, isHostBlob } from './state/exporter.ts';
+import { type ExportPolicy, isHostBlob, stateTouches } from './state/exporter.ts';
 import { serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import { askVoterAboutRunner } from '#agent/platform/definitions/backup-runners.ts';
 
@@ -105,9 +105,14 @@ export function touchesOf({ platform, registry, policy, whereOf, serviceKeys }: 
     'backups.watch-here': async ({ sources }, context) =>
       (await Array.fromAsync(sources, ({ source }) => unlessScheduled(ofSource(source), context))).flat(),
     'backups.measure-here': ({ source }, context) => unlessScheduled(ofSource(source), context),
-    'backups.blob': async (blob) => ((await isHostBlob(platform, blob)) ? [HOST_PATHS] : []),
-    'backups.blob-here': async (blob, context) =>
-      (await isHostBlob(platform, blob)) ? unlessScheduled(HOST_PATHS, context) : [],
+    'backups.state': (_, { principal }) => stateTouches(platform, principal),
+    'backups.blob': async (blob, { principal }) =>
+      (await isHostBlob(platform, blob)) ? [HOST_PATHS] : stateTouches(platform, principal, blob),
+    'backups.blob-here': async (blob, context) => {
+      if (await isHostBlob(platform, blob)) return unlessScheduled(HOST_PATHS, context);
+      const touches = await stateTouches(platform, context.principal, blob);
+      return (await Array.fromAsync(touches, (touch) => unlessScheduled(touch, context))).flat();
+    },
   };
 }
 

@@ -15,6 +15,7 @@ import {
 } from '#agent/platform/definitions/protected-services.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { Write } from '#mesh/store/types.ts';
+import { withReferences } from '../public/hidden-values.ts';
 import { neighboursOf } from '../public/networks.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import type { Definition, Records } from '../records/records.ts';
@@ -87,7 +88,8 @@ export class Permissions {
       if (authors.length === 0) return [];
       const ends = holder.isBan || authors.some((each) => !this.#survivesRevocation(name, value.spec, each));
       const what = ends ? `service ${name}` : `the authorship of ${name}, which keeps running`;
-      const input = { name, spec: value.spec, ifRevision: revision, adopt: true };
+      // Viewers can read this call.
+      const input = { name, spec: withReferences(value.spec), ifRevision: revision, adopt: true };
       const next = `robonet service update ${name} --adopt`;
       return [{ kind: 'app', name, dependant: { what, ends, next, adoption: { method: 'services.apply', input } } }];
     });

@@ -33,6 +33,7 @@ import { withImageVolumes } from './image-volumes.ts';
 import { planImages } from './images.ts';
 import { withPlannedFiles } from './imported-files.ts';
 import { type FileFacts, predecessorOf, withChosenNodes, withKeptSettings } from './kept-settings.ts';
+import { noteKeptVariables } from './kept-values.ts';
 import { nodeToName } from './move-in.ts';
 import { hostsFor, nodesFor, readersAmong } from './placement.ts';
 import { planPrivateValues } from './private-values.ts';
@@ -169,6 +170,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   );
   const file = { spec: fromFile, isUnpublished: naming === 'off' };
   const merged = await withKeptSettings(draft, file, () => earlierFileOf(draft, source, volumes));
+  noteKeptVariables(draft, fromFile, merged);
   const app = { ...translation.app, spec: merged };
   draft.renamed = app.renamed;
   draft.privateValues = app.privateValues;

@@ -188,6 +188,8 @@ test('private files are stored encrypted, and a member without a key gets them i
 
 test("a member's comment in a protected app is refused, not dropped", async () => {
   const name = 'commented';
+  // The member may read the files of an app that it has deployed.
+  await reaches(await b.client.call('services.deploy', { name, target: compose() }), 'done');
   await deploy(name, compose({ privileged: true }));
   await eventually(async () => expect(await b.client.call('services.source', { name })).not.toBeNull());
   const target = { kind: 'edit', files: { 'compose.yaml': `${composeFile({ privileged: true })}\n# mine` } };

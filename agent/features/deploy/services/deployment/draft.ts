@@ -50,6 +50,8 @@ export interface Draft {
   readonly imageVolumes: Map<string, readonly string[]>;
   /** Set if the source has stored private files that `by` may not read. */
   restrictedEdit?: RestrictedEdit;
+  /** A stored version whose values `by` may not read, and which the new version gives to another program. */
+  unreadableOrigin?: ServiceSpec | undefined;
   /** The app's existing Docker volumes. Set only if the app is moving in from Docker. */
   fromDocker?: readonly DockerVolume[] | undefined;
   /** A secret that no node has yet. The secret is stored with the commit, or just before it. */

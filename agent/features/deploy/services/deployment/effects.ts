@@ -150,14 +150,13 @@ function fallback({ name, current }: Draft, { spec }: PlannedChange): readonly E
   return [{ kind: 'no-fallback', level: 'notice', subject: name, text }];
 }
 
-/**
- * Returns an effect for each file from outside the project. Every change needs a new confirmation, since the project
- * may now use the file differently.
- */
+/** Returns an effect for each file from outside the project. Only one that the mesh lacks needs a confirmation. */
 function outsideFiles({ source, earlierSource, isUnchanged }: PlannedChange): readonly Effect[] {
+  const isKnown = (path: string): boolean =>
+    earlierSource === undefined ? isUnchanged : earlierSource.outside?.includes(path) === true;
   return (source?.outside ?? []).map((path) => ({
     kind: 'outside-file',
-    level: isUnchanged && earlierSource?.outside?.includes(path) !== false ? 'notice' : 'confirm',
+    level: isKnown(path) ? 'notice' : 'confirm',
     subject: path,
     text: `${path} is outside the project, and is copied into the mesh.`,
   }));
@@ -179,7 +178,17 @@ function shellVariables({ source, isUnchanged }: PlannedChange): readonly Effect
     }));
 }
 
-function grants({ name, parts }: Draft, { spec, needsApproval }: PlannedChange): readonly Effect[] {
+/** Whether the app's present definition is approved for every privilege, node and replica of `spec`. */
+function keepsGrants({ name, current, parts }: Draft, spec: ServiceSpec): boolean {
+  if (current?.containers === undefined || !isPrivileged(spec)) return false;
+  const isStop = spec.replicas === 0 && current.replicas > 0;
+  if (isStop) return false;
+  const isApproved = parts.permissions.refusal(name, current, undefined, spec.replicas) === null;
+  return isApproved && !withdraws(current, spec);
+}
+
+function grants(draft: Draft, { spec, needsApproval }: PlannedChange): readonly Effect[] {
+  const { name, parts } = draft;
   if (!needsApproval) return [];
   const where = isGlobal(spec) ? ` on ${describeNodes(parts.nodes.withNames(spec))}` : '';
   const what = spec.containers === undefined ? `Service ${name} (\`${describeProgram(spec)}\`)` : name;
@@ -190,5 +199,5 @@ function grants({ name, parts }: Draft, { spec, needsApproval }: PlannedChange):
     spec.replicas === 0 && !isPlain
       ? `${name} is protected, and will be stopped.`
       : `${what} will run${where} with ${privileges}.`;
-  return [{ kind: 'grant', level: 'confirm', subject: name, text }];
+  return [{ kind: 'grant', level: keepsGrants(draft, spec) ? 'notice' : 'confirm', subject: name, text }];
 }

@@ -5,8 +5,9 @@ import { validate } from '#agent/platform/codec/validate.ts';
 import type { ApiContext, ApiHandlers } from '#agent/platform/contract/contract.ts';
 import type { Applied } from '../public/schemas.ts';
 import type { Parts } from '../cluster/parts.ts';
+import { mayReadSource } from '../cluster/value-access.ts';
 import type { Registry } from './registry.ts';
-import { loadSource, publicSource, wholeSource } from '../records/stored-source.ts';
+import { loadSource, outlineOf, publicSource, wholeSource } from '../records/stored-source.ts';
 import { isOpen } from '#agent/platform/operations/view.ts';
 import { isDeployment, partsOfId } from '../public/operations.ts';
 import type { Preparations } from './preparations.ts';
@@ -70,8 +71,9 @@ export function deploymentMethods(
     'services.source': async ({ name, version, withPrivate }, { principal }) => {
       const reference = records.sourceOf(name, version);
       if (reference === undefined) return null;
-      if (!withPrivate) return publicSource(platform, await loadSource(platform, reference.digest));
-      return wholeSource(platform, name, reference.digest, principal);
+      if (withPrivate) return wholeSource(platform, name, reference.digest, principal);
+      const stored = await loadSource(platform, reference.digest);
+      return mayReadSource(parts, name, principal, version) ? publicSource(platform, stored) : outlineOf(stored);
     },
   };
 }

@@ -2,6 +2,7 @@
 import { APP_LIMITS } from '#agent/lib/compose/limits.ts';
 import { type DeploymentPlan, type DeployRequest, deployTarget } from '../public/deployment.ts';
 import { describeFields, fieldDiffs } from '../public/difference.ts';
+import { withReferences } from '../public/hidden-values.ts';
 import { serviceSpec } from '../public/spec.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { Api, ApiContext, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
@@ -12,6 +13,8 @@ import { STORE_ERRORS } from '#mesh/store/types.ts';
 import type { Applied } from '../public/schemas.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { preferredNodes, withoutSecret } from '../cluster/rank-nodes.ts';
+import { definitionFor, hiddenInPlan } from '../cluster/value-access.ts';
+import { noteUntrustedImages } from './kept-values.ts';
 import type { Registry } from './registry.ts';
 import { changedValues } from './changed-values.ts';
 import { dataEffects, windowEffects } from './data-effects.ts';
@@ -78,8 +81,9 @@ async function planRequest(
   const given = { ...targeted, ...(canary !== undefined && { canary }) };
   // Through JSON, so that the definition has no undefined fields, as when it is read from the store.
   const wanted = validate(serviceSpec, JSON.parse(JSON.stringify(given)));
+  await noteUntrustedImages(draft, wanted);
   await parts.volumes.connect(wanted);
-  const { by, current, newSecret } = draft;
+  const { by, current, newSecret, unreadableOrigin } = draft;
   const pendingSecret = newSecret?.name;
   const request = {
     ...options,
@@ -90,6 +94,7 @@ async function planRequest(
     ...(undo && { action: 'undone' as const }),
     ifRevision: options.ifRevision ?? revision,
     moveIn: draft.moveIn,
+    keepsUnreadableValues: unreadableOrigin !== undefined,
   };
   const preview = await registry.change({ ...request, spec: wanted, pendingSecret, dryRun: true }, by);
 
@@ -109,7 +114,9 @@ async function planRequest(
     ...(await windowEffects(draft, planned)),
     ...(await effectsOf(draft, planned)),
   ];
-  const fields = fieldDiffs(current && nodes.withNames(current), nodes.withNames(spec), draft.partlyPrivate);
+  const hidden = hiddenInPlan(parts, name, by, [current, spec, unreadableOrigin]);
+  const shown = unreadableOrigin === undefined ? spec : withReferences(spec, unreadableOrigin);
+  const fields = fieldDiffs(current && nodes.withNames(current), nodes.withNames(spec), draft.partlyPrivate, hidden);
   const lines = [
     // A new generation restarts nothing while the app is stopped.
     ...describeFields(fields.filter(({ field }) => field !== 'generation' || spec.replicas > 0)),
@@ -121,7 +128,7 @@ async function planRequest(
     change,
     revision,
     version,
-    spec: nodes.withNames(spec),
+    spec: nodes.withNames(hidden === 'all' ? definitionFor(parts, name, by, shown) : spec),
     fields,
     effects,
     lines: lines.length > 0 ? lines : applied.diff,

@@ -1,6 +1,7 @@
 /** Creates, changes and removes services. Each change is one transaction that also extends the history. */
 import { randomUUID } from 'node:crypto';
 import type { DeployRequest, Effect, MoveIn, Target } from '../public/deployment.ts';
+import { hasValues } from '../public/values.ts';
 import { diffOf } from '../public/difference.ts';
 import { packSpec, sizeProblemOf } from '../public/stored-spec.ts';
 import type { Author } from '#agent/platform/authority/author.ts';
@@ -20,12 +21,13 @@ import { nameProgram, stopPeriodOf } from '../public/containers.ts';
 import type { Applied, ChangeAction } from '../public/schemas.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { errors, refused } from '../public/errors.ts';
-import { type Change, keptSources, withChange } from '../records/history.ts';
+import { actorOf, type Change, keptSources, supplierOf, withChange } from '../records/history.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import { usesWebPort } from '../cluster/endpoints.ts';
 import { requireReadable } from '../cluster/spec-format.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { subjectOf } from '../cluster/permissions.ts';
+import { hiddenInPlan } from '../cluster/value-access.ts';
 import { withoutSecret } from '../cluster/rank-nodes.ts';
 import {
   type Assignment,
@@ -65,6 +67,8 @@ interface Request extends Omit<DeployRequest, 'target'> {
   /** The settings from commands after this change. Undefined keeps the record of them. */
   readonly overrides?: Overrides | undefined;
   readonly moveIn?: MoveIn | undefined;
+  /** True if another program gets stored values that the caller may not read. */
+  readonly keepsUnreadableValues?: boolean;
 }
 
 interface Changed {
@@ -92,7 +96,7 @@ export class Registry {
   /** Validates a new definition, and then commits it or requests its approval. Only the planner calls this method. */
   async change(request: Request, by: Principal): Promise<Changed> {
     const { name, spec: given, ifRevision, reason, dryRun = false, skipPlacement, adopt, action } = request;
-    const { restore, pendingSecret, succession } = request;
+    const { restore, pendingSecret, succession, keepsUnreadableValues = false } = request;
     const { platform, records, nodes, permissions } = this.#parts;
     const existing = await records.definitions.get(name);
     const before = existing?.value.spec;
@@ -127,8 +131,9 @@ export class Registry {
     if (endsMove && spec.replicas === 0) note('source', 'move from Docker: finish');
     if (isAdoption) note('author', `new author: ${by.name}`);
     if (restore !== undefined) note('restore', `volumes: return to ${describeRestore(spec, restore)}`);
+    const hidden = keepsUnreadableValues ? 'all' : hiddenInPlan(this.#parts, name, by, [before, spec]);
     const diff = [
-      ...diffOf(before === undefined ? {} : nodes.withNames(before), nodes.withNames(spec)),
+      ...diffOf(before === undefined ? {} : nodes.withNames(before), nodes.withNames(spec), hidden),
       ...effects.map(({ text }) => text),
     ];
     const changesOnlyDigests = request.isUnattended === true && before !== undefined && isNewVersion;
@@ -145,7 +150,8 @@ export class Registry {
     }
     const onlyScales = !isNewVersion && onlyStopsOrScales(before, spec);
     const exceedsManager = by.isManager === true && !onlyScales && !permissions.isOpenToManagers(name);
-    const exceedsCaller = isClosed || (isNewVersion && permissions.reachesClosedService(name, spec, by));
+    const exceedsCaller =
+      isClosed || keepsUnreadableValues || (isNewVersion && permissions.reachesClosedService(name, spec, by));
     const isMovingIn = request.moveIn !== undefined;
     const isPreparation = request.moveIn?.isPreparation === true;
     const takesWebPort = isPreparation && usesWebPort(name, spec) && !platform.authority.actsAsAdmin(by);
@@ -197,7 +203,7 @@ export class Registry {
       restore,
     };
     const recorded = action ?? (succession === undefined ? this.#actionOf(name, before, spec) : 'updated');
-    const { checks, writes } = this.#record(name, existing, recorded, stored, author, succession?.history);
+    const { checks, writes } = this.#record(name, existing, recorded, stored, author, request);
     checks.push(...(succession?.own.checks ?? []));
     writes.push(
       ...(succession?.own.writes ?? []),
@@ -429,18 +435,22 @@ export class Registry {
     action: ChangeAction,
     spec: ServiceSpec | null,
     author: Author,
-    inherited?: readonly Change[],
+    { succession, keepsUnreadableValues = false }: Pick<Request, 'succession' | 'keepsUnreadableValues'> = {},
   ): { checks: Check[]; writes: Write<unknown>[] } {
     const { records, permissions } = this.#parts;
     const stored = records.histories.local.get(name);
-    const history = inherited ?? stored?.value ?? [];
+    const history = succession?.history ?? stored?.value ?? [];
     // Older agents change the definition without the history.
     const isRecorded = existing === undefined || existing.revision === stored?.revision;
     const earlier: readonly Change[] = isRecorded
       ? history
       : [...history, { at: 0, node: '', action: 'updated', spec: existing.value.spec }];
     const ended = spec === null ? endingOf(this.#parts, name) : undefined;
-    const added: Change = { at: author.at, node: author.node, action, spec, author, ended };
+    const first = spec !== null && hasValues(spec) ? supplierOf(earlier, spec) : undefined;
+    // An approval lets the author run the values that it has kept, but not read them.
+    const supplied = first ?? (keepsUnreadableValues ? '' : undefined);
+    const supplier = supplied === actorOf(author) ? undefined : supplied;
+    const added: Change = { at: author.at, node: author.node, action, spec, author, ended, supplier };
     return {
       checks: [
         { kind: 'revision', key: KEYS.definitions + name, equals: existing?.revision ?? 0 },

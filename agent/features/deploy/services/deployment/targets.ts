@@ -7,7 +7,6 @@ import { editSource } from '../public/compose/edit-source.ts';
 import { bundlesOf, imagesOf } from '../public/containers.ts';
 import type { Target } from '../public/deployment.ts';
 import { errors, refused } from '../public/errors.ts';
-import { HIDDEN } from '../public/hidden-values.ts';
 import type { AppSource } from '../public/source.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { afterStart, afterStop, stoppedContainers, withReplicas } from '../public/stopped-containers.ts';
@@ -27,6 +26,7 @@ import {
 import type { Draft } from './draft.ts';
 import { withRestartForFailover } from './failover-restart.ts';
 import { lastAppliedOf, withKeptSettings } from './kept-settings.ts';
+import { requireReadableSource, noteKeptVariables, withKeptValues } from './kept-values.ts';
 import { withConversions, withImageVolumes } from './image-volumes.ts';
 import { movedTag, planImages } from './images.ts';
 import { planKeptData, planRestoredData, planStartAfterFailure, versionWithoutItsData } from './rollback-data.ts';
@@ -60,11 +60,11 @@ async function specOf(draft: Draft, target: Target): Promise<ServiceSpec> {
     }
     case 'spec': {
       const { source, isFromFile = false } = target;
+      const given = withKeptValues(draft, target.spec);
       const spec = isFromFile
-        ? await withKeptSettings(draft, { spec: target.spec, isUnpublished: false }, () => lastAppliedOf(draft))
-        : target.spec;
-      if (JSON.stringify(spec).includes(`${HIDDEN}"`))
-        throw refused(`the definition of ${name} has ${HIDDEN} in place of a value`, 'Read it again as an admin.');
+        ? await withKeptSettings(draft, { spec: given, isUnpublished: false }, () => lastAppliedOf(draft))
+        : given;
+      noteKeptVariables(draft, given, spec);
       if (source !== undefined) await (await import('./compose.ts')).attachSource(draft, source, spec);
       return { ...spec, containers: spec.containers && (await planImages(draft, spec.containers)) };
     }
@@ -113,6 +113,7 @@ export async function sourceOf(draft: Draft, target: Target): Promise<AppSource>
   const reference = parts.records.sourceOf(name);
   if (reference === undefined)
     throw refused(`the mesh has no Compose file of ${name}`, inTerminal('Run `robonet app up` in its folder.'));
+  requireReadableSource(draft);
   const stored = await loadSource(parts.platform, reference.digest);
   if (isLost(parts.platform, stored)) return retypedSource(draft, stored, target);
   const editedFiles = Object.keys(target.files ?? {});

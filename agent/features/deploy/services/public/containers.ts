@@ -69,15 +69,14 @@ export function imagesOf({ containers = {} }: ServiceSpec): readonly string[] {
   return [...new Set(Object.values(containers).flatMap(({ pin }) => pin?.digest ?? []))];
 }
 
+export function bundlesIn({ mounts = [] }: ContainerSpec): readonly string[] {
+  return mounts.flatMap((mount) =>
+    mount.type === 'files' ? mount.source : mount.type === 'volume' ? (mount.files ?? []) : [],
+  );
+}
+
 export function bundlesOf({ containers = {} }: ServiceSpec): readonly string[] {
-  const mounts = Object.values(containers).flatMap((container) => container.mounts ?? []);
-  return [
-    ...new Set(
-      mounts.flatMap((mount) =>
-        mount.type === 'files' ? mount.source : mount.type === 'volume' ? (mount.files ?? []) : [],
-      ),
-    ),
-  ];
+  return [...new Set(Object.values(containers).flatMap(bundlesIn))];
 }
 
 /** Returns the digest of the owner's files for each volume that has any, by volume name. */

@@ -13,7 +13,7 @@ import {
   valueText,
   volumesText,
 } from './field-texts.ts';
-import { withHiddenValues } from './hidden-values.ts';
+import { type HiddenValues, withHiddenValues } from './hidden-values.ts';
 import { type ScheduleSpec, serviceSpec, type ServiceSpec } from './spec.ts';
 import { describeCron } from '#core/terminal/cron.ts';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
@@ -34,10 +34,11 @@ export function fieldDiffs(
   before: Partial<ServiceSpec> | undefined,
   after: Partial<ServiceSpec>,
   partly?: PartlyPrivate,
+  hidden: HiddenValues = 'passwords',
 ): FieldDiff[] {
   const idOf = ({ container, field, key }: FieldDiff): string => JSON.stringify([container, field, key]);
   const textsOf = (spec: Partial<ServiceSpec> = {}): ReadonlyMap<string, FieldDiff> =>
-    new Map(exactDiffs(undefined, withHiddenValues(spec, 'passwords'), partly).map((diff) => [idOf(diff), diff]));
+    new Map(exactDiffs(undefined, withHiddenValues(spec, hidden), partly).map((diff) => [idOf(diff), diff]));
   const old = textsOf(before);
   const wanted = textsOf(after);
   return exactDiffs(before, after).map((diff) => ({
@@ -189,8 +190,8 @@ export function describeFields(fields: readonly FieldDiff[]): string[] {
 }
 
 /** Returns one line for each changed field, for the result of `services.apply`. It is empty only if nothing differs. */
-export function diffOf(before: Partial<ServiceSpec>, after: Partial<ServiceSpec>): string[] {
-  const diffs = Map.groupBy(fieldDiffs(before, after), ({ container }) => container);
+export function diffOf(before: Partial<ServiceSpec>, after: Partial<ServiceSpec>, hidden?: HiddenValues): string[] {
+  const diffs = Map.groupBy(fieldDiffs(before, after, undefined, hidden), ({ container }) => container);
   const ofContainers = Object.keys({ ...before.containers, ...after.containers }).flatMap((name) =>
     containerLines(name, before.containers?.[name], after.containers?.[name], diffs.get(name) ?? []),
   );

@@ -3,8 +3,21 @@ import { findInArguments, findPasswords, merged, optionOf, replaceSpans } from '
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { ContainerSpec, ContainerValue } from '#agent/platform/workloads/container-spec.ts';
 import type { ScheduleSpec, ServiceSpec } from './spec.ts';
+import { mapRecord, withValues } from './values.ts';
+import { versionOf } from './versions.ts';
 
 export const HIDDEN = '(hidden)';
+
+/**
+ * Replaces each value with a reference to the value in the same place of the stored version `origin`. A deployment
+ * resolves it. A reference ends with `HIDDEN`, so an agent that cannot resolve it refuses the definition.
+ */
+export function withReferences(spec: ServiceSpec, origin = spec): ServiceSpec {
+  return withValues(spec, () => `${versionOf(origin).slice(0, 8)}:${HIDDEN}`);
+}
+
+/** Returns the start of the version that a reference names. Undefined for any other value. */
+export const versionOfHidden = (value: string): string | undefined => /^([\da-f]{8}):\(hidden\)$/.exec(value)?.[1];
 
 /**
  * Viewers and users see no value of a variable and no argument of a command, because not every password can be
@@ -16,8 +29,10 @@ export function specFor({ role, deviceMethods = [], isOwnRead }: Principal, spec
   return { ...spec, ...withHiddenValues(spec, 'all') };
 }
 
+export type HiddenValues = 'all' | 'passwords';
+
 /** Returns the definition with `HIDDEN` for the chosen values of its variables and words of its commands. */
-export function withHiddenValues(spec: Partial<ServiceSpec>, which: 'all' | 'passwords'): Partial<ServiceSpec> {
+export function withHiddenValues(spec: Partial<ServiceSpec>, which: HiddenValues): Partial<ServiceSpec> {
   const { command, healthCommand, env, nodeEnv, containers, schedules } = spec;
   const known = passwordsInVariables(spec);
   const hide = <Value extends ContainerValue>(value: Value, name: string): Value | string =>
@@ -41,7 +56,7 @@ export function withHiddenValues(spec: Partial<ServiceSpec>, which: 'all' | 'pas
       ...container,
       ...(entrypoint && { entrypoint: ofWords(entrypoint) }),
       ...(words && { command: ofWords(words) }),
-      ...(environment && { environment: mapValues(environment, ofVariable) }),
+      ...(environment && { environment: mapRecord(environment, ofVariable) }),
       ...(healthCheck?.command && { healthCheck: { ...healthCheck, command: ofWords(healthCheck.command) } }),
       ...(mounts && {
         mounts: mounts.map((each) => {
@@ -59,10 +74,10 @@ export function withHiddenValues(spec: Partial<ServiceSpec>, which: 'all' | 'pas
     ...spec,
     ...(command && { command: ofProgram(command) }),
     ...(healthCommand && { healthCommand: ofProgram(healthCommand) }),
-    ...(env && { env: mapValues(env, ofVariable) }),
-    ...(nodeEnv && { nodeEnv: mapValues(nodeEnv, (variables) => mapValues(variables, ofVariable)) }),
-    ...(schedules && { schedules: mapValues(schedules, ofSchedule) }),
-    ...(containers && { containers: mapValues(containers, ofContainer) }),
+    ...(env && { env: mapRecord(env, ofVariable) }),
+    ...(nodeEnv && { nodeEnv: mapRecord(nodeEnv, (variables) => mapRecord(variables, ofVariable)) }),
+    ...(schedules && { schedules: mapRecord(schedules, ofSchedule) }),
+    ...(containers && { containers: mapRecord(containers, ofContainer) }),
   };
 }
 
@@ -77,11 +92,4 @@ function passwordsInVariables({ env = {}, nodeEnv = {}, containers = {} }: Parti
     .flatMap(([name, value]) =>
       typeof value === 'string' ? findPasswords(name, value).map((span) => value.slice(...span)) : [],
     );
-}
-
-function mapValues<From, To>(
-  record: Readonly<Record<string, From>>,
-  change: (value: From, key: string) => To,
-): Record<string, To> {
-  return Object.fromEntries(Object.entries(record).map(([key, value]) => [key, change(value, key)]));
 }

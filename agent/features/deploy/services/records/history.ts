@@ -3,6 +3,7 @@ import type { Author } from '#agent/platform/authority/author.ts';
 import type { ChangeAction } from '../public/schemas.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import { haveSameValues } from '../public/values.ts';
 import { versionOf } from '../public/versions.ts';
 import type { Plan } from '../placement/plan.ts';
 
@@ -17,6 +18,8 @@ export interface Change {
   /** The definition after the change, or null after a stop. */
   readonly spec: ServiceSpec | null;
   readonly author?: Author | undefined;
+  /** Who supplied the values of `spec`, as `actorOf` names them. Absent if that is the author, and empty for nobody. */
+  readonly supplier?: string | undefined;
   /**
    * The outcomes of the service's versions, and the id of its volumes. Set only for a stop, which deletes the placement
    * that held them.
@@ -43,7 +46,7 @@ export function withChange(
   const bytesMax = Math.min(LIMITS.historyBytesMax, LIMITS.allHistoriesBytesMax / serviceCount);
   const kept = [...history, change];
   const isFollowedUp = (each: Change, index: number): boolean =>
-    index < kept.length - 2 && actorOf(each) === actorOf(kept[index + 1]);
+    index < kept.length - 2 && authorOf(each) === authorOf(kept[index + 1]);
   const isMinor = ({ spec }: Change, index: number): boolean =>
     spec !== null && (failed.includes(versionOf(spec)) || isRepeatedBy(spec, kept.slice(index + 1), failed));
   while (
@@ -77,7 +80,20 @@ export function keptSources<Source extends { readonly version: string }>(
   return oldestFirst.filter((source) => latest.includes(source) || needed.includes(source.version));
 }
 
-const actorOf = (change: Change | undefined): string | undefined => change?.author?.key ?? change?.node;
+const authorOf = (change: Change | undefined): string | undefined => change?.author?.key ?? change?.node;
+
+/** Returns the key of an operator, the identity of a node that acts without a key, or else the empty string. */
+export const actorOf = ({ kind, key, node }: Pick<Author, 'kind' | 'key' | 'node'>): string =>
+  key ?? (kind === 'node' ? node : '');
+
+/**
+ * Returns who first deployed the values and files of this definition. Whoever later restarts or rolls back the app
+ * becomes its author, but does not know them. Undefined if the history lacks them.
+ */
+export function supplierOf(history: readonly Change[], spec: ServiceSpec): string | undefined {
+  const first = history.find((change) => change.spec !== null && haveSameValues(change.spec, spec));
+  return first && (first.supplier ?? (first.author === undefined ? '' : actorOf(first.author)));
+}
 
 /**
  * Returns the version that a rollback returns to: the last healthy version other than `current`. If that may have been

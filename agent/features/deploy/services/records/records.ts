@@ -141,6 +141,7 @@ const change = z.object({
   action: changeAction,
   spec: storedSpec.nullable(),
   author: authorSchema.optional(),
+  supplier: z.string().optional(),
   ended: z.object({ proven: names, failed: names, volumes: z.string().optional() }).optional(),
 });
 

@@ -105,6 +105,13 @@ export async function* sendPrivatePart(platform: Platform, name: string, digest:
   yield Buffer.from(text);
 }
 
+/** Returns a source without any of its files. */
+export function outlineOf({ source, withheld, variables, bundles }: StoredSource): SourceView {
+  const files = Object.entries(source.files).filter(([, file]) => typeof file === 'string' || file.content !== null);
+  const paths = [...files.map(([path]) => path), ...Object.keys(bundles), ...withheld];
+  return { source: { ...source, files: {} }, withheld: [...new Set(paths)].sort(), variables };
+}
+
 /** Returns the public part of a source, including the files of its read-only mounts. */
 export async function publicSource(
   platform: Platform,

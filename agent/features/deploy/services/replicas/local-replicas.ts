@@ -206,6 +206,7 @@ export class LocalReplicas {
     };
   }
 
+  /** Returns the lines unmasked, and makes sure that the redactor knows the service's secrets. */
   async logs(name: string, query: LogQuery): Promise<readonly CursorLine[]> {
     const current = this.#replicas.get(name)?.assignment;
     // After an agent restart, the redactor does not know the secrets of an adopted replica yet.
@@ -214,10 +215,7 @@ export class LocalReplicas {
     // A node that may not read the secrets has not run the service with them.
     if (stopped !== undefined && query.after === undefined)
       await this.#readSecrets({ name, spec: stopped.spec }).catch(ignoreFault);
-    return (await this.savedLogs.read(name, query)).map((line) => ({
-      ...line,
-      text: this.#parts.platform.redactor.mask(line.text),
-    }));
+    return this.savedLogs.read(name, query);
   }
 
   async restartContainer(name: string, container: string | undefined): Promise<void> {

@@ -24,6 +24,8 @@ const SHORT_LOG_LINES = 1_000;
 type CursorLine = Omit<NodeLogLine, 'node' | 'isError'> & { readonly cursor: string };
 type ReadPage = (range: Pick<LogQuery, 'lines' | 'after' | 'isFromStart'>) => Promise<readonly CursorLine[]>;
 
+type LogRequest = ParsedInputOf<Api['services.logs']> & { readonly withValues: boolean };
+
 interface Source {
   readonly aid: string;
   readonly name: string;
@@ -90,7 +92,7 @@ async function* lastLines(readPage: ReadPage, wanted: number | 'all'): AsyncGene
  */
 export async function* readLogs(
   streams: StreamClient,
-  { name, container, lines, follow, since, until }: ParsedInputOf<Api['services.logs']>,
+  { name, container, lines, follow, since, until, withValues }: LogRequest,
   sources: () => readonly Source[],
   signal: AbortSignal,
   former: readonly Source[] = [],
@@ -99,7 +101,7 @@ export async function* readLogs(
   const failed = new Set<string>();
   async function* read({ aid, name: node }: Source): AsyncGenerator<NodeLogLine> {
     const readPage: ReadPage = async (range) => {
-      const query = { name, container, since, until, ...range, takesBatches: true };
+      const query = { name, container, since, until, ...range, withValues, takesBatches: true };
       const messages = streams.open(aid, 'services.tail', query, { signal, idleTimeoutMs: 20 * SECOND });
       return (await Array.fromAsync(messages)).flat();
     };

@@ -1,14 +1,13 @@
 import { expect, test } from 'vitest';
 import { SavedLogs } from './saved-logs.ts';
 
-test('lines survive a reboot once and masked, and a quiet app causes no writes', async () => {
+test('lines survive a reboot once and unchanged, and a quiet app causes no writes', async () => {
   const line = (text, container = 'web') => ({ at: 1, text, cursor: `at ${text.length}`, container });
   const writes = [];
   let journal = [line('key hunter22')];
   let now = 0;
   const platform = {
     clock: { mono: () => now },
-    redactor: { mask: (text) => text.replace('hunter22', '***') },
     state: {
       file: () => ({
         readJson: (parse) => ({ value: parse(writes.at(-1) ?? []) }),
@@ -25,16 +24,16 @@ test('lines survive a reboot once and masked, and a quiet app causes no writes',
   expect(writes).toHaveLength(1);
   const beforePowerCut = journal;
   journal = [line('started')];
-  expect(await read(9)).toEqual(['key ***', expect.stringContaining('may be missing'), 'started']);
+  expect(await read(9)).toEqual(['key hunter22', expect.stringContaining('may be missing'), 'started']);
   journal = beforePowerCut;
   journal.push(line('last', 'db'));
   await logs.close(report);
   expect(await read(9)).toHaveLength(2);
 
   journal = [line('started')];
-  expect(await read(9)).toEqual(['key ***', 'last', 'started']);
+  expect(await read(9)).toEqual(['key hunter22', 'last', 'started']);
   const fromStart = await logs.read('shop', { lines: 1, isFromStart: true });
-  expect(fromStart.map(({ text }) => text)).toEqual(['key ***', 'last', 'started']);
-  expect(await read(2, undefined, 'web')).toEqual(['key ***', 'started']);
+  expect(fromStart.map(({ text }) => text)).toEqual(['key hunter22', 'last', 'started']);
+  expect(await read(2, undefined, 'web')).toEqual(['key hunter22', 'started']);
   expect(await read(9, (await logs.read('shop', { lines: 9 }))[1].cursor)).toEqual(['started']);
 });

@@ -88,8 +88,9 @@ export class SavedLogs {
     const last = lines.at(-1)?.cursor ?? SAVED;
     const known = this.#load(name).at(-1);
     if (last === SAVED || (last === known?.cursor && mayContinue === known.mayContinue)) return;
-    const masked = lines.map((line) => ({ ...line, text: redactor.mask(line.text) }));
-    this.#fileOf(name).writeJson(masked.map((line) => (line.cursor === last ? { ...line, mayContinue } : line)));
+    // An admin reads an app's lines unchanged, so those are masked only when they are read.
+    const kept = lines.map((line) => (line.container === undefined ? { ...line, text: redactor.mask(line.text) } : line));
+    this.#fileOf(name).writeJson(kept.map((line) => (line.cursor === last ? { ...line, mayContinue } : line)));
   }
 
   #load(name: string): readonly SavedLine[] {

@@ -9,10 +9,11 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
+import { maskOf, partsOfValues } from '../public/values.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { refused } from '../public/errors.ts';
 import type { ExecOutput, ReplicaStatus, ScheduleStatus } from '../public/schemas.ts';
-import type { ScheduleSpec } from '../public/spec.ts';
+import type { ScheduleSpec, ServiceSpec } from '../public/spec.ts';
 import { isGlobal } from '../public/versions.ts';
 import type { Assignment } from '../records/records.ts';
 import type { LocalReplicas } from '../replicas/local-replicas.ts';
@@ -151,7 +152,7 @@ export class ScheduleRunner {
     } else if (record.isRunning) {
       const { node } = record;
       const end = job?.at === record.served ? job.end : undefined;
-      record = { ...record, isRunning: false, last: { at: record.served, node, ...this.#outcomeOf(end) } };
+      record = { ...record, isRunning: false, last: { at: record.served, node, ...this.#outcomeOf(end, assignment.spec) } };
     }
     this.#set(scheduled, record);
     return record;
@@ -217,10 +218,12 @@ export class ScheduleRunner {
       .finally(() => this.#guarded.delete(key));
   }
 
-  #outcomeOf(end: JobState['end']): Omit<NonNullable<RunRecord['last']>, 'at'> {
+  #outcomeOf(end: JobState['end'], app: ServiceSpec): Omit<NonNullable<RunRecord['last']>, 'at'> {
     if (end === undefined || end.code === null) return { failure: INTERRUPTED };
     if (end.code === 0) return {};
-    const lines = this.#parts.platform.redactor.mask(end.output).split('\n');
+    // Viewers read a failure, and alerts send it out of the mesh.
+    const { redactor } = this.#parts.platform;
+    const lines = maskOf(partsOfValues(app, redactor))(redactor.mask(end.output)).split('\n');
     const text = lines
       .map((line) => line.trim())
       .filter(Boolean)

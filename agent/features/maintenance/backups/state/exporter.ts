@@ -1,4 +1,6 @@
 /** Lists the features' state inside the agent, and reads its blobs on the nodes that have them. */
+import type { Touch } from '#agent/platform/contract/effects.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import { text } from 'node:stream/consumers';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { OptionalPart } from '#agent/platform/contract/backup.ts';
@@ -102,6 +104,13 @@ export async function hostPathHere(platform: Platform, { kind, id }: BlobReferen
   if (feature === undefined || state?.hostPath === undefined)
     throw new Fault(ERROR_CODE.invalidRequest, `${kind} has no host paths`);
   return state.hostPath(platform.platformOf(feature), id);
+}
+
+/** Returns the rights that the caller needs to list the state or, with `blob`, to read that. */
+export async function stateTouches(platform: Platform, by: Principal, blob?: BlobReference): Promise<readonly Touch[]> {
+  return [...(await kindsOf(platform.features))]
+    .filter(([kind]) => kind === (blob?.kind ?? kind))
+    .flatMap(([, { feature, state }]) => state.touches?.(platform.platformOf(feature), by, blob?.id) ?? []);
 }
 
 export async function isHostBlob({ features }: Platform, { kind, id }: BlobReference): Promise<boolean> {
