@@ -89,7 +89,9 @@ export class SavedLogs {
     const known = this.#load(name).at(-1);
     if (last === SAVED || (last === known?.cursor && mayContinue === known.mayContinue)) return;
     // An admin reads an app's lines unchanged, so those are masked only when they are read.
-    const kept = lines.map((line) => (line.container === undefined ? { ...line, text: redactor.mask(line.text) } : line));
+    const kept = lines.map((line) =>
+      line.container === undefined ? { ...line, text: redactor.mask(line.text) } : line,
+    );
     this.#fileOf(name).writeJson(kept.map((line) => (line.cursor === last ? { ...line, mayContinue } : line)));
   }
 

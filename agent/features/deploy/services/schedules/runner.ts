@@ -152,7 +152,11 @@ export class ScheduleRunner {
     } else if (record.isRunning) {
       const { node } = record;
       const end = job?.at === record.served ? job.end : undefined;
-      record = { ...record, isRunning: false, last: { at: record.served, node, ...this.#outcomeOf(end, assignment.spec) } };
+      record = {
+        ...record,
+        isRunning: false,
+        last: { at: record.served, node, ...this.#outcomeOf(end, assignment.spec) },
+      };
     }
     this.#set(scheduled, record);
     return record;
