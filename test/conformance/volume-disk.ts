@@ -106,6 +106,20 @@ export function volumeDiskCases({ disk, use, folder, link, write }: Subject): Re
       await disk.drop(COPY, ['live-2']);
     },
 
+    async 'one volume returns to a snapshot in place, and the others stay'() {
+      await disk.createLive(COPY, 'live-2', { base: '1-3-0', newest: '1-3-0', volumes: [] });
+      const restored = `${COPY}/live-2/data`;
+      const other = `${COPY}/live-2/other`;
+      await disk.createVolume(other, local);
+      await snapshot('2-1-0', { live: 'live-2' });
+      const saved = `${COPY}/snapshots/2-1-0/data`;
+      assert.equal(await disk.fingerprint(restored), await disk.fingerprint(saved));
+      for (const path of [restored, other]) for (const name of ['a', '.new']) write(path, name, '7');
+      await disk.restoreVolumes(COPY, 'live-2', '2-1-0', ['data']);
+      assert.deepEqual([await read(restored), await read(other)], [await read(saved), { a: '7', '.new': '7' }]);
+      await disk.drop(COPY, ['live-2', 'snapshots/2-1-0']);
+    },
+
     async 'a copy can be measured and checked'() {
       assert.ok((await disk.size(DATA)) > 0);
       assert.equal((await disk.usage(COPY, ['.', 'snapshots/1-1-0'], 60_000)).length, 2);

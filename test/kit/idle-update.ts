@@ -13,5 +13,12 @@ export function idleUpdate(): Update {
   };
   const hold = { isActive: () => false, release: () => undefined };
   const traffic = { stateOf: () => 'unwatched', unwatch: () => undefined };
-  return new Update(parts as never, 'shop', hold as never, traffic as never, () => undefined);
+  return new Update(
+    parts as never,
+    'shop',
+    hold as never,
+    traffic as never,
+    () => undefined,
+    () => Promise.resolve([]),
+  );
 }

@@ -20,6 +20,9 @@ export const kernelIdOf = (name: string): string => String((hash('sha256', name,
 /** The table of `OutsideTraffic`, which exists only during an update. A service's name has no dot. */
 export const trafficTableOf = (service: string): string => `${tableOf(service)}.traffic`;
 
+/** The table with which `OutsideTraffic` sees the traffic between the service's containers. */
+export const bridgeTrafficTableOf = (service: string): string => trafficTableOf(service).replace('inet', 'bridge');
+
 /** The service that a file in `NETWORKS_FOLDER` belongs to. */
 export const serviceOfNetwork = (file: string): string | undefined =>
   /^robonet-([a-z\d-]+)\.[\da-f]{8}\.json$/.exec(file)?.[1];
@@ -39,6 +42,7 @@ export function networkScript(service: string, rest: string): string {
     MARK: kernelIdOf(service),
     VIRTUAL_RANGE,
     TRAFFIC_TABLE: trafficTableOf(service),
+    BRIDGE_TRAFFIC_TABLE: bridgeTrafficTableOf(service),
     SANDBOX_UIDS: `${String(DYNAMIC_UIDS.first)}-${String(DYNAMIC_UIDS.last)}`,
     NETWORKS_FOLDER,
     CONTAINER_DATA,

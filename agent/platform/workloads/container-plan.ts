@@ -139,7 +139,7 @@ function launchOrder(specs: Containers): readonly string[] {
  * Assigns the last byte of each container's address, keeping earlier assignments. A new number is derived from the
  * name, so that it is the same after a reboot, which loses the plan.
  */
-function hostNumbersOf(specs: Containers, previous: Plan | undefined): ReadonlyMap<string, number> {
+export function hostNumbersOf(specs: Containers, previous: Plan | undefined): ReadonlyMap<string, number> {
   const names = Object.keys(specs).filter((name) => specs[name]?.network === undefined);
   const numbers = new Map<string, number>();
   for (const { name, hostNumber } of previous?.containers ?? [])

@@ -55,10 +55,17 @@ export function listenersOf(process: string, protocols: readonly Protocol[] = ['
   return protocols.flatMap((protocol) => listenersIn(read(protocol) + read(`${protocol}6`), protocol));
 }
 
-/** The TCP ports of a service's containers in the host's network. */
-export async function hostPortsIn(service: string, addresses: 'any' | 'wildcard'): Promise<readonly number[]> {
+/** The TCP ports of a service's containers in the host's network, except those of the containers `others`. */
+export async function hostPortsIn(
+  service: string,
+  addresses: 'any' | 'wildcard',
+  others: readonly string[] = [],
+): Promise<readonly number[]> {
   const lines = (await runAsRoot({ script: 'ss -Hltn --cgroup', words: [] })).split('\n');
-  const own = lines.filter((line) => line.includes(`/robonet-container-${service}.`));
+  const prefix = `/robonet-container-${service}.`;
+  const own = lines.filter(
+    (line) => line.includes(prefix) && !others.some((name) => line.includes(`${prefix}${name}.service`)),
+  );
   const socket = addresses === 'any' ? /:(\d+)\s/ : /\s(?:\*|0\.0\.0\.0):(\d+)\s/;
   return own
     .flatMap((line) => socket.exec(line)?.[1] ?? [])

@@ -1,36 +1,49 @@
 /**
- * Pauses and counts the data that a service's private network exchanges with anything outside it. Paused packets are
- * dropped, so TCP retransmits them. The rules outlive the agent and the service's network, but not a reboot.
+ * Pauses and counts the data that a service's containers, or a group of them, exchange with anything else. Paused packets
+ * are dropped, so TCP retransmits them. The rules outlive the agent and the service's network, but not a reboot.
  */
 import { Mutex } from 'async-mutex';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { MINUTE } from '#core/time/time.ts';
 import type { Port } from '../machine/machine.ts';
-import { trafficTableOf } from './container-network.ts';
+import { ServiceFolder } from './container-folder.ts';
+import { bridgeTrafficTableOf, trafficTableOf } from './container-network.ts';
+import { hostNumbersOf } from './container-plan.ts';
+import type { Containers } from './container-spec.ts';
 import { RELAY_SOURCE } from './containers.ts';
 import { runAsRoot } from './root-script.ts';
 
 export type TrafficState = 'paused' | 'counted' | 'unwatched';
 
+/** The containers of a service that an update does not concern. */
+export interface OtherContainers {
+  readonly names: readonly string[];
+  /** All containers of the version that is about to start, which determine the addresses. */
+  readonly all: Containers;
+}
+
 export interface OutsideTraffic {
   stateOf(service: string): TrafficState;
   /**
    * Pauses the data on connections that the service opens, and starts the count at zero. Look-ups of names and of the
-   * time, and the agent's own probes, pass and do not count. Clients are kept out by `PortHolds`.
+   * time, and the agent's own probes, pass and do not count. Clients are kept out by `PortHolds`. The containers
+   * `others` count as part of the outside: only the data between them and the remaining containers is paused.
    */
-  pause(service: string): Promise<void>;
+  pause(service: string, others?: OtherContainers): Promise<void>;
   /** Lets the data pass and keeps counting, now also that of clients. Does nothing unless the traffic is paused. */
   resume(service: string): Promise<void>;
   /** Lets the data pass, and stops counting. */
   unwatch(service: string): Promise<void>;
   /** Whether any data has passed or been paused since `pause`. True if that is unknown. */
   hasOccurred(service: string): Promise<boolean>;
+  /** The same, only for data to or from the `others` of `pause` that are on the service's private network. */
+  hasReachedOthers(service: string): Promise<boolean>;
 }
 
 export const OUTSIDE_TRAFFIC: Port<OutsideTraffic> = {
   name: 'the firewall of updates',
-  deadlines: { pause: MINUTE, resume: MINUTE, unwatch: MINUTE, hasOccurred: MINUTE },
+  deadlines: { pause: MINUTE, resume: MINUTE, unwatch: MINUTE, hasOccurred: MINUTE, hasReachedOthers: MINUTE },
   linux: ({ runDirectory }) => new NftablesTraffic(runDirectory),
 };
 
@@ -39,31 +52,72 @@ const LOOKUP_PORTS = '{ 53, 10053, 123 }';
 
 const removalOf = (table: string): string => `table ${table}\ndelete table ${table}\n`;
 
+/** A script that runs the nftables commands `$2` if the table `$1` exists. */
+const IF_TABLE_EXISTS = 'if nft "list table $1" >/dev/null 2>&1; then nft "$2"; fi';
+
+/** Matches the packets whose address has, or with `!=` lacks, one of these last bytes. */
+const hostMatch = (field: 'saddr' | 'daddr', operator: '==' | '!=', hosts: readonly number[]): string =>
+  `ip ${field} & 0.0.0.255 ${operator} { ${hosts.map((host) => `0.0.0.${String(host)}`).join(', ')} }`;
+
+/** Returns the chains that pause and count data, and the chain `within` for packets between the service's containers. */
+function countingOf(others: readonly number[]): string {
+  const crossings = [
+    `${hostMatch('saddr', '==', others)} ${hostMatch('daddr', '!=', others)} jump with_others`,
+    `${hostMatch('saddr', '!=', others)} ${hostMatch('daddr', '==', others)} jump with_others`,
+  ];
+  const acceptWithoutData = 'meta l4proto { 1, 2, 58 } accept; tcp flags & psh == 0 accept';
+  return `counter exchanged { }
+  counter with_others { }
+  chain paused { drop; }
+  chain data { ${acceptWithoutData}; counter name exchanged jump paused; }
+  chain with_others { ${acceptWithoutData}; counter name with_others jump data; }
+  chain within { ${others.length === 0 ? '' : `${crossings.join('; ')}; `}accept; }`;
+}
+
+/**
+ * Returns the rules for the packets that a bridge passes between the service's containers, which the other table sees
+ * only with br_netfilter. A network that is created later adds itself to `subnets`.
+ */
+const bridgePauseOf = (
+  table: string,
+  gateway: string | undefined,
+  others: readonly number[],
+): string => `table ${table} {
+  set subnets { type ipv4_addr; flags interval; ${gateway === undefined ? '' : `elements = { ${gateway.replace(/\d+$/, '0/24')} };`} }
+  ${countingOf(others)}
+  chain forward {
+    type filter hook forward priority 10
+    meta pkttype { broadcast, multicast } accept
+    ip saddr @subnets ip daddr @subnets jump within
+  }
+}
+`;
+
 /**
  * Returns the rules that pause a network. A network that is created later adds its bridge to `bridges` itself. The
  * agent's probes are connections from the node, and the priority is after the rules that reject packets anyway.
  */
-const pauseOf = (table: string, bridge: string): string => `${removalOf(table)}table ${table} {
+const pauseOf = (
+  table: string,
+  bridge: string,
+  others: readonly number[],
+): string => `${removalOf(table)}table ${table} {
   set bridges { type ifname; ${bridge === '' ? '' : `elements = { "${bridge}" };`} }
-  counter exchanged { }
-  chain paused { drop; }
-  chain data {
-    meta l4proto { 1, 2, 58 } accept
-    tcp flags & psh == 0 accept
-    counter name exchanged jump paused
-  }
+  ${countingOf(others)}
   chain sent {
+    ${others.length === 0 ? '' : `${hostMatch('saddr', '==', others)} accept`}
     meta pkttype != host accept
     meta l4proto { 6, 17 } th dport ${LOOKUP_PORTS} accept
     jump data
   }
   chain received {
+    ${others.length === 0 ? '' : `${hostMatch('daddr', '==', others)} accept`}
     meta l4proto { 6, 17 } th sport ${LOOKUP_PORTS} ct direction reply accept
     jump data
   }
   chain forward {
     type filter hook forward priority 10
-    iifname @bridges oifname @bridges accept
+    iifname @bridges oifname @bridges jump within
     iifname @bridges jump sent
     oifname @bridges jump received
   }
@@ -99,19 +153,26 @@ class NftablesTraffic implements OutsideTraffic {
     return readFileSync(marker, 'utf8') === 'counted' ? 'counted' : 'paused';
   }
 
-  pause(service: string): Promise<void> {
+  pause(service: string, others?: OtherContainers): Promise<void> {
     return this.#inOrder.runExclusive(async () => {
-      const bridgeFile = join(this.#runDirectory, 'containers', service, 'bridge');
-      const bridge = existsSync(bridgeFile) ? readFileSync(bridgeFile, 'utf8').trim() : '';
+      const folder = new ServiceFolder(join(this.#runDirectory, 'containers', service));
+      const numbers = hostNumbersOf(others?.all ?? {}, folder.readPlan());
+      const hosts = (others?.names ?? []).flatMap((name) => numbers.get(name) ?? []);
+      const table = bridgeTrafficTableOf(service);
+      const rules =
+        pauseOf(trafficTableOf(service), folder.read('bridge') ?? '', hosts) +
+        (hosts.length === 0 ? '' : bridgePauseOf(table, folder.read('gateway'), hosts));
       writeFileSync(this.#markerOf(service), 'paused');
-      await runAsRoot({ script: 'nft "$1"', words: [pauseOf(trafficTableOf(service), bridge)] });
+      await runAsRoot({ script: `${IF_TABLE_EXISTS}; nft "$3"`, words: [table, removalOf(table), rules] });
     });
   }
 
   resume(service: string): Promise<void> {
     return this.#inOrder.runExclusive(async () => {
       if (this.stateOf(service) !== 'paused') return;
-      await runAsRoot({ script: 'nft "$1"', words: [resumptionOf(trafficTableOf(service))] });
+      const table = bridgeTrafficTableOf(service);
+      const words = [table, `flush chain ${table} paused`, resumptionOf(trafficTableOf(service))];
+      await runAsRoot({ script: `${IF_TABLE_EXISTS} && nft "$3"`, words });
       writeFileSync(this.#markerOf(service), 'counted');
     });
   }
@@ -119,16 +180,27 @@ class NftablesTraffic implements OutsideTraffic {
   unwatch(service: string): Promise<void> {
     return this.#inOrder.runExclusive(async () => {
       if (this.stateOf(service) === 'unwatched') return;
-      const removal = removalOf(trafficTableOf(service));
-      await runAsRoot({ script: 'nft "$1" || ! nft list tables >/dev/null 2>&1', words: [removal] });
+      const table = bridgeTrafficTableOf(service);
+      const words = [table, removalOf(table), removalOf(trafficTableOf(service))];
+      await runAsRoot({ script: `${IF_TABLE_EXISTS} && { nft "$3" || ! nft list tables >/dev/null 2>&1; }`, words });
       rmSync(this.#markerOf(service), { force: true });
     });
   }
 
-  async hasOccurred(service: string): Promise<boolean> {
-    const table = trafficTableOf(service);
-    const counter = await runAsRoot({ script: 'nft "list counter $1 exchanged" || true', words: [table] });
-    return !counter.includes('packets 0 ');
+  hasOccurred(service: string): Promise<boolean> {
+    return this.#hasCounted(service, 'exchanged');
+  }
+
+  hasReachedOthers(service: string): Promise<boolean> {
+    return this.#hasCounted(service, 'with_others');
+  }
+
+  /** The bridge's table is optional. Without the other table, the count is unknown. */
+  async #hasCounted(service: string, counter: string): Promise<boolean> {
+    const script = 'nft "list counter $1 $3" && nft "list counter $2 $3" 2>/dev/null || true';
+    const words = [trafficTableOf(service), bridgeTrafficTableOf(service), counter];
+    const counters = await runAsRoot({ script, words });
+    return !counters.includes('packets 0 ') || /packets [1-9]/.test(counters);
   }
 
   /** Returns the path of a file that holds the state while the service may have rules. */

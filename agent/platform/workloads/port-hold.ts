@@ -6,6 +6,7 @@ import { Mutex } from 'async-mutex';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isIP, isIPv4 } from 'node:net';
 import { join } from 'node:path';
+import { ServiceFolder } from './container-folder.ts';
 import type { PublishedPort } from './container-spec.ts';
 import { RELAY_SOURCE, VIRTUAL_RANGE } from './containers.ts';
 import { hostPortsIn } from './listening.ts';
@@ -21,6 +22,8 @@ export interface Hold {
   readonly usesHostNetwork: boolean;
   /** A port that stays open at 127.0.0.1, for the agent's health check. */
   readonly probedPort: number | undefined;
+  /** The containers that the update does not concern. They stay reachable, and `published` lacks their ports. */
+  readonly others?: readonly string[];
 }
 
 const tableOf = (service: string): string => `inet robonet_hold_${service.replaceAll('-', '_')}`;
@@ -43,9 +46,15 @@ function rangesOf(published: readonly PublishedPort[]): readonly string[] {
 
 /**
  * Returns the nftables rules that drop clients' packets to a service. Its own containers, behind `gateway` or on
- * loopback, still reach each other.
+ * loopback, still reach each other. `open` has the addresses of the containers that stay reachable.
  */
-export function rulesOf(service: string, hold: Hold, hostPorts: readonly number[], gateway: string): string {
+export function rulesOf(
+  service: string,
+  hold: Hold,
+  hostPorts: readonly number[],
+  gateway: string,
+  open: readonly string[] = [],
+): string {
   const { connections, published, probedPort } = hold;
   const drop = connections === 'new' ? 'ct state new drop' : 'drop';
   const groups = Map.groupBy(published, ({ protocol, address = '' }) => {
@@ -55,6 +64,7 @@ export function rulesOf(service: string, hold: Hold, hostPorts: readonly number[
   const setOf = (ports: readonly number[]): string => `{ ${[...new Set(ports)].join(', ')} }`;
   const rules = [
     ...(isIPv4(gateway) ? [`ct original ip saddr ${gateway}/24 accept`] : []),
+    ...open.map((address) => `ct original ip daddr ${address} accept`),
     ...(probedPort === undefined
       ? []
       : [`meta l4proto tcp ct original ip daddr 127.0.0.1 ct original proto-dst ${String(probedPort)} accept`]),
@@ -71,6 +81,7 @@ export function rulesOf(service: string, hold: Hold, hostPorts: readonly number[
   const fromPeers = isIPv4(gateway)
     ? `ct original ip daddr ${VIRTUAL_RANGE} ct reply ip saddr ${gateway}/24 ${drop};`
     : '';
+  const toOpen = open.map((address) => `ct reply ip saddr ${address} accept; `).join('');
   const onHost = (match: string): string => (hostPorts.length === 0 ? '' : `${match} ${setOf(hostPorts)} ${drop};`);
   // The priority is after connection tracking, and before Podman's translation of addresses.
   return `${removalOf(service)}table ${tableOf(service)} {
@@ -78,7 +89,7 @@ export function rulesOf(service: string, hold: Hold, hostPorts: readonly number[
     ${rules.join('\n    ')}
   }
   chain prerouting { type filter hook prerouting priority -150; jump held; ${onHost('iifname != lo fib daddr type local tcp dport')} }
-  chain forward { type filter hook forward priority -3; ${fromPeers} }
+  chain forward { type filter hook forward priority -3; ${toOpen}${fromPeers} }
   chain output { type filter hook output priority -150; jump held; ${onHost('oifname != lo tcp sport')} }
 }
 `;
@@ -118,8 +129,15 @@ class NftablesHolds implements PortHolds {
   apply(service: string, hold: Hold): Promise<void> {
     return this.#inOrder.runExclusive(async () => {
       const known = read(this.#markerOf(service)).match(/\d+/g)?.map(Number) ?? [];
-      const hostPorts = [...new Set([...known, ...(hold.usesHostNetwork ? await hostPortsIn(service, 'any') : [])])];
-      const rules = rulesOf(service, hold, hostPorts, this.#gatewayOf(service));
+      const found = hold.usesHostNetwork ? await hostPortsIn(service, 'any', hold.others) : [];
+      const hostPorts = [...new Set([...known, ...found])];
+      const rules = rulesOf(
+        service,
+        hold,
+        hostPorts,
+        this.#gatewayOf(service),
+        this.#addressesOf(service, hold.others),
+      );
       if (rules === this.#applied.get(service)) return;
       writeFileSync(this.#markerOf(service), hostPorts.join(' '));
       const mayHavePeers = read(join(this.#runDirectory, 'containers', service, 'firewall.nft')) !== '';
@@ -136,6 +154,15 @@ class NftablesHolds implements PortHolds {
       await runAsRoot({ script: 'nft "$1" || ! nft list tables >/dev/null 2>&1', words: [removalOf(service)] });
       rmSync(this.#markerOf(service), { force: true });
     });
+  }
+
+  #addressesOf(service: string, containers: readonly string[] = []): readonly string[] {
+    const gateway = this.#gatewayOf(service);
+    if (!isIPv4(gateway)) return [];
+    const plan = new ServiceFolder(join(this.#runDirectory, 'containers', service)).readPlan();
+    return plan.containers.flatMap(({ name, hostNumber }) =>
+      hostNumber !== undefined && containers.includes(name) ? gateway.replace(/\d+$/, String(hostNumber)) : [],
+    );
   }
 
   #gatewayOf(service: string): string {

@@ -26,7 +26,7 @@ import { Pool } from './storage/pool.ts';
 import { Problems } from './status/problems.ts';
 import { checkRenaming, renamingOf } from './sets/renaming.ts';
 import { swapFor } from './sets/record-writes.ts';
-import { isEmpty, KEYS, volumeSet, volumesOfKind } from './public/records.ts';
+import { trialOf, isEmpty, KEYS, volumeSet, volumesOfKind } from './public/records.ts';
 import { relocationOf } from './node/relocation.ts';
 import { Removals } from './requests/removals.ts';
 import { Requests } from './requests/requests.ts';
@@ -363,14 +363,16 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
         const record = local.find(service)?.set.record;
         if (record === undefined || volumesOfKind(record, 'replicated').length === 0) return undefined;
         const marks = (record.marks ?? []).map((mark) => ({ ...mark, at: parseSnapshot(mark.snapshot).at }));
-        return { id: record.id, committed: record.version, onTrial: record.trial?.to, kept: record.keptUpdate, marks };
+        const { id, version: committed, keptUpdate: kept } = record;
+        const trial = trialOf(record);
+        return { id, committed, onTrial: trial?.to, scope: trial, kept, marks };
       },
       beginUpdate: async (service, update) => local.holder(service).beginUpdate(update),
       commitUpdate: async (service, version) => local.holder(service).commitUpdate(version),
       undoUpdate: async (service) => local.find(service)?.holder?.undoUpdate(),
       keepUpdate: async (service, deployment, isCommitted = false) =>
         local.find(service)?.holder?.keepUpdate(deployment, isCommitted),
-      failUpdate: async (service) => local.holder(service).failUpdate(),
+      failUpdate: async (service, hasReachedOthers) => local.holder(service).failUpdate(hasReachedOthers),
       holdFolder: (service, name, snapshot) => local.holder(service).holdFolder(name, snapshot),
       folderOf: async (service, name) => local.holder(service).folderOf(name),
       attach: async (service, volumes) => {

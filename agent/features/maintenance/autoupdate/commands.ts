@@ -26,7 +26,7 @@ const verbs: readonly VerbSpec[] = [
     name: 'app',
     summary: 'update an app to newer container images on a schedule',
     description:
-      'An update that fails is undone with its data, and its images are not tried again. To update once, use `robonet app update`.',
+      'If an update fails, the earlier version runs again on its own data, newer data is set aside as a snapshot, and the images are not tried again. To update once, use `robonet app update`.',
     arguments: [{ form: '<app>', text: 'the name of the app' }],
     options: [
       { flags: '--min-age <duration>', text: 'install only images that are this old', parse: parseDuration },

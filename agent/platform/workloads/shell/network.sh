@@ -144,6 +144,9 @@ create_network() {
     if nft "list set $TRAFFIC_TABLE bridges"; then
       error=$(nft "add element $TRAFFIC_TABLE bridges { \"$bridge\" }" 2>&1) || fail "its traffic cannot be paused: $error"
     fi
+    if nft "list set $BRIDGE_TRAFFIC_TABLE subnets"; then
+      error=$(nft "add element $BRIDGE_TRAFFIC_TABLE subnets { ${gateway%.*}.0/24 }" 2>&1) || fail "its traffic cannot be paused: $error"
+    fi
     allow_own_network
     if ! error=$(allow_forwarding 2>&1) && iptables -w -S FORWARD | grep -e '-P FORWARD DROP'; then
       fail "the firewall blocks its network: $error"
@@ -167,6 +170,7 @@ remove_network() {
   ip link delete "$bridge"
   # Another network may get the name of this bridge.
   nft "flush set $TRAFFIC_TABLE bridges"
+  nft "flush set $BRIDGE_TRAFFIC_TABLE subnets"
   iptables -w -t nat -S NETAVARK-HOSTPORT-DNAT | grep -F "name: $1 id:" | sed 's/^-A/-D/' |
     xargs -r -L 1 iptables -w -t nat
   nft list table inet netavark | grep -o "nv_$(printf %.8s "${found#* }")_[0-9a-z_]*_dnat" | sort -u |

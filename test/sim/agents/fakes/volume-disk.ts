@@ -275,6 +275,11 @@ export class FakeVolumeDisk {
           volumes.delete(STAGING);
           medium.create(`${copy}/${live}`, { volumes });
         }),
+      restoreVolumes: (copy, live, id, volumes) =>
+        medium.write('restoreVolumes', copy, () => {
+          for (const [name, files] of snapshotOf(copy, id).volumes)
+            if (volumes.includes(name)) medium.setVolume(`${copy}/${live}/${name}`, files);
+        }),
       wasWritten: (copy, live, latest) =>
         medium.read('wasWritten', 1, () => {
           const present = medium.find(`${copy}/${live}`);

@@ -15,6 +15,14 @@ import { memoryFiles, type Program, type ProgramFactory } from './programs.ts';
 import { FakeServiceManager } from './service-manager.ts';
 import { FakeSyncGates } from './sync-gates.ts';
 
+interface Traffic {
+  state: TrafficState;
+  /** The containers outside the group. */
+  readonly others: readonly string[];
+  hasOccurred: boolean;
+  hasReachedOthers: boolean;
+}
+
 export class FakeWorkloads<Running extends Program = Program> {
   readonly manager: FakeServiceManager<Running>;
   readonly fences: FakeFences;
@@ -23,7 +31,7 @@ export class FakeWorkloads<Running extends Program = Program> {
   readonly #host: FakeHost;
   /** By service. Null if rules were asked for, but none is in place. */
   readonly #holds = new Map<string, Hold | null>();
-  readonly #traffic = new Map<string, { state: TrafficState; hasOccurred: boolean }>();
+  readonly #traffic = new Map<string, Traffic>();
   #kills: readonly Kill[] = [];
 
   constructor(host: FakeHost, createProgram: ProgramFactory<Running>, askPromiser?: AskPromiser) {
@@ -73,17 +81,20 @@ export class FakeWorkloads<Running extends Program = Program> {
       ([service, hold]) =>
         hold !== null &&
         (hold.published.some((each) => each.port === port) ||
-          (hold.usesHostNetwork && service === process.workload.name)),
+          (hold.usesHostNetwork && service === process.workload.name && hold.others?.includes(process.name) !== true)),
     );
-    if (!isHeld && sendsData) this.exchange(process.workload.name);
+    if (!isHeld && sendsData) this.exchange(process.workload.name, process.name);
     return isHeld ? undefined : process.program;
   }
 
-  /** The service tries to exchange data with the outside. Returns whether that passes. */
-  exchange(service: string): boolean {
+  /** A container tries to exchange data with the outside, or with its service's container `peer`. Returns whether that passes. */
+  exchange(service: string, container = '', peer?: string): boolean {
     const traffic = this.#traffic.get(service);
-    if (traffic !== undefined) traffic.hasOccurred = true;
-    return traffic?.state !== 'paused';
+    const isInGroup = (name: string | undefined): boolean => name !== undefined && !traffic?.others.includes(name);
+    if (traffic === undefined || isInGroup(container) === isInGroup(peer)) return true;
+    traffic.hasOccurred = true;
+    traffic.hasReachedOthers ||= peer !== undefined;
+    return traffic.state !== 'paused';
   }
 
   /** As the memory guard does. */
@@ -137,7 +148,15 @@ export class FakeWorkloads<Running extends Program = Program> {
     const change = (name: string, effect: () => unknown) => this.#host.call(name, 20, () => void effect());
     return {
       stateOf: (service) => traffic.get(service)?.state ?? 'unwatched',
-      pause: (service) => change('traffic.pause', () => traffic.set(service, { state: 'paused', hasOccurred: false })),
+      pause: (service, others) =>
+        change('traffic.pause', () =>
+          traffic.set(service, {
+            state: 'paused',
+            others: others?.names ?? [],
+            hasOccurred: false,
+            hasReachedOthers: false,
+          }),
+        ),
       resume: async (service) => {
         const own = traffic.get(service);
         if (own?.state === 'paused') await change('traffic.resume', () => Object.assign(own, { state: 'counted' }));
@@ -147,6 +166,8 @@ export class FakeWorkloads<Running extends Program = Program> {
       },
       hasOccurred: (service) =>
         this.#host.call('traffic.hasOccurred', 10, () => traffic.get(service)?.hasOccurred ?? true),
+      hasReachedOthers: (service) =>
+        this.#host.call('traffic.hasReachedOthers', 10, () => traffic.get(service)?.hasReachedOthers ?? true),
     };
   }
 

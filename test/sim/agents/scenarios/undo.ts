@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { endUpdateAction } from '#agent/features/interfaces/ui/apps/changes.ts';
 import { noticeOf } from '#agent/features/interfaces/ui/panels/problems.ts';
 import { inject } from '../faults.ts';
+import { IMAGE } from '../app.ts';
 import { Inbox } from '../inbox.ts';
 import { sleep } from '../os/time.ts';
 import { press } from '../page.ts';
@@ -176,6 +177,24 @@ export const scenarios: Record<string, Scenario> = {
     assert.match((await inbox.deploy('good', idle)).err, /was undone/);
     assert.equal(inbox.state, '1');
     assert.match((await inbox.deploy('exits', settings)).err, BOTH_CHOICES);
+  },
+
+  async 'an unattended update of an app whose traffic is not seen ends with the earlier version on its data'(world) {
+    const owner = await Owner.setUp(world, 1, 0);
+    const inbox = new Inbox(world);
+    inbox.isFetching = false;
+    await inbox.deploy('good', { privileged: true });
+    const first = inbox.program;
+    await owner.pushImage(IMAGE, 'broken');
+    const update = world.robonet('auto-update app inbox --min-age 0 --now --yes');
+    assert(await world.until(() => ![first, undefined].includes(inbox.program), 60_000, 50));
+    inbox.program.context.volumes.get('/data').write('spoilt', 'a line of its log');
+    inbox.program.context.exit(1);
+    const { out, err } = await update;
+    assert.match(out + err, /was undone[^]*set aside/);
+    assert.equal(inbox.state, '1');
+    await sleep(10_000);
+    assert.match(await world.must('volume list'), /unreplicated \([1-9]\d* B of changes/);
   },
 
   async 'a command in a container keeps the data of a trial'(world) {

@@ -303,7 +303,8 @@ export class Publisher {
       const reachable = new Set<string>();
       const judged = nearby.map(({ node, version }): Backend => {
         const status = statuses.get(node)?.get(name)?.[0];
-        const isUpdating = status !== undefined && (status.version !== version || status.isUpdating === true);
+        const isHeld = status?.isUpdating === true && status.isReachable !== true;
+        const isUpdating = status !== undefined && (status.version !== version || isHeld);
         // The earlier version serves while the node loads the new images.
         const earlier = isUpdating ? undefined : versions[status?.runningVersion ?? ''];
         const running = { ...(earlier ?? versions[version] ?? spec), publish: spec.publish };

@@ -33,6 +33,13 @@ function frontendsOf(spec: ServiceSpec, http = httpPortOf(spec)): readonly strin
   );
 }
 
+/** Whether these containers serve the service's name. Without an HTTP port, one that clients can reach is enough. */
+export function frontendsAreAmong(spec: ServiceSpec, containers: readonly string[], http = httpPortOf(spec)): boolean {
+  const frontends = frontendsOf(spec, http);
+  const found = frontends.filter((name) => containers.includes(name));
+  return found.length > 0 && (http === undefined || found.length === frontends.length);
+}
+
 /** Returns the containers that share the network of the container `owner`, such as a VPN client. */
 function sharersOf({ containers = {} }: ServiceSpec, owner: string): readonly string[] {
   return Object.entries(containers).flatMap(([name, each]) => (networkOwnerOf(each) === owner ? name : []));

@@ -52,6 +52,7 @@ test("a rollback with data needs that version's snapshot, and the owner's confir
   const parts = {
     platform: { api: { call: async () => snapshots } },
     records: { find: () => ({ value: { spec } }), historyOf: () => [], isGlobal: () => false },
+    volumes: { keptUpdateOf: () => undefined },
   };
   const acting = { use: () => ({ versionsOf: () => ({ committed: 'three' }) }) };
   const draft = { name: 'shop', parts, acting, effects: [] };

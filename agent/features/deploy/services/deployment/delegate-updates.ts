@@ -10,6 +10,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { catalogUpdateOf, followingFile } from './catalog-updates.ts';
 import type { Delegation } from '../records/delegations.ts';
 import { existingVolumes, withoutSnapshots } from './data-effects.ts';
+import { hasVolumes } from '../data/volume-link.ts';
 import type { Parts } from '../cluster/parts.ts';
 
 type Method = Api['services.delegate-updates'];
@@ -24,6 +25,10 @@ export async function delegateUpdates(
   const warnings: string[] = [];
   if (spec !== undefined) {
     warnings.push(...withoutSnapshots(spec, await existingVolumes(platform, name, [spec])).map(({ text }) => text));
+    if (hasVolumes(spec))
+      warnings.push(
+        `If a new version fails, the earlier one starts again on its data from before the update. Newer data is set aside as a snapshot, and you get an alert.`,
+      );
     warnings.push(
       `The mesh will install the new images without further approval. They get the data, grants and secrets of ${name}.`,
     );

@@ -7,6 +7,8 @@ import { advise, inTerminal } from '#core/errors/advice.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { snapshotOf, snapshotsOf } from '../status/version-history.ts';
 import { hasVolumes } from '../data/volume-link.ts';
+import { groupToRestore } from '#agent/features/deploy/volumes/public/records.ts';
+import { listOf } from '#agent/platform/contract/answers.ts';
 import type { Draft } from './draft.ts';
 import { isSettled } from '../public/state-words.ts';
 import { listServices } from '../status/views.ts';
@@ -93,7 +95,10 @@ export async function planRestoredData(draft: Draft, earlier: string, wanted: Se
   const undo = isSameVersion
     ? `restore it from \`robonet volume snapshots ${name}\``
     : `run \`robonet app rollback ${name} ${running.slice(0, 7)} --with-data\``;
-  const text = `Everything that ${name} has written since ${formatTimestamp(snapshot.at)} will be set aside as a snapshot. To get it back, ${undo}.`;
+  const kept = isSameVersion ? undefined : parts.volumes.keptUpdateOf(name);
+  const group = kept && groupToRestore(kept, snapshot.id);
+  const where = group === undefined ? '' : ` to ${listOf(group.volumes, Infinity)}`;
+  const text = `Everything that ${name} has written${where} since ${formatTimestamp(snapshot.at)} will be set aside as a snapshot. To get it back, ${undo}.`;
   effects.push({ kind: 'writes-set-aside', level: 'confirm', subject: snapshot.id, text });
 }
 

@@ -20,6 +20,7 @@ import { interruptionByUpdate } from '../cluster/interruptions.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { assignment, type Assignment } from '../records/records.ts';
 import { LabelRestarts } from './label-restarts.ts';
+import { containerFingerprints } from './container-changes.ts';
 import { Replica } from './replica.ts';
 import { absenceOf } from '../cluster/local-devices.ts';
 import { obstructingDevice } from './device-obstacle.ts';
@@ -29,7 +30,7 @@ import { PORT_HOLDS } from '#agent/platform/workloads/port-hold.ts';
 import { OUTSIDE_TRAFFIC } from '#agent/platform/workloads/outside-traffic.ts';
 import { SavedLogs } from './saved-logs.ts';
 import { FENCES, sinceBoot } from '#agent/platform/workloads/fence.ts';
-import { variablesOn } from '../records/node-selectors.ts';
+import { variablesOn, withVariables } from '../records/node-selectors.ts';
 import { isGlobal } from '../public/versions.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { fallback, VersionChoice } from './version-choice.ts';
@@ -300,8 +301,13 @@ export class LocalReplicas {
     const { machine } = this.#parts.platform;
     const replica = new Replica(first, {
       supervisor: this.#supervisor,
-      update: new Update(this.#parts, first.name, machine.use(PORT_HOLDS), machine.use(OUTSIDE_TRAFFIC), () =>
-        choice.placed(),
+      update: new Update(
+        this.#parts,
+        first.name,
+        machine.use(PORT_HOLDS),
+        machine.use(OUTSIDE_TRAFFIC),
+        () => choice.placed(),
+        (earlier, next) => this.#findChanged(earlier, next),
       ),
       signal: this.#parts.platform.signal,
       admit: (each) => this.#admit(each),
@@ -351,6 +357,17 @@ export class LocalReplicas {
     if (!finishedJobs.differs(version, containers) || (await this.#supervisor.isSystemStopping())) return;
     // A full disk is no failure of the replica. The next check tries again.
     await platform.health.loop('saving the finished jobs of apps').run(() => finishedJobs.record(version, containers));
+  }
+
+  /** Compares the versions with their variables and secret values, as the start of a container does. */
+  async #findChanged(version: string, next: Assignment): Promise<readonly string[]> {
+    const fingerprintsOf = async (each: Assignment | undefined): Promise<ReadonlyMap<string, string>> =>
+      each === undefined
+        ? new Map()
+        : containerFingerprints(withVariables(each).spec, resolverOf(await this.#readSecrets(each)));
+    const before = await fingerprintsOf(this.#assignmentOf(next.name, version));
+    const after = await fingerprintsOf(next);
+    return [...new Set([...before.keys(), ...after.keys()])].filter((name) => before.get(name) !== after.get(name));
   }
 
   #assignmentOf(name: string, version: string): Assignment | undefined {

@@ -21,6 +21,8 @@ export interface UpdateFacts {
   readonly keptUpdate: 'none' | 'open' | 'failed';
   /** True if the owner has not asked for the assigned version to run on the data of the kept update. */
   readonly awaitsChoice: boolean;
+  /** True if the kept update has left some containers unchanged. They keep running when it fails. */
+  readonly sparesContainers: boolean;
   readonly areClientsHeld: boolean;
   /** True if another version was last healthy, and could return. */
   readonly canReturn: boolean;
@@ -53,6 +55,9 @@ export type Step =
 
 export function nextStep(facts: Facts): Step {
   const { process, update, dataOnTrial, keptUpdate, areClientsHeld } = facts;
+  // After a kept update has failed, a version runs only in part.
+  const runsInPart = keptUpdate === 'failed' && dataOnTrial === 'none';
+  if (runsInPart && process === 'assigned') return nextStep({ ...facts, process: 'other' });
   // A start that has begun was allowed, although it may be the last that is.
   const awaitsChoice = facts.awaitsChoice && update !== 'marked';
   if (process === 'stopping') return 'await-stop';
@@ -65,7 +70,8 @@ export function nextStep(facts: Facts): Step {
   // A version that runs while connections are not held has served clients, so its data must stay.
   if (dataOnTrial !== 'none' && !isAboutToBeTried) return isRunning && !areClientsHeld ? 'commit-data' : 'undo-data';
   if (mayRun) return stepTowardsStart(facts);
-  if (keptUpdate === 'open' || (keptUpdate === 'failed' && process !== 'none')) return 'stop-failed';
+  const mayRunChanged = process !== 'none' && !facts.sparesContainers;
+  if (keptUpdate === 'open' || (keptUpdate === 'failed' && mayRunChanged)) return 'stop-failed';
   return update === 'rejected' ? 'await-rollback' : 'await-choice';
 }
 

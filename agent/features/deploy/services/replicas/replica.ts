@@ -103,6 +103,8 @@ export class Replica {
    * for a rollback.
    */
   #mayBeMigrating = false;
+  /** True while only containers that the last update has not changed are at fault, which must cause no rollback. */
+  #failsInUnchanged = false;
   #progress = '';
   #failureReportedAt = -Infinity;
   /** The secret values that the running process was started with, for its health command and its repair. */
@@ -132,11 +134,13 @@ export class Replica {
       ...this.#health.status,
       // The others may fail for lack of a stopped container, which must cause no rollback and no move.
       ...(stopped.length > 0 && { failures: 0, ...(this.#health.status.earlyFailures && { earlyFailures: 0 }) }),
+      ...(this.#failsInUnchanged && { failures: 0, earlyFailures: 0 }),
       ...(this.#mayBeMigrating && { failures: 0, earlyFailures: 0, isLeftRunning: true }),
       ...this.#health.waitAt(systemClock.mono()),
       ...this.#host.update.statusOf(version),
       ...(this.#isServing && { isServing: true }),
       ...(this.#isReachable && !isHealthy && { isReachable: true }),
+      ...(this.#host.update.keepsServing(spec, this.#running) && { isReachable: true }),
       ...(closedPort !== undefined && { closedPort }),
       ...(page && { page: { port: page.port, isTls: page.isTls, rejectsForwardedFor: page.rejectsForwardedFor } }),
       ...(this.#running && this.#meter.usage),
@@ -217,6 +221,7 @@ export class Replica {
     this.#hasListened = false;
     this.#hasRepaired = false;
     this.#mayBeMigrating = false;
+    this.#failsInUnchanged = false;
     this.#start = undefined;
     this.#failureReportedAt = -Infinity;
     this.#health = new Health(startPeriodOf(this.assignment.spec));
@@ -362,7 +367,7 @@ export class Replica {
       case 'judge':
         return this.#watch(step, round);
       case 'resume-trial':
-        update.resumeTrial(round.assignment);
+        await update.resumeTrial(round.assignment);
         return 0;
       case 'abandon-trial':
         update.reject();
@@ -374,9 +379,10 @@ export class Replica {
         return update.undoData(round.assignment);
       case 'stop-failed':
         this.#start = undefined;
-        return (await update.stopFailed()) ?? 0;
+        return (await update.stopFailed(round.assignment)) ?? 0;
       case 'await-choice':
         this.#start = undefined;
+        await this.#startUnchanged(round);
         return update.awaitChoice(round.assignment);
       case 'await-stop':
         return new Wait('stopping', 'its containers are stopping');
@@ -385,8 +391,24 @@ export class Replica {
         if (update.phase === 'trial') update.beginTrial();
         return FROZEN;
       case 'await-rollback':
+        if (round.running === undefined) await this.#startUnchanged(round);
         return new Wait('rollback', 'waiting for the earlier version');
     }
+  }
+
+  /** Runs the containers that a failed update has not changed, also after a reboot or a move, while the others wait. */
+  async #startUnchanged({ assignment, running }: Round): Promise<void> {
+    const { supervisor, update } = this.#host;
+    const failed = update.data.failedContainers;
+    const all = Object.keys(assignment.spec.containers ?? {});
+    const leftOut = all.filter((name) => failed?.includes(name) !== false || this.#unstarted.includes(name)).sort();
+    const isStarted = running?.version === assignment.version && isDeepStrictEqual(running.unstarted ?? [], leftOut);
+    if (failed === undefined || isStarted || (running === undefined && leftOut.length === all.length)) return;
+    this.#host.admit(assignment);
+    const secrets = await this.#host.readSecrets(assignment);
+    await supervisor.prepare(assignment);
+    const volumes = await this.#host.attachVolumes(assignment);
+    if (!(volumes instanceof Wait)) await supervisor.start(assignment, secrets, volumes, leftOut);
   }
 
   /**
@@ -437,11 +459,12 @@ export class Replica {
     const { assignment, secrets } = start;
     const isRepair = this.#started?.version === assignment.version;
     if (!isRepair) this.#started = undefined;
-    const replacesData = update.mayReplaceData(assignment);
-    await (replacesData
-      ? supervisor.stop(assignment.name)
-      : supervisor.stopChanged(assignment, secrets, this.#isServing));
-    this.#running = undefined;
+    const restored = update.containersToRestore(assignment);
+    const keepsServing = this.#isServing || update.sparesFrontends(assignment.spec);
+    if (restored === 'all') await supervisor.stop(assignment.name);
+    else await supervisor.stopChanged(assignment, secrets, keepsServing);
+    if (restored !== 'all' && restored.length > 0) await supervisor.stopContainers(assignment.name, restored);
+    if (!update.sparesFrontends(assignment.spec)) this.#running = undefined;
     start.phase = 'cleared';
     return 0;
   }
@@ -542,6 +565,7 @@ export class Replica {
     const rule = ofChecks === null ? 'never' : restartRuleOf(assignment, running);
     const hasFailed = health.observe(running, failure, now, this.#host.lacksMemory?.(), rule);
     this.#mayBeMigrating = health.status.state === 'failing' && update.mayBeMigrating(assignment, running);
+    this.#failsInUnchanged = health.status.earlyFailures !== undefined && update.failsInUnchanged(assignment, running);
     const mustStop = hasFailed && !this.#mayBeMigrating;
 
     const failsAsWhole = hasBrokenDns || (ofChecks !== null && unready === undefined);

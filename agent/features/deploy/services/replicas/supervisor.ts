@@ -34,7 +34,13 @@ export interface Supervisor extends Omit<Workloads['services'], 'exec' | 'start'
    * connections are not drained.
    */
   stopFailing(name: string, keepsServing: boolean): Promise<void>;
-  start(assignment: Assignment, secrets: Secrets, volumes?: AttachedVolumes): Promise<void>;
+  /** Starts the containers that do not run yet, except `leftOut` and those that the owner has stopped. */
+  start(
+    assignment: Assignment,
+    secrets: Secrets,
+    volumes?: AttachedVolumes,
+    leftOut?: readonly string[],
+  ): Promise<void>;
   /** Stops the containers whose devices were plugged in or unplugged since their start. */
   releaseDevices(assignment: Assignment): Promise<void>;
   exec(assignment: Assignment, secrets: Secrets, command: readonly string[], timeoutMs: number): Promise<CommandResult>;
@@ -50,8 +56,8 @@ export function supervisorOf(parts: Parts, relay: Relay): Supervisor {
     peers.round(),
   );
   const groups = new WeakMap<Assignment, ContainerGroup>();
-  const prepared = (assignment: Assignment, secrets: Secrets): ServiceWorkload => {
-    const unstarted = unstartedOf(parts, assignment);
+  const prepared = (assignment: Assignment, secrets: Secrets, leftOut: readonly string[] = []): ServiceWorkload => {
+    const unstarted = [...new Set([...unstartedOf(parts, assignment), ...leftOut])].sort();
     const fingerprints = containerFingerprints(withVariables(assignment).spec, resolverOf(secrets));
     return {
       ...workloadOf(withVariables(assignment), secrets),
@@ -82,11 +88,11 @@ export function supervisorOf(parts: Parts, relay: Relay): Supervisor {
       if (assignment.spec.containers)
         groups.set(assignment, await prepareGroup(platform, withVariables(assignment), onProgress));
     },
-    start: async (assignment, secrets, volumes) => {
+    start: async (assignment, secrets, volumes, leftOut) => {
       // An update keeps the containers that it does not change.
       await releaseDevices(assignment);
       const missingDevices = await devices.record(assignment);
-      const workload = prepared(assignment, secrets);
+      const workload = prepared(assignment, secrets, leftOut);
       const group = workload.group && devices.resolve(assignment.name, workload.group);
       const network = group && (await peers.forStart(assignment));
       const finished = parts.finishedJobs.of(assignment);

@@ -1,10 +1,10 @@
 /**
  * Decides what an update may still undo of a replica's data (docs/internals/updates.md#what-is-undone). Data is undone
- * only if nothing has entered or left the app since its snapshot.
+ * only if nothing has entered or left the update's group since its snapshot.
  */
-import { writesToShare } from '#agent/platform/workloads/container-spec.ts';
+import { mountsWritableFile, writesToShare } from '#agent/platform/workloads/container-spec.ts';
 import type { Volumes } from '#agent/features/deploy/volumes/public/interfaces.ts';
-import type { KeptUpdate } from '#agent/features/deploy/volumes/public/records.ts';
+import { groupToRestore, type KeptUpdate, type UpdateGroup } from '#agent/features/deploy/volumes/public/records.ts';
 import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
 import type { OutsideTraffic } from '#agent/platform/workloads/outside-traffic.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -16,8 +16,18 @@ import type { ServiceSpec } from '../public/spec.ts';
 import { isGlobal, versionOf } from '../public/versions.ts';
 import type { Assignment, PlacedReplica } from '../records/records.ts';
 import { writtenPathsOf } from '../public/host-data.ts';
+import { othersOf, partOf } from './update-group.ts';
 
 type Versions = Partial<NonNullable<ReturnType<Volumes['versionsOf']>>>;
+
+/** The snapshot on which a version starts, instead of the present data. */
+export interface Restore {
+  readonly snapshot: string;
+  /** The group whose volumes return. Undefined if all volumes do. */
+  readonly group: UpdateGroup | undefined;
+  /** True if the present data may hold real work. */
+  readonly setsAside: boolean;
+}
 
 export const AWAITING_CHOICE = new Wait(
   'choice',
@@ -58,25 +68,35 @@ export class UpdateData {
     this.set = this.#parts.volumes.setOf(this.#name, assignment.spec);
     const state = this.#traffic.stateOf(this.#name);
     if (state === 'unwatched') return;
-    const { onTrial, committed } = this.versions;
+    const { onTrial, committed, kept } = this.versions;
     const own = this.#ownReplica();
     const hasStageEnded = own?.version === committed && own?.isMonitored !== true;
-    const isObsolete = state === 'paused' ? onTrial === undefined : hasStageEnded;
-    if (isObsolete) await this.#traffic.unwatch(this.#name);
+    if (state === 'paused' && onTrial === undefined) await this.#endPause();
+    else if (state === 'counted' && hasStageEnded && kept === undefined) await this.#traffic.unwatch(this.#name);
   }
 
   /**
-   * Pauses the app's outside traffic, before the snapshot of a trial. Returns false if the app may exchange data all
-   * the same.
+   * Pauses the outside traffic of the group, or else of the app, before the snapshot of a trial. Returns false if the
+   * trial's data cannot be undone all the same.
    */
-  async isolate(spec: ServiceSpec, triesLeft: number = LIMITS.holdTries): Promise<boolean> {
-    if (hasUnseenInput(spec) || this.#commands > 0) return false;
+  async isolate(
+    spec: ServiceSpec,
+    group: UpdateGroup | undefined,
+    triesLeft: number = LIMITS.holdTries,
+  ): Promise<boolean> {
+    const part = partOf(spec, group);
+    // After a crash, a container still has the files beside its mounted file. Only a new epoch shows that they are stale.
+    const mayKeepStaleFiles = group !== undefined && Object.values(part.containers ?? {}).some(mountsWritableFile);
+    const canUndo = !hasUnseenInput(part) && !mayKeepStaleFiles && this.#commands === 0;
+    // A group's traffic with the other containers is counted in any case.
+    if (!canUndo && group === undefined) return false;
     try {
-      await this.#traffic.pause(this.#name);
-      return true;
+      await this.#traffic.pause(this.#name, group && { names: othersOf(spec, group), all: spec.containers ?? {} });
+      return canUndo;
     } catch (error) {
-      if (triesLeft > 1) return this.isolate(spec, triesLeft - 1);
+      if (triesLeft > 1) return this.isolate(spec, group, triesLeft - 1);
       this.#parts.platform.log('warning', `the traffic of service ${this.#name} cannot be paused: ${messageOf(error)}`);
+      await this.#traffic.unwatch(this.#name);
       return false;
     }
   }
@@ -96,7 +116,29 @@ export class UpdateData {
    */
   async keep(): Promise<void> {
     if (this.versions.onTrial !== undefined) await this.volumes?.keepUpdate(this.set, this.deployment);
+    await this.#endPause();
+  }
+
+  /** Lets the traffic pass. That of a kept update's group is still counted, for `fail`. */
+  #endPause(): Promise<void> {
+    return this.versions.kept?.group === undefined
+      ? this.#traffic.unwatch(this.#name)
+      : this.#traffic.resume(this.#name);
+  }
+
+  /** Stops the changed containers of a kept update, and records its failure. */
+  async fail(spec: ServiceSpec): Promise<void> {
+    await this.volumes?.failUpdate(this.set, await this.#mayHaveReachedOthers(spec));
     await this.#traffic.unwatch(this.#name);
+  }
+
+  /** The firewall does not see containers in the host's network, and a further start begins its count anew. */
+  async #mayHaveReachedOthers(spec: ServiceSpec): Promise<boolean> {
+    const { kept } = this.versions;
+    if (kept?.group === undefined) return false;
+    const failed = this.#parts.records.placementOf(this.#name).versions[kept.to] ?? spec;
+    if (kept.starts > 1 || [spec, failed].some(usesHostNetwork)) return true;
+    return this.#traffic.hasReachedOthers(this.#name);
   }
 
   /** Runs a command that may write to the volumes. No update that overlaps it is undone with its data. */
@@ -112,7 +154,8 @@ export class UpdateData {
 
   /** Lets the traffic pass after a commit. A global app can still be undone in its stage, so its traffic is counted. */
   async release(spec: ServiceSpec): Promise<void> {
-    await (isGlobal(spec) ? this.#traffic.resume(this.#name) : this.#traffic.unwatch(this.#name));
+    const mayBeUndone = isGlobal(spec) && this.#traffic.stateOf(this.#name) === 'paused';
+    await (mayBeUndone ? this.#traffic.resume(this.#name) : this.#traffic.unwatch(this.#name));
   }
 
   /**
@@ -122,12 +165,13 @@ export class UpdateData {
   async undo(hasRunSinceBoot: boolean): Promise<void> {
     if (hasRunSinceBoot && this.#traffic.stateOf(this.#name) !== 'paused') await this.keep();
     await this.volumes?.undoUpdate(this.set);
-    await this.#traffic.unwatch(this.#name);
+    await this.#endPause();
   }
 
   /**
    * Whether this version may not start, because the data is that of a kept update and the owner has not asked for the
-   * version since that update failed. An update that was only interrupted continues a few times.
+   * version since that update failed. An update that was only interrupted continues a few times, and after an
+   * unattended update the earlier version needs no choice.
    */
   awaitsChoice(version: string): boolean {
     const { kept } = this.versions;
@@ -136,13 +180,39 @@ export class UpdateData {
     const { last } = records.deploymentsOf(this.#name);
     const isPinned = records.placementOf(this.#name).pinned?.[platform.members.self().aid] === version;
     if (last === undefined || (isPinned && version !== kept.to)) return false;
+    if (this.isUnattended && version !== kept.to) return false;
     const isAskedFor = last.version === version && last.undo === undefined;
     const isGivenUp = kept.to === version && kept.deployment === last.id && hasEnded(kept);
     return !isAskedFor || isGivenUp;
   }
 
+  /** Whether the data is that of a kept update which a schedule has started, and after which nobody has deployed. */
+  get isUnattended(): boolean {
+    const { kept } = this.versions;
+    const last = kept && this.#parts.records.deploymentsOf(this.#name).last;
+    return last?.isUnattended === true && last.id === kept?.deployment;
+  }
+
+  /** The containers that stay stopped after a failed update, while the others run. Undefined if none may run. */
+  get failedContainers(): readonly string[] | undefined {
+    const { kept } = this.versions;
+    return kept?.hasFailed === true ? kept.changed : undefined;
+  }
+
+  /**
+   * Returns the data on which this version starts, if the owner has asked for that, or if it returns after an unattended
+   * update. Only the owner takes back the volumes outside a group, and only those that the group may have changed.
+   */
+  restoreFor(assignment: Assignment): Restore | undefined {
+    const { kept } = this.versions;
+    const snapshot = this.#requestedSnapshot(assignment);
+    if (snapshot !== undefined) return { snapshot, group: kept && groupToRestore(kept, snapshot), setsAside: true };
+    if (kept === undefined || kept.to === assignment.version || !this.isUnattended) return undefined;
+    return { snapshot: kept.snapshot, group: kept.group, setsAside: true };
+  }
+
   /** Returns the snapshot on which the owner has asked to start this version, if any. */
-  requestedSnapshot({ name, version }: Assignment): string | undefined {
+  #requestedSnapshot({ name, version }: Assignment): string | undefined {
     const wanted = this.#parts.records.definitions.local.get(name)?.value;
     const asked = wanted !== undefined && versionOf(wanted.spec) === version ? wanted.restore : undefined;
     if (asked === undefined || !isGlobal(wanted?.spec)) return asked;
@@ -158,19 +228,21 @@ export class UpdateData {
   }
 
   /**
-   * Decides about the data of a failed stage; call this once its version has stopped. Returns the snapshot to restore,
-   * or undefined if the data stays. If the version has failed on this node, the owner then chooses.
+   * Decides about the data of a failed stage; call this once its version has stopped. Returns what to restore, or
+   * undefined if the data stays. If the version has failed on this node, the owner then chooses.
    */
-  async settleFailedStage({ spec }: Assignment): Promise<string | undefined> {
+  async settleFailedStage(assignment: Assignment): Promise<Restore | undefined> {
+    const { spec } = assignment;
     const mark = this.versions.marks?.at(-1);
     // A node that was cut off during its stage may have collected data for weeks, in ways that no counter sees.
     const stageMs = startPeriodOf(spec) + (spec.updateMonitorMs ?? 0) + LIMITS.probationMs;
     const isRecent = mark !== undefined && this.#parts.platform.clock.wall() - mark.at < stageMs;
     const isCounted = this.#traffic.stateOf(this.#name) === 'counted';
-    if (isRecent && isCounted && !(await this.#traffic.hasOccurred(this.#name))) return mark.snapshot;
+    if (isRecent && isCounted && !(await this.#traffic.hasOccurred(this.#name)))
+      return { snapshot: mark.snapshot, group: mark.group, setsAside: false };
     const hasFailedHere = this.#ownReplica()?.undone?.reason !== '';
     if (hasFailedHere && spec.containers !== undefined) await this.volumes?.keepUpdate(this.set, this.deployment, true);
-    return undefined;
+    return this.restoreFor(assignment);
   }
 
   async #watchUntilSettled(): Promise<void> {

@@ -101,7 +101,14 @@ function update(given) {
   const callbacks = { admit: vi.fn(), readSecrets: vi.fn(), attachVolumes: vi.fn(), onFailing: vi.fn() };
   const replica = new Replica(NEW, {
     supervisor,
-    update: new Update(parts, 'shop', hold, traffic, () => undefined),
+    update: new Update(
+      parts,
+      'shop',
+      hold,
+      traffic,
+      () => undefined,
+      async () => ['web', 'db'],
+    ),
     signal: stopped.signal,
     ...callbacks,
   });
@@ -246,14 +253,15 @@ test.each([
   const versionsOf = () => ({ committed: 'new', marks: [{ from: 'old', to: 'new', snapshot: 'before', at: 0 }] });
   const parts = {
     volumes: { featureFor: () => ({ versionsOf }), setOf: () => 'shop@a' },
-    records: { isGlobal: () => true },
+    records: { isGlobal: () => true, definitions: { local: new Map() } },
     platform: { clock: { wall: () => ageMs } },
   };
   const traffic = { stateOf: () => 'counted', hasOccurred: async () => false };
   const replica = { node: 'a', version: 'old', undone: { version: 'new', reason: '', withData } };
   const data = new UpdateData(parts, 'shop', traffic, () => replica);
   await data.observe(OLD);
-  expect(data.isOfFailedStage ? await data.settleFailedStage(OLD) : undefined).toBe(snapshot);
+  const restore = data.isOfFailedStage ? await data.settleFailedStage(OLD) : undefined;
+  expect(restore?.snapshot).toBe(snapshot);
 });
 
 test.each([

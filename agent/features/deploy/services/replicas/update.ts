@@ -1,6 +1,6 @@
 /**
  * The steps of one replica's change of version, which `nextStep` orders (docs/internals/updates.md).
- * No data enters or leaves the service while its volumes are on trial.
+ * No data enters or leaves the update's group while its volumes are on trial.
  */
 import type { OutsideTraffic } from '#agent/platform/workloads/outside-traffic.ts';
 import { publishedPorts, writesToShare } from '#agent/platform/workloads/container-spec.ts';
@@ -19,7 +19,10 @@ import { usesHostNetwork } from '../cluster/endpoints.ts';
 import { PageFinder } from './web-page.ts';
 import { writtenPathsOf } from '../public/host-data.ts';
 import { Trial, type Verdict } from './trial.ts';
-import { AWAITING_CHOICE, UpdateData } from './update-data.ts';
+import { AWAITING_CHOICE, type Restore, UpdateData } from './update-data.ts';
+import { othersOf, partOf, scopeOf, withoutUnchangedFaults } from './update-group.ts';
+import { frontendsAreAmong, frontendsWork } from '../cluster/serving.ts';
+import type { UpdateGroup, UpdateScope } from '#agent/features/deploy/volumes/public/records.ts';
 import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { UpdateFacts, UpdatePhase } from './next-step.ts';
@@ -39,11 +42,19 @@ const GIVEN_UP: Rejection = { detail: 'it did not pass its trial', isInterrupted
 
 const RETURNING = new Wait('rollback', 'returning its data to the state before the update');
 
+const SET_ASIDE =
+  '; the earlier version returns on its data from before the update, and newer data is set aside as a snapshot';
+
+/** Returns the containers that differ between an earlier version and the assigned one, as this node would run them. */
+type FindChanged = (earlier: string, assignment: Assignment) => Promise<readonly string[]>;
+
 interface Attempt {
   readonly assignment: Assignment;
   /** The version that returns if the new version fails. */
   readonly earlier: ServiceSpec;
   readonly baseline: Baseline;
+  /** Fixed before clients are held. */
+  readonly scope: UpdateScope;
   /** An error since the trial was last judged. It is reported as the cause if the containers turn out to be gone. */
   error?: Rejection | undefined;
   isMarked?: boolean;
@@ -68,12 +79,17 @@ export class Update {
   readonly #name: string;
   readonly #hold: PortHolds;
   readonly #ownReplica: () => PlacedReplica | undefined;
+  readonly #findChanged: FindChanged;
   #attempt: Attempt | undefined;
+  /** The group of the last hold, which lasts until the earlier version is back if the attempt fails. */
+  #heldGroup: UpdateGroup | undefined;
   /**
    * The attempt of a version that was committed before it was ready. Kept until it responds as well as the earlier
    * version.
    */
   #overdue: Attempt | undefined;
+  /** The last version that passed its trial, until one of its changed containers fails. */
+  #passed: { readonly version: string; readonly scope: UpdateScope; hasUnchangedFailed: boolean } | undefined;
   /** True while the ports are open again, but the proxies still wait for the replica to count as healthy. */
   #isSettling = false;
 
@@ -83,7 +99,9 @@ export class Update {
     hold: PortHolds,
     traffic: OutsideTraffic,
     ownReplica: () => PlacedReplica | undefined,
+    findChanged: FindChanged,
   ) {
+    this.#findChanged = findChanged;
     this.data = new UpdateData(parts, name, traffic, ownReplica);
     this.#ownReplica = ownReplica;
     this.#parts = parts;
@@ -116,6 +134,7 @@ export class Update {
       return {
         state: 'failing',
         ...rejection,
+        ...(this.data.isUnattended && { detail: rejection.detail + SET_ASIDE }),
         failures: LIMITS.crashLoopFailures,
         isRejected: true,
         isUpdating: true,
@@ -126,9 +145,22 @@ export class Update {
       return { state: 'starting', detail: isSlow ? detail + exit : detail, isUpdating: true };
     }
     const { kept } = this.#versions();
-    if (kept?.hasFailed === true && this.data.awaitsChoice(version))
+    if (kept?.hasFailed === true && this.data.awaitsChoice(version) && !this.data.isUnattended)
       return { state: 'failing', detail: AWAITING_CHOICE.detail, awaitsChoiceAfter: kept.deployment };
     return this.#hold.isActive(this.#name) || this.#isSettling ? { isUpdating: true } : {};
+  }
+
+  /** Whether clients are held, but none of those that use the service's name. */
+  sparesFrontends(spec: ServiceSpec): boolean {
+    const isHeld = this.#hold.isActive(this.#name) || this.#isSettling;
+    return isHeld && frontendsAreAmong(spec, othersOf(spec, this.#heldGroup), this.pages.page?.port);
+  }
+
+  /** Whether containers that an update has left alone serve the service's name, during that update or after its failure. */
+  keepsServing(spec: ServiceSpec, running: ProcessState | undefined): boolean {
+    const runsInPart = this.data.failedContainers !== undefined && !this.#hold.isActive(this.#name);
+    const mayServe = running !== undefined && (runsInPart || this.sparesFrontends(spec));
+    return mayServe && frontendsWork(spec, running, this.pages.page?.port);
   }
 
   /** Returns the facts about the update, and discards the attempt of any other version. Call this before each step. */
@@ -146,6 +178,7 @@ export class Update {
       dataOnTrial: onTrial === undefined ? 'none' : tried,
       keptUpdate: kept === undefined ? 'none' : keptState,
       awaitsChoice: this.data.awaitsChoice(version),
+      sparesContainers: kept?.changed !== undefined,
       areClientsHeld: this.#hold.isActive(this.#name),
       canReturn: this.#earlierOf(assignment) !== undefined,
       changesVersion: this.data.volumes !== undefined && (isOtherVersion || kept !== undefined),
@@ -157,8 +190,9 @@ export class Update {
    * the earlier version stops.
    */
   async begin(assignment: Assignment, running: ProcessState | undefined): Promise<void> {
-    this.#attempt = this.#attemptOf(assignment);
+    this.#attempt = this.#attemptOf(assignment, await this.#scopeOf(assignment));
     if (running !== undefined) await this.#attempt?.baseline.measure(running, running.version === this.#lastHealthy());
+    this.#heldGroup = this.#attempt?.scope.group;
     if (!this.#hold.isActive(this.#name)) await this.holdClients('new');
   }
 
@@ -171,7 +205,7 @@ export class Update {
     assert(volumes !== undefined, 'only volumes are marked');
     await this.holdClients('all');
     const isTrial = attempt !== undefined && attempt.holdFailure === undefined;
-    const isIsolated = isTrial && (await data.isolate(spec));
+    const isIsolated = isTrial && (await data.isolate(spec, attempt.scope.group));
     // The snapshot must contain the volumes that this version adds.
     const attached = await volumes.attach(set, spec.volumes ?? {});
     if (attached instanceof Wait) return attached;
@@ -182,11 +216,17 @@ export class Update {
     const from = this.#current();
     if (id === undefined || (from === version && kept === undefined)) return undefined;
     assert(!isTrial || this.#hold.isActive(this.#name), 'clients are held before data goes on trial');
-    let restore = this.#requestedSnapshot(assignment);
-    const setsAside = restore !== undefined;
+    let restore = this.#restoreFor(assignment);
     if (restore === undefined && !isTrial && data.isOfFailedStage) restore = await data.settleFailedStage(assignment);
     if (data.awaitsChoice(version)) return AWAITING_CHOICE;
-    await volumes.beginUpdate(set, { from, to: version, isTrial, deployment: data.deployment, restore, setsAside });
+    await volumes.beginUpdate(set, {
+      from,
+      to: version,
+      isTrial,
+      deployment: data.deployment,
+      ...(isTrial ? { scope: attempt.scope } : { restoredGroup: restore?.group }),
+      ...(restore && { restore: restore.snapshot, setsAside: restore.setsAside }),
+    });
     if (isIsolated) data.watch();
     else await data.keep();
     if (attempt !== undefined) attempt.isMarked = true;
@@ -200,11 +240,15 @@ export class Update {
     const { spec } = attempt.assignment;
     const { onTrial, kept } = this.#versions();
     const hasSnapshot = onTrial !== undefined || kept !== undefined;
-    attempt.trial = new Trial(spec, attempt.earlier, this.#parts.platform.clock.mono(), canRestore(spec, hasSnapshot));
+    const isRestorable = canRestore(partOf(spec, attempt.scope.group), hasSnapshot);
+    attempt.trial = new Trial(spec, attempt.earlier, this.#parts.platform.clock.mono(), isRestorable);
   }
 
-  resumeTrial(assignment: Assignment): void {
-    this.#attempt = this.#attemptOf(assignment);
+  /** Continues the trial of an earlier agent, with the scope that the volumes have recorded. */
+  async resumeTrial(assignment: Assignment): Promise<void> {
+    const { scope, kept } = this.#versions();
+    this.#attempt = this.#attemptOf(assignment, scope ?? kept ?? (await this.#scopeOf(assignment)));
+    this.#heldGroup = this.#attempt?.scope.group;
     this.data.watch();
     this.beginTrial();
   }
@@ -229,9 +273,9 @@ export class Update {
     return wait ?? RETURNING;
   }
 
-  /** Stops a version that has not passed its trial, and whose data stays. */
-  stopFailed(): Promise<Wait | undefined> {
-    return waitOf(this.data.volumes?.failUpdate(this.data.set));
+  /** Stops the changed containers of a version that has not passed its trial, and whose data stays. */
+  stopFailed({ spec }: Assignment): Promise<Wait | undefined> {
+    return waitOf(this.data.fail(spec));
   }
 
   /** Waits for the owner. The failed version is rejected again if the leader still assigns it, as after a restart. */
@@ -263,11 +307,12 @@ export class Update {
     assert(attempt?.trial !== undefined, 'only a trial is judged');
     await this.holdClients('all');
     attempt.error = undefined;
-    const others = attempt.baseline.withoutImpaired(running);
-    const newFailure = others === undefined ? failure : (others.unready ?? null);
-    const isReady = running.pid !== 0 && newFailure === null;
-    const shortfalls = isReady ? await attempt.baseline.compare(attempt.assignment.spec, running) : [];
-    const verdict = attempt.trial.observe(others ?? running, newFailure, this.#parts.platform.clock.mono(), shortfalls);
+    const ofChanged = withoutUnchangedFaults(running, attempt.scope) ?? running;
+    const judged = attempt.baseline.withoutImpaired(ofChanged) ?? ofChanged;
+    const newFailure = judged === running ? failure : (judged.unready ?? null);
+    const isReady = judged.pid !== 0 && newFailure === null;
+    const shortfalls = isReady ? await attempt.baseline.compare(attempt.assignment.spec, judged) : [];
+    const verdict = attempt.trial.observe(judged, newFailure, this.#parts.platform.clock.mono(), shortfalls);
     if (verdict.state === 'failed') this.reject({ detail: verdict.detail, isInterrupted: false });
     const isKept = verdict.state === 'passed' || verdict.state === 'overdue';
     const obstacle = isKept ? await this.commitData(attempt.assignment.version) : verdict;
@@ -277,10 +322,26 @@ export class Update {
     }
     assert(this.#versions().onTrial === undefined, 'clients reach only committed data');
     this.#attempt = undefined;
+    this.#passed = { version: attempt.assignment.version, scope: attempt.scope, hasUnchangedFailed: false };
     this.#overdue = verdict.state === 'overdue' ? attempt : undefined;
     await this.data.release(attempt.assignment.spec);
     await this.#hold.release(this.#name);
     return failure === null ? verdict : { state: 'overdue', detail: failure };
+  }
+
+  /**
+   * Whether, since this version passed its trial, only containers that it has not changed have been at fault. A rollback
+   * would then not help. Call this at each check.
+   */
+  failsInUnchanged({ version }: Assignment, running: ProcessState): boolean {
+    const passed = this.#passed;
+    if (passed?.version !== version) return false;
+    const ofChanged = withoutUnchangedFaults(running, passed.scope);
+    const { pid, restarts, containers = [] } = ofChanged ?? running;
+    const hasChangedFailed = pid === 0 || restarts > 0 || containers.some(({ state }) => state === 'unhealthy');
+    if (hasChangedFailed) this.#passed = undefined;
+    passed.hasUnchangedFailed ||= ofChanged !== undefined;
+    return passed.hasUnchangedFailed && !hasChangedFailed;
   }
 
   /** Whether a rollback or a restart could interrupt a migration of data that cannot be restored. */
@@ -366,14 +427,29 @@ export class Update {
     }
   }
 
-  /** Whether this version may start on a snapshot instead of the present data. */
-  mayReplaceData(assignment: Assignment): boolean {
+  /** Returns the containers that must stop, because this version may start on a snapshot instead of the present data. */
+  containersToRestore(assignment: Assignment): readonly string[] | 'all' {
+    const restore = this.#restoreFor(assignment);
     const endsFailedStage = this.data.isOfFailedStage && this.#current() !== assignment.version;
-    return endsFailedStage || this.#requestedSnapshot(assignment) !== undefined;
+    if (restore === undefined && !endsFailedStage) return [];
+    const { group } = restore ?? this.#versions().marks?.at(-1) ?? {};
+    return this.#attempt === undefined && group !== undefined ? group.containers : 'all';
   }
 
-  #requestedSnapshot(assignment: Assignment): string | undefined {
-    return this.#current() === assignment.version ? undefined : this.data.requestedSnapshot(assignment);
+  #restoreFor(assignment: Assignment): Restore | undefined {
+    return this.#current() === assignment.version ? undefined : this.data.restoreFor(assignment);
+  }
+
+  /**
+   * Determines what the update concerns. That is the whole service if it restores a snapshot, or if the earlier version's
+   * values cannot be read. The containers of a kept update count as changed, because their data is.
+   */
+  async #scopeOf(assignment: Assignment): Promise<UpdateScope> {
+    const earlier = this.#earlierOf(assignment);
+    const { kept = { changed: [] } } = this.#versions();
+    if (earlier === undefined || kept.changed === undefined || this.#restoreFor(assignment) !== undefined) return {};
+    const changed = await this.#findChanged(this.#lastHealthy() ?? '', assignment).catch(() => undefined);
+    return changed === undefined ? {} : scopeOf(earlier, assignment.spec, [...new Set([...changed, ...kept.changed])]);
   }
 
   /** Returns the last healthy version. Each node of a global service has its own. */
@@ -384,9 +460,9 @@ export class Update {
     return own?.isMonitored === true ? (own.earlier ?? own.version) : own?.version;
   }
 
-  #attemptOf(assignment: Assignment): Attempt | undefined {
+  #attemptOf(assignment: Assignment, scope: UpdateScope = {}): Attempt | undefined {
     const earlier = this.#earlierOf(assignment);
-    return earlier && { assignment, earlier, baseline: new Baseline(this.pages, earlier) };
+    return earlier && { assignment, earlier, scope, baseline: new Baseline(this.pages, earlier) };
   }
 
   #versions(): UpdateData['versions'] {
@@ -416,9 +492,15 @@ function canRestore(spec: ServiceSpec, hasSnapshot: boolean): boolean {
   return restoresVolumes && writtenPathsOf(spec).length === 0 && !writesToShare(spec.containers);
 }
 
-function holdOf({ earlier, assignment: { spec } }: Attempt, connections: Hold['connections']): Hold {
-  const published = [earlier, spec].flatMap((each) => publishedPorts(effectiveContainers(each)));
-  return { connections, published, usesHostNetwork: [earlier, spec].some(usesHostNetwork), probedPort: spec.port };
+function holdOf({ earlier, scope: { group }, assignment: { spec } }: Attempt, connections: Hold['connections']): Hold {
+  const parts = [earlier, spec].map((each) => partOf(each, group));
+  return {
+    connections,
+    published: parts.flatMap((each) => publishedPorts(effectiveContainers(each))),
+    usesHostNetwork: parts.some(usesHostNetwork),
+    probedPort: spec.port,
+    others: othersOf(spec, group),
+  };
 }
 
 /**

@@ -305,7 +305,10 @@ export class Problems {
           text: `the update of ${name} to a new version was undone: ${undone.undo.reason}`,
           plain: {
             headline: `The update of ${name} failed, and was undone`,
-            data: 'Nothing that it had received from outside is lost.',
+            data:
+              undone.isUnattended === true
+                ? 'Anything that the new version had saved is set aside in a snapshot.'
+                : 'Nothing that it had received from outside is lost.',
           },
           dependsOn: [fact('storing', name), fact('serving', name)],
           ...advise`Correct the app, or keep the present version with ${keeping(this.#parts, name)}.`,

@@ -101,6 +101,11 @@ export interface CopyCalls {
   load: (copy: string) => Promise<readonly string[]>;
   createLive: (copy: string, live: string, origin: Origin | null) => Promise<void>;
   /**
+   * Gives these volumes of `live` their contents in the snapshot `id`, durably. A volume that the snapshot lacks stays
+   * as it is. An interrupted call leaves a mixture, and must be repeated.
+   */
+  restoreVolumes: (copy: string, live: string, id: string, volumes: readonly string[]) => Promise<void>;
+  /**
    * Whether `live` was written to since its latest snapshot. Syncs nothing, and returns undefined if that cannot be
    * determined.
    */

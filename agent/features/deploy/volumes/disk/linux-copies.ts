@@ -21,6 +21,7 @@ export function linuxCopies(helpers: PoolHelpers, runDirectory: string): CopyCal
       origin === null
         ? run(scripts.CREATE_LIVE, copy, live)
         : run(scripts.CLONE_LIVE, copy, live, origin.base, origin.newest, STAGING, ...origin.volumes),
+    restoreVolumes: (copy, live, id, volumes) => run(scripts.RESTORE_VOLUMES, copy, live, id, ...volumes),
     wasWritten: (copy, live, latest) => helpers.wasWritten(`${copy}/${live}`, `${copy}/snapshots/${latest}`),
     snapshot: async (copy, order) => {
       const live = `${copy}/${order.live}`;

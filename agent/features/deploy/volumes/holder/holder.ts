@@ -16,8 +16,9 @@ import { classOf } from '#agent/platform/peers/node-class.ts';
 import { refused, unavailable } from '../public/errors.ts';
 import { fetchSnapshot } from '../replication/fetch.ts';
 import { packFolder } from '../storage/folders.ts';
-import { acceptsLoss, withCompleteStandbys } from '../lease/completeness.ts';
+import { acceptsLoss, completeStandbysOf, withCompleteStandbys } from '../lease/completeness.ts';
 import { isNodeSet } from '../public/node-sets.ts';
+import { GroupUpdates } from './group-updates.ts';
 import { HeldSyncs } from './held-syncs.ts';
 import { handedOver, needsNoLease } from '../lease/lease.ts';
 import type { Gap } from '#agent/platform/workloads/sync-gate/calls.ts';
@@ -27,6 +28,7 @@ import { canReplicate, isOnline, nameOf } from '../sets/parts.ts';
 import { POOL } from '../disk/calls.ts';
 import {
   displacedSnapshot,
+  trialOf,
   type VolumeSet,
   volumesOfKind,
   withFork,
@@ -70,6 +72,7 @@ export class Holder {
   /** Why the last round failed. */
   failure: { readonly text: string; readonly next: string | undefined } | undefined;
   readonly #set: LocalSet;
+  readonly #groups: GroupUpdates;
   /** Resolves when the latest activity has ended, whether or not it has failed. */
   #activityEnded: Promise<unknown> = Promise.resolve();
   #target: string | undefined;
@@ -89,6 +92,13 @@ export class Holder {
       isListWanted: () => this.#isListWanted(this.#wantedWithoutList(set.record)),
       needsFilter: () => mayHaveCompleteStandby(this.#gating),
       updateRecord: () => this.renewal.step(),
+    });
+    this.#groups = new GroupUpdates(set, {
+      replicator: this.replicator,
+      flattenWithin: async (volumes) => {
+        if (await set.disk.runExclusive(() => this.#hasNested(volumes)))
+          await this.#whileStopped(() => this.snapshotOfStopped());
+      },
     });
   }
 
@@ -314,13 +324,16 @@ export class Holder {
 
   /** Takes the snapshot that precedes an update, and records the update; see `Volumes.beginUpdate`. */
   async beginUpdate(update: Update): Promise<void> {
-    const { from, to, restore } = update;
+    const { from, to, scope, restore, restoredGroup } = update;
     const set = this.#set;
     const begin = async (snapshot: string): Promise<void> => {
-      const mark = { snapshot, from, to };
+      const mark = { snapshot, from, to, ...scope };
       // A standby accepts the snapshot only in this epoch. A standby that misses it shows as lagging.
       if (restore !== undefined)
         await Promise.allSettled(set.record.standbys.map((node) => this.replicator.flush(node)));
+      // A standby that takes over during the trial of a group undoes it from this snapshot.
+      else if (scope?.group !== undefined)
+        await Promise.allSettled(completeStandbysOf(set.record).map((node) => this.replicator.flush(node)));
       await set.edit((record) =>
         withBegunUpdate(restore === undefined ? record : handedOver(record, set.self, restore), mark, update),
       );
@@ -330,7 +343,7 @@ export class Holder {
     const beginStopped = (): Promise<void> => this.#whileStopped(async () => begin(await this.snapshotOfStopped()));
     if (restore === undefined) {
       const hasBegun = await set.disk.runExclusive(async () => {
-        if ((await this.#findNested()).length > 0) return false;
+        if (await this.#hasNested(scope?.group?.volumes)) return false;
         await begin(await this.#snapshot());
         return true;
       });
@@ -339,6 +352,7 @@ export class Holder {
       return;
     }
     return this.#exclusive('restoring a snapshot', async () => {
+      if (restoredGroup !== undefined) return this.#groups.beginOn(restore, restoredGroup, update);
       await fetchSnapshot(set, restore);
       await beginStopped();
     }).finally(this.replicator.hold(restore));
@@ -347,8 +361,8 @@ export class Holder {
   /** Makes the data of a version on trial permanent; see `Volumes.commitUpdate`. */
   commitUpdate(version: string): Promise<void> {
     return this.#set.edit((record) => {
-      const isUndone =
-        record.trial !== undefined && (record.trial.to !== version || record.trial.epoch !== record.epoch);
+      const { to = version } = trialOf(record) ?? {};
+      const isUndone = to !== version || (record.trial !== undefined && record.trial.epoch !== record.epoch);
       if (isUndone) throw refused(`the volumes of ${this.#set.service} are from before this update`);
       return { ...withoutUpdate(record), version };
     });
@@ -357,9 +371,10 @@ export class Holder {
   /** Returns volumes that are on trial to their snapshot from before the update; see `Volumes.undoUpdate`. */
   async undoUpdate(): Promise<void> {
     const set = this.#set;
-    if (set.record.trial === undefined) return;
+    if (trialOf(set.record) === undefined) return;
     // After a restart, the local copy of the store may show a trial that has been committed.
-    if (!set.isSoleWriter && (await set.read()).value.trial === undefined) return;
+    if (!set.isSoleWriter && trialOf((await set.read()).value) === undefined) return;
+    if (set.record.groupTrial !== undefined) return this.#exclusive('undoing an update', () => this.#groups.undo());
     const undo = (record: VolumeSet): VolumeSet => {
       const { trial, epoch } = record;
       // A node that took over has received nothing from the trial.
@@ -379,17 +394,20 @@ export class Holder {
   keepUpdate(deployment: string, isCommitted: boolean): Promise<void> {
     return this.#set.edit((record) => {
       // The trial may have ended meanwhile, and a node that took over has received nothing from it.
-      const trial = record.trial?.epoch === record.epoch ? record.trial : undefined;
+      const trial = record.trial?.epoch === record.epoch ? record.trial : record.groupTrial;
       const mark = isCommitted ? record.marks?.at(-1) : trial;
       return mark === undefined ? record : withKeptUpdate(record, mark, deployment);
     });
   }
 
   /** Stops the version of a kept update; see `Volumes.failUpdate`. */
-  failUpdate(): Promise<void> {
-    return this.whileStopped('stopping a failed update', async () => {
+  failUpdate(hasReachedOthers = false): Promise<void> {
+    const activity = 'stopping a failed update';
+    const changed = this.#set.record.keptUpdate?.changed;
+    if (changed !== undefined) return this.#exclusive(activity, () => this.#groups.fail(changed, hasReachedOthers));
+    return this.whileStopped(activity, async () => {
       const present = await this.snapshotOfStopped();
-      await this.#set.edit((record) => withFailedUpdate(record, present));
+      await this.#set.edit((record) => withFailedUpdate(record, present !== record.keptUpdate?.snapshot));
     });
   }
 
@@ -426,7 +444,7 @@ export class Holder {
     const set = this.#set;
     const snapshot = await set.disk.runExclusive(() => {
       // What a version on trial writes may be undone, so no snapshot may keep it.
-      if (set.record.trial?.epoch === this.epoch)
+      if (set.record.trial?.epoch === this.epoch || set.record.groupTrial !== undefined)
         throw refused(`${set.service} is being updated`, 'Take the snapshot when the update has ended.');
       return this.#checkpoint(true);
     });
@@ -646,6 +664,12 @@ export class Holder {
   async #findNested(): Promise<readonly string[]> {
     await this.#openLive();
     return this.#set.copy.findNested(this.epoch);
+  }
+
+  /** Whether one of these volumes, by default any, contains a subvolume. Call this on the disk queue. */
+  async #hasNested(volumes?: readonly string[]): Promise<boolean> {
+    const nested = await this.#findNested();
+    return nested.some((path) => volumes === undefined || volumes.some((name) => path.startsWith(`${name}/`)));
   }
 
   async #snapshot(isChanged = false): Promise<string> {

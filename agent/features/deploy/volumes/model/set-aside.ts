@@ -26,6 +26,8 @@ export function setAsideOf(record: VolumeSet, loss: LostWrites): SetAside | unde
 export function branchPointOf(snapshot: string, ids: readonly string[], record: VolumeSet): string | undefined {
   const { epoch, base, forks } = record;
   const own = parseSnapshot(snapshot);
+  // Where a group's volumes were restored in place, the history has no branch.
+  if (epoch === own.epoch) return undefined;
   // A rollback or a restore records no fork.
   if (epoch === own.epoch + 1 && base !== null && ids.includes(base)) return base;
   return historyOf(ids).findLast((each) => compareSnapshots(each, own) < 0 && !isAbandoned(each, forks))?.id;

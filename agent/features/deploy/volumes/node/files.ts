@@ -1,5 +1,6 @@
 /** Lists, reads and deletes single files of the volumes that this node holds, whether or not their service runs. */
 import { Fault, isFault } from '#core/errors/fault.ts';
+import { trialOf } from '../public/records.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { FILE_FAILURES, type FolderCalls } from '../disk/calls.ts';
 import { errors, notFound, refused } from '../public/errors.ts';
@@ -69,7 +70,7 @@ export async function deleteCopied(
   const holder = local.holder(service);
   const folder = await holder.folderOf(name);
   const { record, parts } = local.get(service).set;
-  if (record.epoch !== holder.epoch || record.trial !== undefined || record.waitMs > 0)
+  if (record.epoch !== holder.epoch || trialOf(record) !== undefined || record.waitMs > 0)
     throw refused(`${service} is being moved or updated`, 'Try again when that has ended.');
   await parts.pool.disk.deleteCopied(folder, path, sha256).catch((error: unknown) => {
     throw faultOf(target, error);

@@ -9,7 +9,7 @@ import type { LocalVolumes } from './local-volumes.ts';
 import { mendFiles, type Mending } from '../holder/mending.ts';
 import { nameOf, type Parts, reportOf } from '../sets/parts.ts';
 import type { VolumeLoss, BackedUpFiles } from '../public/relocation.ts';
-import { folderNameOf, isEmpty } from '../public/records.ts';
+import { trialOf, folderNameOf, isEmpty } from '../public/records.ts';
 import { newestOf } from '../model/snapshots.ts';
 
 const LOCK_WAIT_MS = 60 * SECOND;
@@ -25,7 +25,7 @@ export function relocationOf(
   const { clock, machine, workloads } = platform;
   const isUsed = (): boolean => pool.isUsed && workloads.services.hasSystemd();
   const isBusy = (): boolean =>
-    local.all().some(({ holder, set }) => holder && (holder.activity !== null || set.record.trial !== undefined));
+    local.all().some(({ holder, set }) => holder && (holder.activity !== null || trialOf(set.record) !== undefined));
   return {
     folder: () => (isUsed() ? pool.folder() : undefined),
     missingFolder: () => (isUsed() ? pool.missingFolder() : undefined),

@@ -5,7 +5,7 @@ import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Advice } from '#core/errors/advice.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import type { Transaction } from '#mesh/store/types.ts';
-import type { VolumeSet, KeptUpdate, Mark } from './records.ts';
+import type { VolumeSet, KeptUpdate, Mark, UpdateGroup, UpdateScope } from './records.ts';
 import type { Rescue, VolumeLoss, BackedUpFiles } from './relocation.ts';
 import type { Wait } from './wait.ts';
 import type { VolumeView } from './schemas.ts';
@@ -73,8 +73,12 @@ export interface Update {
   readonly isTrial: boolean;
   /** The id of the deployment that asks for `to`. */
   readonly deployment: string;
+  /** What the trial concerns. By default, the whole service. */
+  readonly scope?: UpdateScope | undefined;
   /** The snapshot on which the new version starts, instead of the present contents. */
   readonly restore?: string | undefined;
+  /** The group whose volumes return to `restore`, in an update without a trial. By default, all volumes do. */
+  readonly restoredGroup?: UpdateGroup | undefined;
   /** True if the contents that `restore` replaces may hold real work. They then stay until the owner deletes them. */
   readonly setsAside?: boolean;
 }
@@ -169,6 +173,8 @@ export interface Volumes {
         readonly id: string;
         readonly committed: string | undefined;
         readonly onTrial: string | undefined;
+        /** What the trial concerns. Undefined without a trial. */
+        readonly scope: UpdateScope | undefined;
         readonly kept: KeptUpdate | undefined;
         readonly marks: readonly (Mark & { readonly at: number })[];
       }
@@ -180,15 +186,18 @@ export interface Volumes {
   beginUpdate(service: string, update: Update): Promise<void>;
   /** Makes the data of a version on trial permanent. Must succeed before any client reaches that version. */
   commitUpdate(service: string, version: string): Promise<void>;
-  /** If this node holds volumes that are on trial, stops the service and returns them to the marked snapshot. */
+  /** If this node holds volumes that are on trial, stops their containers and returns them to the marked snapshot. */
   undoUpdate(service: string): Promise<void>;
   /**
    * Turns the trial into a kept update, whose data is never undone by itself. With `isCommitted`, it does that for the
    * last update, which has passed its trial.
    */
   keepUpdate(service: string, deployment: string, isCommitted?: boolean): Promise<void>;
-  /** Stops the service, and records that the version of its kept update has failed. */
-  failUpdate(service: string): Promise<void>;
+  /**
+   * Stops the containers that a kept update has changed, and records that its version has failed. See `KeptUpdate` for
+   * `hasReachedOthers`.
+   */
+  failUpdate(service: string, hasReachedOthers: boolean): Promise<void>;
   /** Throws unless the volumes of the service `from` can get the name `to` now. */
   checkRenaming(from: string, to: string): Promise<void>;
   /** Returns the transaction, with full keys, that renames the volumes of a stopped service. */

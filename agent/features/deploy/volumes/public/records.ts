@@ -89,8 +89,23 @@ export type SetAside = z.infer<typeof setAside>;
 const periods = z.int().min(0).max(LIMITS.retainedSnapshotsMax);
 export const retention = z.object({ tenMinutely: periods, hourly: periods, daily: periods, weekly: periods });
 
+const containerNames = z.array(z.string()).readonly();
+
+/** The containers that an update concerns, and the volumes that they can write. No other container mounts those. */
+const updateGroup = z.object({ containers: containerNames, volumes: z.array(volumeName).readonly() });
+export type UpdateGroup = z.infer<typeof updateGroup>;
+
+/** The part of a service that an update concerns. */
+const updateScope = z.object({
+  /** The containers that differ between the two versions. Absent if all do. */
+  changed: containerNames.optional(),
+  /** Absent if the update concerns the whole service. */
+  group: updateGroup.optional(),
+});
+export type UpdateScope = z.infer<typeof updateScope>;
+
 /** The data as the version `from` of the service left it, before `to` first started. */
-export const mark = z.object({ snapshot: snapshotId, from: z.string().nullable(), to: z.string() });
+export const mark = updateScope.extend({ snapshot: snapshotId, from: z.string().nullable(), to: z.string() });
 export type Mark = z.infer<typeof mark>;
 
 /**
@@ -103,8 +118,15 @@ const keptUpdate = mark.extend({
   /** How often that deployment has started `to`. */
   starts: z.int(),
   hasFailed: z.boolean(),
+  /** True if the group may have exchanged data with the service's other containers, and so changed their volumes. */
+  hasReachedOthers: z.boolean().optional(),
 });
 export type KeptUpdate = z.infer<typeof keptUpdate>;
+
+/** Returns the group whose volumes return when the owner rolls back to `snapshot`, or undefined if all volumes do. */
+export function groupToRestore(kept: KeptUpdate, snapshot: string): UpdateGroup | undefined {
+  return snapshot === kept.snapshot && kept.hasFailed && kept.hasReachedOthers !== true ? kept.group : undefined;
+}
 
 /**
  * The snapshot from before a node changed a service's data, for `sentinel undo`. `replacedBy` names whoever has
@@ -203,6 +225,11 @@ export const volumeSet = z.object({
    * its `epoch` replicates nothing newer.
    */
   trial: mark.extend({ epoch: z.int() }).optional(),
+  /**
+   * Set instead of `trial` if only a group of the containers is on trial. No data has entered or left that group since
+   * the snapshot. All volumes are replicated as usual, so any holder must undo the group's volumes, in any epoch.
+   */
+  groupTrial: mark.extend({ group: updateGroup }).optional(),
   /** While this is set, the data is replicated as usual, and only a version that the owner asks for starts on it. */
   keptUpdate: keptUpdate.optional(),
   /** The last import, until the holder has moved the imported volumes into place. */
@@ -252,7 +279,10 @@ export function withFork(record: VolumeSet): VolumeSet {
   return base === null ? record : { ...record, forks: [...forks, { epoch, base }].slice(-LIMITS.forksMax) };
 }
 
-export const withoutTrial = ({ trial: _trial, ...record }: VolumeSet): VolumeSet => record;
+/** Returns the update that is on trial, of the whole service or of a group of its containers. */
+export const trialOf = ({ trial, groupTrial }: VolumeSet): Mark | undefined => trial ?? groupTrial;
+
+export const withoutTrial = ({ trial: _trial, groupTrial: _groupTrial, ...record }: VolumeSet): VolumeSet => record;
 
 /** Returns the record without an open update. The version of a kept update no longer counts as the data's. */
 export function withoutUpdate({ keptUpdate, ...record }: VolumeSet): VolumeSet {

@@ -60,7 +60,7 @@ export const snapshotView = z.object({
     .optional()
     .describe('of unreplicated changes: the file data that the service went on without'),
   updates: z
-    .array(mark.omit({ snapshot: true }))
+    .array(mark.pick({ from: true, to: true }))
     .optional()
     .describe('the changes of version that it precedes'),
 });

@@ -92,7 +92,8 @@ export async function acceptSetAside(set: LocalSet, node: string, offered: Offer
   const { parts, service, record, self } = set;
   const { snapshot } = offered;
   const mayHaveHeld = [self, ...record.standbys, ...(parts.plans.get(service)?.allowed ?? [])].includes(node);
-  const isPast = isSetAside(snapshot) && parseSnapshot(snapshot).epoch < record.epoch;
+  // The holder sets the data of a group aside within its epoch.
+  const isPast = isSetAside(snapshot) && (node === self || parseSnapshot(snapshot).epoch < record.epoch);
   const hasRoom = (record.setAside?.length ?? 0) < LIMITS.setAsideMax;
   // A write would end the wait for the former holder's last changes.
   const isHolding = record.holder === self && record.waitMs === 0;

@@ -10,7 +10,7 @@ import { describeRetention } from '../model/describe.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import { type LocalSet, retentionOf } from '../sets/local-set.ts';
 import { isOnline, nameOf, type Parts } from '../sets/parts.ts';
-import { folderNameOf, KEYS, removedRange, volumeName } from '../public/records.ts';
+import { trialOf, folderNameOf, KEYS, removedRange, volumeName } from '../public/records.ts';
 import type { Input, Output } from './requests.ts';
 import { newestOf, snapshotsIn } from '../model/snapshots.ts';
 import { find, type Found, listSnapshots, findAll } from '../sets/views.ts';
@@ -167,7 +167,7 @@ export class Removals {
         `service ${service} uses ${name}`,
         'Deploy it without that volume first. A rollback keeps the volumes of the later version.',
       );
-    if (record.trial !== undefined) throw refused(`${service} is being updated`, 'Try again when that has ended.');
+    if (trialOf(record) !== undefined) throw refused(`${service} is being updated`, 'Try again when that has ended.');
     if (!isOnline(parts, record.holder)) throw refused(`${nameOf(parts, record.holder)} holds it, and is offline`);
     const { [name]: _, ...volumes } = record.volumes;
     return [
@@ -196,7 +196,7 @@ function isNeeded({ copy, record, self }: LocalSet, id: string): boolean {
   const isCopy = [record.holder, ...record.standbys].includes(self);
   return (
     (isCopy && id === newestOf(copy.snapshots)?.id) ||
-    id === record.trial?.snapshot ||
+    id === trialOf(record)?.snapshot ||
     (awaitsLive && id === record.base)
   );
 }

@@ -18,6 +18,7 @@ const holderFields = volumeSet.pick({
   marks: true,
   requestedSnapshots: true,
   trial: true,
+  groupTrial: true,
   keptUpdate: true,
 });
 

@@ -6,7 +6,7 @@ import { SECOND } from '#core/time/time.ts';
 import type { Transaction } from '#mesh/store/types.ts';
 import { refused } from '../public/errors.ts';
 import { namesSet, serviceOfSet } from '../public/node-sets.ts';
-import { isEmpty } from '../public/records.ts';
+import { trialOf, isEmpty } from '../public/records.ts';
 import { isOnline, nameOf, type Parts } from './parts.ts';
 
 /** How long the records must have stayed the same, because a holder still writes them shortly after a stop. */
@@ -30,7 +30,7 @@ export async function checkRenaming(parts: Parts, from: string, to: string): Pro
     const offline = [record.holder, ...record.standbys].find((node) => !isOnline(parts, node));
     if (offline !== undefined)
       throw refused(`${nameOf(parts, offline)} keeps volumes of ${from}, and is offline`, 'Try again when it is back.');
-    if ((record.trial ?? record.keptUpdate ?? record.pendingImport) !== undefined || record.waitMs > 0)
+    if ((trialOf(record) ?? record.keptUpdate ?? record.pendingImport) !== undefined || record.waitMs > 0)
       throw refused(`an update, import or failover of ${from} has not ended`, advise`See ${STATUS}, and try again.`);
   }
 }

@@ -1,5 +1,6 @@
 /** Deletes snapshots when volumes have nearly filled this node's disk, and returns the pool's free space to that disk. */
 import { formatBytes } from '#core/terminal/size.ts';
+import { trialOf } from '../public/records.ts';
 import { DAY } from '#core/time/time.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LocalSet } from '../sets/local-set.ts';
@@ -88,7 +89,7 @@ export class Reclaimer {
    * snapshots from before updates.
    */
   propose(set: LocalSet, before: string | undefined): Promise<SnapshotRange | undefined> {
-    return this.#rangeOf(set, { kept: [set.record.trial?.snapshot], wantedBytes: Infinity, before });
+    return this.#rangeOf(set, { kept: [trialOf(set.record)?.snapshot], wantedBytes: Infinity, before });
   }
 
   /**

@@ -7,7 +7,7 @@ import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LocalVolumes } from '../node/local-volumes.ts';
 import { isOnline, type Parts } from '../sets/parts.ts';
 import { notFound, refused } from '../public/errors.ts';
-import { folderNameOf, KEYS, volumesOfKind } from '../public/records.ts';
+import { trialOf, folderNameOf, KEYS, volumesOfKind } from '../public/records.ts';
 import { find, findAll } from '../sets/views.ts';
 
 type Method = 'space' | 'set-limit' | 'delete-file' | 'prune';
@@ -95,8 +95,8 @@ export async function deleteFile(
     throw notFound(`${service}/${name} has no file ${path}`, "Give its path from the volume's top.");
   if (dryRun) return null;
   return set.disk.runExclusive(async () => {
-    const { epoch, trial, volumes, waitMs } = set.record;
-    if (epoch !== holder.epoch || trial !== undefined || waitMs > 0)
+    const { epoch, volumes, waitMs } = set.record;
+    if (epoch !== holder.epoch || trialOf(set.record) !== undefined || waitMs > 0)
       throw refused(`${service} is being moved or updated`, 'Try again when that has ended.');
     await disk.deleteFile(folder, path).catch((error: unknown) => {
       throw refused(`${path} cannot be deleted: ${messageOf(error)}`, 'Name one file, and no folder or link.');

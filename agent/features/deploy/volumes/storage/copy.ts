@@ -139,6 +139,11 @@ export class Copy {
     this.lives = [...this.lives, epoch];
   }
 
+  /** Returns these volumes of the live subvolume to a snapshot. Nothing may use them. */
+  async restoreVolumes(epoch: number, snapshot: string, volumes: readonly string[]): Promise<void> {
+    await this.#change(this.#disk.restoreVolumes(this.#path, liveName(epoch), snapshot, volumes));
+  }
+
   stagedPath(id: number): string {
     return join(this.#path, stagedName(id));
   }

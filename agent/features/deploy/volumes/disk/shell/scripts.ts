@@ -7,6 +7,7 @@ export const COPY_JOURNALS = shellScript(import.meta.url, 'journal-functions.pl'
 
 export const LOAD = script('copy-functions.sh', 'load.sh');
 export const CLONE_LIVE = script('copy-functions.sh', 'clone-live.sh');
+export const RESTORE_VOLUMES = script('restore-volumes.sh');
 export const SNAPSHOT = script('copy-functions.sh', 'snapshot.sh');
 export const DROP = script('copy-functions.sh', 'drop.sh');
 export const BEGIN_RECEIVE = script('copy-functions.sh', 'begin-receive.sh');
