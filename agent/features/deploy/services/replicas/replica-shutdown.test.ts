@@ -40,3 +40,21 @@ test.each(['running', 'degraded'])('a start that fails on a %s system is a failu
   expect(status).toMatchObject({ state: 'failing', detail: 'the unit did not start' });
   expect(onFailing).toHaveBeenCalledOnce();
 });
+
+test('a container that ends while the node shuts down is not reported as failing', async () => {
+  const stopped = new AbortController();
+  onTestFinished(() => stopped.abort());
+  const running = { version: '1', pid: 0, restarts: 0, containers: [{ state: 'failed' }] };
+  const isSystemStopping = vi.fn(async () => true);
+  const onFailing = vi.fn();
+  const supervisor = { inspect: async () => running, isSystemStopping };
+  const replica = new Replica(
+    { name: 'shop', version: '1', spec: {} },
+    { supervisor, update: idleUpdate(), signal: stopped.signal, onFailing },
+  );
+  const checkUntil = (isDone) => vi.waitUntil(() => isDone() || replica.loop.wake(), { timeout: 20_000, interval: 5 });
+  await checkUntil(() => replica.status.earlyFailures > 2);
+  expect(onFailing).not.toHaveBeenCalled();
+  isSystemStopping.mockResolvedValue(false);
+  await checkUntil(() => onFailing.mock.calls.length > 0);
+});

@@ -11,7 +11,11 @@ test('a restart that somebody asked for is no failure', async () => {
   onTestFinished(() => stopped.abort());
   const replica = new Replica(
     { name: 'shop', version: '1', spec: {} },
-    { supervisor: { inspect: async () => running }, update: idleUpdate(), signal: stopped.signal },
+    {
+      supervisor: { inspect: async () => running, isSystemStopping: async () => false },
+      update: idleUpdate(),
+      signal: stopped.signal,
+    },
   );
   await vi.waitFor(() => expect(replica.status.restarts).toBe(1));
 
@@ -33,7 +37,12 @@ test('a check that fails because a move has stopped the service is no failure', 
   onTestFinished(() => stopped.abort());
   const running = { version: '1', pid: 8, restarts: 0 };
   const inspect = vi.fn(async () => running);
-  const host = { supervisor: { inspect }, update: idleUpdate(), signal: stopped.signal, onFailing: vi.fn() };
+  const host = {
+    supervisor: { inspect, isSystemStopping: async () => false },
+    update: idleUpdate(),
+    signal: stopped.signal,
+    onFailing: vi.fn(),
+  };
   const admitClients = vi.spyOn(host.update, 'admitClients');
   const replica = new Replica({ name: 'shop', version: '1', spec: {} }, host);
   const checkUntil = (isDone) => vi.waitUntil(() => isDone() || replica.loop.wake(), { timeout: 20_000 });
@@ -63,7 +72,10 @@ test('a crash loop is reported once', async () => {
   const stopped = new AbortController();
   onTestFinished(() => stopped.abort());
   const onFailing = vi.fn();
-  const supervisor = { inspect: async () => ({ version: '1', pid: 0, restarts, exit: { kind: 'exited', code: 3 } }) };
+  const supervisor = {
+    inspect: async () => ({ version: '1', pid: 0, restarts, exit: { kind: 'exited', code: 3 } }),
+    isSystemStopping: async () => false,
+  };
   const replica = new Replica(
     { name: 'shop', version: '1', spec: {} },
     { supervisor, update: idleUpdate(), signal: stopped.signal, onFailing },
@@ -79,7 +91,7 @@ test('unavailable volumes make a replica fail, but do not count against its vers
   const stopped = new AbortController();
   onTestFinished(() => stopped.abort());
   const attachVolumes = vi.fn(() => Promise.reject(new Error('the data disk is missing')));
-  const supervisor = { inspect: async () => undefined, prepare: vi.fn() };
+  const supervisor = { inspect: async () => undefined, isSystemStopping: async () => false, prepare: vi.fn() };
   const host = {
     supervisor,
     update: idleUpdate(),
@@ -132,7 +144,12 @@ test('a container that stays down counts against its version, unless the service
   const onFailing = vi.fn();
   const replica = new Replica(
     { name: 'shop', version: '1', spec: {} },
-    { supervisor: { inspect: async () => running }, update: idleUpdate(), signal: stopped.signal, onFailing },
+    {
+      supervisor: { inspect: async () => running, isSystemStopping: async () => false },
+      update: idleUpdate(),
+      signal: stopped.signal,
+      onFailing,
+    },
   );
   await vi.waitFor(() => expect(replica.status.detail).toBe('its containers are stopping'));
   expect(onFailing).not.toHaveBeenCalled();
@@ -154,7 +171,11 @@ test('a slow inspection lengthens the pause before the next one', async () => {
     now += 1_000;
     return { version: '1', pid: 8, restarts: 0, unready: 'starting' };
   });
-  const host = { supervisor: { inspect }, update: idleUpdate(), signal: stopped.signal };
+  const host = {
+    supervisor: { inspect, isSystemStopping: async () => false },
+    update: idleUpdate(),
+    signal: stopped.signal,
+  };
   const replica = new Replica({ name: 'shop', version: '1', spec: {} }, host);
   await vi.waitFor(() => expect(replica.status.detail).toBe('starting'));
   await systemClock.sleep(2 * SERVICE_LIMITS.startingCheckMs);

@@ -245,7 +245,7 @@ export class Replica {
       else health.fail(messageOf(error), this.#isStarved() ? 0 : 1);
       return Math.max(LIMITS.checkMs, health.backoffMs);
     } finally {
-      this.#reportFailure();
+      await this.#reportFailure();
       this.#reportProgress();
     }
   }
@@ -255,7 +255,7 @@ export class Replica {
     return this.#host.lacksMemory?.() === true;
   }
 
-  #reportFailure(): void {
+  async #reportFailure(): Promise<void> {
     const { state, detail, isStable } = this.status;
     if (isStable === true) this.#failureReportedAt = -Infinity;
     if (
@@ -264,6 +264,8 @@ export class Replica {
       systemClock.mono() - this.#failureReportedAt < LIMITS.failureEventMs
     )
       return;
+    // A shutdown stops the containers before it stops the agent.
+    if (await this.#host.supervisor.isSystemStopping().catch(() => false)) return;
     this.#failureReportedAt = systemClock.mono();
     this.#host.onFailing(detail ?? 'the cause is unknown');
   }

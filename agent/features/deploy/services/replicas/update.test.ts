@@ -93,6 +93,7 @@ function update(given) {
     inspect: async () =>
       node.running && { version: node.running, ...stateOf(node.running === 'new' ? node.web : 'running') },
     prepare: vi.fn(),
+    isSystemStopping: async () => false,
     stopChanged: async () => step('stop', { running: undefined }),
     start: async ({ version }) => step(`start ${version}`, { running: version }),
   };
