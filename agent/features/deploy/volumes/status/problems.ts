@@ -14,6 +14,7 @@ import { describeDamage } from '../model/describe.ts';
 import { lostVolumesProblem } from './lost-volumes.ts';
 import { movedDevicesProblem } from './moved-devices.ts';
 import { lossProblems, unreplicatedOn } from './losses.ts';
+import { StandbyChecks } from './standby-checks.ts';
 import { canMove } from '../holder/holder.ts';
 import { acceptsLoss } from '../lease/completeness.ts';
 import { NO_COMPLETE_STANDBY } from '../model/describe-wait.ts';
@@ -40,6 +41,7 @@ export class Problems {
   readonly #parts: Parts;
   readonly #local: LocalVolumes;
   readonly #sizes: Sizes;
+  readonly #standbyChecks: StandbyChecks;
   /** Since when each service's holder has been unreachable. */
   readonly #offlineSince = new Map<string, number>();
   /**
@@ -62,6 +64,7 @@ export class Problems {
     this.#sizes = sizes;
     this.#parts = parts;
     this.#local = local;
+    this.#standbyChecks = new StandbyChecks(parts);
   }
 
   async compareCopies(): Promise<void> {
@@ -72,7 +75,8 @@ export class Problems {
         holder?.failure !== undefined ||
         isDiskHung(parts) ||
         set.damage.length > 0;
-      if (!isInTrouble || isRemote(parts.platform.members.self())) {
+      const awaitsChecks = this.#standbyChecks.areRunning(set);
+      if (awaitsChecks || !isInTrouble || isRemote(parts.platform.members.self())) {
         this.#newest.delete(set.service);
         this.#withDevices.delete(set.service);
         this.#spares.delete(set.service);
