@@ -9,6 +9,9 @@ import type { Device } from './public/schemas.ts';
 import { parseDevices } from './devices.ts';
 import { FOLDERS, FORMAT, LIST, MOUNT } from './shell/scripts.ts';
 
+/** The file system label of a disk that was formatted as a data disk. */
+export const DATA_LABEL = 'robonet';
+
 export interface FolderCopy {
   readonly kind: 'volumes' | 'images';
   readonly from: string;
@@ -66,7 +69,7 @@ export const DISKS: Port<Disks> = {
   },
   linux: ({ stateDirectory }) => ({
     describe: async (words) => (words.length === 0 ? [] : parseDevices(await runAsRoot({ script: LIST, words }))),
-    format: (device, id, label = 'robonet') => run(FORMAT, device, id, label),
+    format: (device, id, label = DATA_LABEL) => run(FORMAT, device, id, label),
     mount: (path, device) => {
       const dropIn = dropInFor(path);
       return run(MOUNT, path, device ?? '', dropIn.path, dropIn.text);

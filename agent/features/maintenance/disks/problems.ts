@@ -9,6 +9,7 @@ import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { describeDisk } from '#agent/platform/state/data-disk.ts';
 import type { Device, Progress, UseRequest } from './public/schemas.ts';
 import { describeMove } from './describe.ts';
+import { DATA_LABEL } from './port.ts';
 import { describeContents, isMounted, requestFor, usableOn } from './public/use-disk.ts';
 
 /**
@@ -96,7 +97,11 @@ function offer(platform: Platform, disk: Device): readonly Problem[] {
   const risk = `${name} ${disk.name}`;
   if (acceptedRisks(platform, code).includes(risk)) return [];
   const hasVolumes = (disk.abandoned ?? []).length > 0;
-  const step = hasVolumes ? 'If you miss that data, move back' : "Move this node's data";
+  // Its volumes can be found only once it is mounted.
+  const wasDataDisk = !hasVolumes && disk.contents.some(({ label }) => label === DATA_LABEL);
+  const earlierVolumes = wasDataDisk ? '; it may hold the volumes of an earlier installation' : '';
+  const move = wasDataDisk ? "To find them, move this node's data" : "Move this node's data";
+  const step = hasVolumes ? 'If you miss that data, move back' : move;
   const present = choice && !hasVolumes ? statfsSync(choice.path) : undefined;
   if (present !== undefined && disk.bytes < present.blocks * present.bsize * LARGER) return [];
   return [
@@ -105,7 +110,7 @@ function offer(platform: Platform, disk: Device): readonly Problem[] {
       severity: 'notice',
       subject: disk.device,
       risks: [risk],
-      text: `the disk ${disk.name} is not in use, and has ${describeContents(disk)}`,
+      text: `the disk ${disk.name} is not in use, and has ${describeContents(disk)}${earlierVolumes}`,
       ...advise`${step} to it with ${use(name, requestFor(disk, false))}, or leave it with ${acceptance(code)}.`,
     },
   ];
