@@ -5,7 +5,7 @@ import { isStoreInUse, KEY_RECORD } from './public/usage.ts';
 
 export const objects: Feature = {
   name: 'objects',
-  requires: ['approvals', 'changes', 'hardware'],
+  requires: ['approvals', 'changes', 'hardware', 'status'],
   commands: () => commands,
   requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),

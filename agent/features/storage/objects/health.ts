@@ -1,4 +1,5 @@
 /** The store's status, problems and metrics. */
+import { acceptance } from '#agent/features/cluster/status/public/risks.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import { remedy } from '#agent/platform/health/remedy.ts';
@@ -25,6 +26,8 @@ const NO_REPORT = {
 const totalsCache = new WeakMap<Unlocked, Pick<StoreStatus, 'objects' | 'bytes' | 'conflicts'> & { seq: number }>();
 
 const SCRUB = remedy('repairs', 'store scrub', ['objects.scrub', {}], { role: 'user' });
+/** A scrub cannot repair an object that has no reachable copy. It only names it. */
+const LIST_UNREADABLE = { ...SCRUB, effect: 'reads' } as const;
 const SHOW = remedy('reads', 'store status', ['objects.status', {}]);
 
 /** The status without the sums that take a pass over all old versions. */
@@ -176,7 +179,7 @@ export function problemsOf(
       severity: 'critical',
       text: `${counted(unavailable, 'stored version')} cannot be read`,
       dependsOn,
-      ...advise`Start the nodes that ${SHOW} shows as offline; ${SCRUB} names the objects. ${inTerminal('If the data is lost, run `robonet backup restore --from FOLDER --missing`; lost old versions count until they expire or are pruned.')}`,
+      ...advise`Start the nodes that ${SHOW} shows as offline; ${LIST_UNREADABLE} names the objects. ${inTerminal('If the data is lost, run `robonet backup restore --from FOLDER --missing`; lost old versions count until they expire or are pruned.')}`,
     });
   else if (degraded > 0)
     problems.push({
@@ -254,7 +257,8 @@ function diskProblems(node: NodeStatus, now: number, advice: () => Advice | stri
       subject: name,
       severity: 'warning',
       text: `${counted(damaged, 'damaged copy', 'damaged copies')} found on ${name} in ${disk}`,
-      ...advise`Run ${SCRUB}. If the number grows, replace the disk. This clears 7 days after the last damage.`,
+      risks: [`${counted(damaged, 'damaged copy', 'damaged copies')} on ${name}`],
+      ...advise`Run ${SCRUB}. If the number grows, replace the disk. This report ends 7 days after the last damage, or with ${acceptance('OBJECT_DAMAGED')}.`,
     });
   return problems;
 }

@@ -35,6 +35,7 @@ import {
   statusOf,
   unreachable,
 } from './health.ts';
+import { acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
 import { isExposed, KeyRotation } from './key-rotation.ts';
 import { Lifecycle } from './lifecycle.ts';
 import { beginMove, type StoreMove } from './move.ts';
@@ -384,6 +385,8 @@ export function start(platform: Platform): Service<'objects'> {
               wall,
               () => recentFreeableOf(unlocked, mono),
               node.cluster.unreachable().map(({ id }) => id),
+            ).filter(
+              ({ code, risks }) => risks?.every((risk) => acceptedRisks(platform, code).includes(risk)) !== true,
             );
       // An unconfirmed member is refused the index, and no file depends on its copy.
       return clock.now().mono - startedAt < REBUILD_QUIET_MS || isUnconfirmed(platform.members.self())

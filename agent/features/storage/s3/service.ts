@@ -5,6 +5,7 @@ import type { Objects } from '#agent/features/storage/objects/public/interface.t
 import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
 import { LOOPBACK } from '#agent/platform/http/loopback.ts';
+import { SECOND } from '#core/time/time.ts';
 import { type Credentials, deriveCredentials, type Key, type KeyFinder, REGION } from './credentials.ts';
 import { CredentialHolders, ROTATION_ADVICE } from './holders.ts';
 import { S3_LIMITS, S3_PORT } from './public/limits.ts';
@@ -12,6 +13,9 @@ import { NamedKeys } from './named-keys.ts';
 import { RevocationCheck } from './revocations.ts';
 import { S3Error } from './public/s3-error.ts';
 import { dependantItems } from '#agent/platform/inventory/item.ts';
+
+/** How long a rotation waits for the store's new key. If that does not come, `status` still reports the credentials. */
+const NEW_KEY_MS_MAX = 10 * SECOND;
 
 const EXPOSED: Problem = {
   code: 'S3_CREDENTIALS',
@@ -45,6 +49,13 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
     sourceKey.onChange('', forget),
     platform.members.onChange(forget),
   ];
+  /** The store replaces its key within seconds of a node's removal. That node could derive credentials from the old one. */
+  const awaitNewKey = async (): Promise<string> => {
+    const deadline = platform.clock.mono() + NEW_KEY_MS_MAX;
+    while (objects.isExposed(await objects.activeKey()) && platform.clock.mono() < deadline)
+      await platform.clock.sleep(SECOND);
+    return objects.activeKey();
+  };
   const holders = new CredentialHolders(platform);
   const named = new NamedKeys(platform, objects);
   const revocations = new RevocationCheck(platform);
@@ -88,7 +99,7 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
         const status = isKept
           ? endpoint.status()
           : await endpoint.enable(listen ?? { host: LOOPBACK, port: S3_PORT, tls: 'off', allowedHosts: [] });
-        if (rotate) await sourceKey.as(principal).put('', await objects.activeKey());
+        if (rotate) await sourceKey.as(principal).put('', await awaitNewKey());
         // Random, so that the credentials of an undone rotation never return.
         if (rotate)
           await generation
