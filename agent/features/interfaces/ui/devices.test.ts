@@ -387,6 +387,7 @@ test.each([
   ['services.deploy', { name: 'wiki', target: { kind: 'stop' } }, null, [{ name: 'wiki', target: { kind: 'stop' } }]],
   ['volumes.take-over-from', { node: 'a' }, 'shed', []],
   ['config.change', { rollBackTo: 3, edits: [{ key: 'tasks' }] }, null, [{ rollBackTo: 3 }]],
+  ['config.change', { edits: [{ node: 'a', key: 'tasks', value: 'edge' }] }, null, []],
   ['answer', { request: 'abcd', approves: true }, null, []],
   ['bar', { node: 'a' }, null, []],
   ['constructor', {}, null, []],

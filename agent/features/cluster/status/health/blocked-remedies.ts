@@ -1,4 +1,5 @@
 /** Takes away the remedies that cannot work now, so that the page offers no button for them. Pure. */
+import * as z from 'zod';
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import type { Remedy } from '#agent/platform/health/remedy.ts';
@@ -17,6 +18,9 @@ const NODE_FIELDS: ReadonlyMap<string | null, string> = new Map([
   ['volumes.move', 'to'],
   ['volumes.recover', 'on'],
 ]);
+
+/** The input of a deployment that moves an app to one node. */
+const placement = z.object({ target: z.object({ kind: z.literal('place'), node: z.string() }) });
 
 /**
  * The methods that need no quorum, or may restore it. Null stands for a command that has no method, and so no button.
@@ -54,7 +58,7 @@ export function withPossibleRemedies(problem: Problem, status: Mesh): Problem {
 /** Returns what a remedy waits for, as text that follows "once", or undefined if it can work now. */
 function conditionOf({ effect, method, input, node }: Remedy, status: Mesh): string | undefined {
   if (effect === 'reads') return undefined;
-  const needed = [node, input[NODE_FIELDS.get(method) ?? '']].flat();
+  const needed = [node, input[NODE_FIELDS.get(method) ?? ''], placement.safeParse(input).data?.target.node].flat();
   const offline = status.nodes.find(
     (each) => isGone(each) && (needed.includes(each.name) || needed.includes(each.aid)),
   );

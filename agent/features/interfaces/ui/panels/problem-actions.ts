@@ -82,6 +82,11 @@ type Button<Method extends keyof Api> = (
 const EARLIER_DATA = 'Go back with the earlier data';
 
 const nodeAction = z.object({ action: z.enum(['reboot', 'update-packages']), on: z.tuple([z.string().min(1)]) });
+const CLASS_LABELS = { edge: 'Make it an edge node', server: 'Keep it as a server' } as const;
+/** A remedy can change no other setting. */
+const classChange = z.object({
+  edits: z.tuple([z.object({ node: z.string(), key: z.literal('class'), value: z.enum(['edge', 'server']) })]),
+});
 const chosenMove = z.object({ name: z.string(), to: z.string() });
 const preparation = z.object({ name: z.literal('services.prepare-node'), input: z.object({ name: z.string() }) });
 
@@ -211,10 +216,14 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     changeAction(api, stopWorkers, { pool }, { label: 'Remove the workers', danger: true }),
   'sentinel.release': ({ node = '' }, _, api) =>
     changeAction(api, releaseNode, { node }, { label: 'Release', danger: true }),
-  'config.change': ({ restore }, { rollBackTo }, api) =>
-    restore === undefined
-      ? changeAction(api, changeSettings, { rollBackTo: Number(rollBackTo) }, { label: 'Roll back' })
-      : restoreAction(api, restore),
+  'config.change': ({ restore }, input, api) => {
+    if (restore !== undefined) return restoreAction(api, restore);
+    const { rollBackTo } = input;
+    if (typeof rollBackTo === 'number')
+      return changeAction(api, changeSettings, { rollBackTo }, { label: 'Roll back' });
+    const { data } = classChange.safeParse(input);
+    return data && changeAction(api, changeSettings, data, { label: CLASS_LABELS[data.edits[0].value] });
+  },
   'update.start': (_, { source }, api) =>
     source === undefined ? startUpdateAction(api, undefined) : retryUpdateAction(api, source),
   'support.check': ({ node = '' }) => checkAction(node),
