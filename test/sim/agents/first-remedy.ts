@@ -4,6 +4,7 @@ import { features } from '#agent/features.ts';
 import { actionsFor } from '#agent/features/interfaces/ui/panels/problem-actions.ts';
 import { newestCopyOf } from './advice.ts';
 import { writesMissingFrom } from './app.ts';
+import type { SimMachine } from './machine.ts';
 import { now } from './os/time.ts';
 import { press } from './page.ts';
 import { ENDS_BY_DISMISSAL, firstRemedyOf, WITHOUT_BUTTON } from './remedy-tests.ts';
@@ -15,30 +16,43 @@ const ANNOUNCES_LOSS =
 
 const keyOf = ({ code, service, node }) => `${code} ${service} ${node}`;
 
-export const problemsOf = async (world: World) => (await world.terminal()?.api('status.checked'))?.problems ?? [];
+export const problemsOf = async (world: World, reader = world.terminal()) =>
+  (await reader?.api('status.checked'))?.problems ?? [];
 
 /** Presses the remedy's button, and returns what its dialog announced. */
-export async function pressButton(world: World, remedy): Promise<string> {
+export async function pressButton(world: World, remedy, machine = world.terminal()): Promise<string> {
   const [button] = actionsFor({}, remedy);
   assert(button !== undefined, `${remedy.command} has no button`);
+  // The page signs an answer with the admin's key, as this command does.
+  if (button.run === undefined && button.method === 'answer')
+    return world.must(`deny ${button.input.request}`, machine);
   if (button.run === undefined) {
     const { method, input, isStream } = button;
-    await world.terminal().inAgent(({ host }) => {
+    await machine.inAgent(({ host }) => {
       const { api } = host.platformFor(features[0]);
       return isStream ? Array.fromAsync(api.stream(method, input)) : api.call(method, input);
     });
     return button.confirm ?? '';
   }
-  const { steps, warnings } = await press(world, (api) => actionsFor(api, remedy)[0], {}, world.terminal());
+  const values = {};
+  const withDefaults = async (api) => {
+    const [action] = actionsFor(api, remedy);
+    for (const { name, value } of (await action.form?.()) ?? []) if (value !== undefined) values[name] = value;
+    return action;
+  };
+  const { steps, warnings } = await press(world, withDefaults, values, machine);
   return [steps, ...warnings].join(' ');
 }
 
-function runCommand(world: World, { command, node }): Promise<string> {
+async function runCommand(world: World, { command, node }): Promise<string> {
   const machine = world.members.find(({ name }) => name === node) ?? world.terminal();
-  return world.must(`${command.replace('robonet ', '')} --yes`, machine);
+  const [, ...words] = command.match(/'[^']*'|\S+/g).map((word) => word.replaceAll("'", ''));
+  if (words[0] !== 'voters') return world.must([...words, '--yes'], machine);
+  const { id } = JSON.parse(await world.must([...words, '--dry-run', '--json'], machine));
+  return world.must([...words, '--confirm', id], machine);
 }
 
-export async function followFirstRemedy(world: World, problem): Promise<void> {
+export async function followFirstRemedy(world: World, problem, reader?: SimMachine): Promise<void> {
   const remedy = firstRemedyOf(problem);
   const newest = world.apps.map((app) => newestCopyOf(world, app));
   world.history.note(`${problem.code}: ${remedy.command}`);
@@ -47,10 +61,12 @@ export async function followFirstRemedy(world: World, problem): Promise<void> {
   if (/^robonet (?:backup restore|volume recover) /.test(remedy.command))
     for (const app of world.apps) app.rewinds.add({ ...rewind });
   const needsCommand = actionsFor({}, remedy).length === 0 && WITHOUT_BUTTON.includes(problem.code);
-  const announced = await (needsCommand ? runCommand : pressButton)(world, remedy);
+  const announced = await (needsCommand ? runCommand : pressButton)(world, remedy, reader);
   if (ENDS_BY_DISMISSAL.includes(problem.code)) await pressButton(world, problem.remedies.at(-1));
-  const hasEnded = async () =>
-    world.terminal() !== undefined && (await problemsOf(world)).every((each) => keyOf(each) !== keyOf(problem));
+  const hasEnded = async () => {
+    const verdict = await (reader ?? world.terminal())?.api('status.checked');
+    return verdict?.problems.every((each) => keyOf(each) !== keyOf(problem));
+  };
   assert(await world.until(hasEnded, END_MS, 2_000), `${remedy.command} does not end ${problem.code}`);
   for (const [index, app] of world.apps.entries()) {
     const kept = world.serves(app) ? app.head : newestCopyOf(world, app, newest[index]);
@@ -60,9 +76,30 @@ export async function followFirstRemedy(world: World, problem): Promise<void> {
   world.followedCodes.add(problem.code);
 }
 
-/** Waits until a problem with this code has a remedy, and follows the first one. */
-export async function solve(world: World, code: string): Promise<void> {
-  const find = async () => (await problemsOf(world)).find((each) => each.code === code && firstRemedyOf(each));
-  assert(await world.until(find, 90_000, 2_000), `no ${code} has a remedy: ${JSON.stringify(await problemsOf(world))}`);
-  await followFirstRemedy(world, await find());
+/** Waits until a problem with this code has a remedy, and returns it. */
+export async function awaitProblem(world: World, code: string, reader?: SimMachine) {
+  const find = async () => (await problemsOf(world, reader)).find((each) => each.code === code && firstRemedyOf(each));
+  const isFound = await world.until(find, 90_000, 2_000);
+  assert(isFound, `no ${code} has a remedy: ${JSON.stringify(await problemsOf(world, reader))}`);
+  return find();
+}
+
+/** Waits for a problem with this code on the reader's page, and follows its first remedy there. */
+export async function solve(world: World, code: string, reader?: SimMachine): Promise<void> {
+  await followFirstRemedy(world, await awaitProblem(world, code, reader), reader);
+}
+
+/** If the problem's advice begins with work at a machine, this resolves to the function that does that work. */
+type Cause = () => Promise<unknown>;
+
+/** Causes the problem of each code and solves it, one after another. */
+export async function solveInTurn(world: World, causes: Readonly<Record<string, Cause>>): Promise<void> {
+  for (const [code, cause] of Object.entries(causes)) await causeAndSolve(world, code, cause);
+}
+
+async function causeAndSolve(world: World, code: string, cause: Cause): Promise<void> {
+  const removeCause = await cause();
+  const problem = await awaitProblem(world, code);
+  if (typeof removeCause === 'function') await removeCause();
+  await followFirstRemedy(world, problem);
 }

@@ -70,6 +70,7 @@ export class SimMachine implements NetworkHost, FakeHost {
   readonly callFaults = new Set<CallFault>();
   /** restic fails on their volumes. */
   readonly unreadableApps = new Set<string>();
+  hasRestic = true;
   isOn = false;
   /** It was retired or destroyed, and never starts again. */
   isGone = false;
@@ -303,7 +304,7 @@ export class SimMachine implements NetworkHost, FakeHost {
     const isReadable = (path: string): boolean =>
       !this.unreadableApps.values().some((app) => path.includes(`/${app}.`));
     const volumeAt = (path: string): VolumeFiles | undefined => (isReadable(path) ? this.volumeAt(path) : undefined);
-    return fakeRestic({ call: this.call.bind(this), volumeAt }, this.workloads.hostFolders);
+    return fakeRestic({ call: this.call.bind(this), volumeAt }, this.workloads.hostFolders, () => this.hasRestic);
   }
 
   #open<Calls extends object>(port: Port<Calls>): Calls {

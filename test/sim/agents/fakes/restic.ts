@@ -124,6 +124,7 @@ class Client {
 export function fakeRestic(
   host: Pick<FakeHost, 'call' | 'volumeAt'>,
   hostFolders: ReadonlyMap<string, Uint8Array> = new Map(),
+  isInstalled = (): boolean => true,
 ): Restic {
   const cache = new Map<string, unknown>();
   const filesAt = async (path: string): Promise<[string, string][]> => {
@@ -136,7 +137,7 @@ export function fakeRestic(
     });
   };
   return {
-    isInstalled: () => true,
+    isInstalled,
     install: () => host.call('restic.install', 5_000, () => undefined),
     async *backUp({ path, node, excludes }, connection) {
       const isKept = ([file]): boolean => !excludes.some((each) => matchesGlob(file, `${each}{,/**}`));

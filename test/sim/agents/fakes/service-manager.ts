@@ -222,8 +222,24 @@ export class FakeServiceManager<Running extends Program> {
     if (process === undefined || other !== undefined) throw new Error('name one of its containers');
     if (process.state() === 'waiting') throw new Error(`container ${process.name} is about to start again already`);
     process.end('stopped');
+    this.#killJobsIn(name, process.name);
     process.restarts = 0;
     process.launch();
+  }
+
+  /** As a program that keeps files in its own folder. */
+  writeToHome(name: string): void {
+    const files = memoryFiles();
+    files.write('notes', 'text');
+    this.#localVolumes.set(`${name}/home`, files);
+  }
+
+  #killJobsIn(name: string, container: string): void {
+    const { jobs } = this.services.get(name)!;
+    for (const job of this.jobs.filter((each) => each.container === container)) {
+      const { at, end } = jobs.get(job.name) ?? {};
+      if (at === job.at && end === undefined) jobs.set(job.name, { at, end: { code: 137, output: '' } });
+    }
   }
 
   #startJob(name: string, job: Job): void {

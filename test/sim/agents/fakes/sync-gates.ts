@@ -128,7 +128,9 @@ export class FakeSyncGates {
 
   /** The gap lasts until the service ends. */
   setGap(service: string, cause: GapCause): void {
-    this.#of(service).gap = { cause, run: this.#services.runOf(service) };
+    const run = this.#services.runOf(service);
+    if (cause === 'started-ungated' && run !== undefined) this.#unfilteredRuns.add(run);
+    else this.#of(service).gap = { cause, run };
     this.#notify(service);
   }
 

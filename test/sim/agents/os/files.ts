@@ -8,7 +8,8 @@ import { wallNow } from './time.ts';
 /** All machines see the same files here: the owner's keys, projects and backup disk. They are always durable. */
 export const SHARED_FOLDER = '/home/owner';
 const PROJECT = resolve(import.meta.dirname, '../../../..');
-const SPACE = { type: 0xef53, bsize: 4_096, blocks: 8e6, bfree: 5e6, bavail: 5e6, files: 2e6, ffree: 1e6 };
+/** Of every file system. A scenario that changes it must put it back. */
+export const SPACE = { type: 0xef53, bsize: 4_096, blocks: 8e6, bfree: 5e6, bavail: 5e6, files: 2e6, ffree: 1e6 };
 const TAKE_PATH =
   'access appendFile chmod chown exists lchown lstat lutimes mkdir mkdtemp open opendir readFile readdir readlink realpath rm rmdir stat statfs truncate unlink utimes writeFile';
 const TAKE_TWO_PATHS = 'copyFile cp link rename';

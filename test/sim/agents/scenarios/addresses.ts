@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { IMAGE } from '../app.ts';
 import { visit } from '../browser.ts';
+import { solve } from '../first-remedy.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
@@ -202,7 +203,7 @@ export const scenarios: Record<string, Scenario> = {
     const warns = async () => /films runs on a, so[^]*app move films c/.test((await world.robonet('status')).out);
     await world.must('app move films a');
     assert(await world.until(warns, 30_000, 2_000));
-    await world.must('app move films c');
-    assert(await world.until(async () => !(await warns()), 30_000, 2_000));
+    await solve(world, 'SERVICE_ADDRESS_CHANGED');
+    assert.equal(await nodeOf(world), 'c');
   },
 };

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { inject } from '../faults.ts';
+import { solve } from '../first-remedy.ts';
 import { FACTS_FOLDER } from '../os/facts.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
 import { sleep } from '../os/time.ts';
@@ -29,7 +30,8 @@ export const scenarios: Record<string, Scenario> = {
     assert.match((await world.robonet('status --verbose')).out, /c is a voter, but[^]*config set class edge --node c/);
     if (app.holder !== b) await world.must('volume move app1 --to b');
 
-    for (const name of ['b', 'c']) await world.must(`config set class edge --node ${name}`);
+    await world.must('config set class edge --node b');
+    await solve(world, 'VOTER_OFTEN_OFF');
     await sleep(60_000);
     assert.equal(await votersOf(world), 'a');
     assert.equal(app.holder, a);

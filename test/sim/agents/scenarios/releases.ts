@@ -2,17 +2,21 @@
 import assert from 'node:assert/strict';
 import { createPrivateKey, createPublicKey, hash, randomBytes, sign } from 'node:crypto';
 import { renameSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { pack } from 'tar-stream';
 import { EXECUTABLE } from '#agent/features/maintenance/update/install/executable.ts';
 import { trialText } from '#agent/features/maintenance/update/install/trial-file.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
+import { solve, solveInTurn } from '../first-remedy.ts';
 import { interrupted, onEachSize } from '../interruption.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
 import { currentProcess } from '../os/processes.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
 import type { Scenario, World } from '../world.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { HOUR, MINUTE } from '#core/time/time.ts';
 import { RETURNED_NAME } from '#provisioner/plan/gate.ts';
 import { GlobalApp } from '../global-app.ts';
@@ -21,7 +25,8 @@ import { addRelayedDevice, interruptRegularly } from '../remote-device.ts';
 const ARCHIVE = `${SHARED_FOLDER}/robonet-update.tar`;
 const PKCS8_ED25519 = '302e020100300506032b657004220420';
 
-async function publish(version: string, executable = 'elf'): Promise<void> {
+/** Writes the release's archive, and returns its files. */
+async function publish(version: string, executable = 'elf'): Promise<Record<string, string>> {
   const key = createPrivateKey({
     key: Buffer.from(PKCS8_ED25519 + '07'.repeat(32), 'hex'),
     format: 'der',
@@ -48,25 +53,27 @@ async function publish(version: string, executable = 'elf'): Promise<void> {
     agents: [agent],
     files: [],
   });
+  const files = { 'manifest.json': manifest, 'manifest.json.minisig': signatureOf(manifest), agent: executable };
   const archive = pack();
-  for (const [name, text] of Object.entries({
-    'manifest.json': manifest,
-    'manifest.json.minisig': signatureOf(manifest),
-    agent: executable,
-  }))
-    archive.entry({ name }, text);
+  for (const [name, text] of Object.entries(files)) archive.entry({ name }, text);
   archive.finalize();
   writeFileSync(ARCHIVE, Buffer.concat(await Array.fromAsync(archive)));
+  return files;
 }
+
+/** Why no executable can be replaced. */
+let refusal: Error | undefined;
 
 /** Returns the function that undoes it. */
 function fakeExecutables(
   world: World,
   onReplace = (_machine) => undefined,
   whileStopped = async () => undefined,
+  firstVersion = buildIdentity.version,
 ): () => void {
   const { linux } = EXECUTABLE;
-  const from = { ...buildIdentity };
+  const { version: realVersion } = buildIdentity;
+  const from = { ...buildIdentity, version: firstVersion };
   const installed = new Map();
   const get = () => {
     const { version = from.version, by } = installed.get(currentProcess().host) ?? {};
@@ -85,7 +92,9 @@ function fakeExecutables(
       end();
     });
   EXECUTABLE.linux = () => ({
-    checkReplaceable: () => undefined,
+    checkReplaceable() {
+      if (refusal !== undefined) throw refusal;
+    },
     replace({ offer, expected }) {
       const by = currentProcess();
       installed.set(by.host, { version: offer.version, by });
@@ -103,7 +112,8 @@ function fakeExecutables(
   });
   return () => {
     EXECUTABLE.linux = linux;
-    Object.defineProperty(buildIdentity, 'version', { value: from.version, writable: true });
+    refusal = undefined;
+    Object.defineProperty(buildIdentity, 'version', { value: realVersion, writable: true });
     delete globalThis.ROBONET_PUBLISHER;
   };
 }
@@ -251,6 +261,60 @@ export const scenarios: Record<string, Scenario> = {
     }
   },
 
+  async 'the first remedies work when releases are found, delayed or skipped'(world) {
+    const undo = fakeExecutables(world, undefined, undefined, '0.1.0');
+    try {
+      await Owner.setUp(world, 1, 0);
+      const address = `http://${world.main.host.address}:8080`;
+      let files = {};
+      createServer(({ url }, response) => {
+        const text = files[url.slice(1)];
+        response.writeHead(text === undefined ? 404 : 200).end(text);
+      }).listen(8080);
+      const follow = () => world.robonet(`update follow ${address} --report-only --yes`);
+      const settle = () =>
+        world.until(
+          async () => (await world.terminal()?.api('update.status'))?.rollout?.state === 'done',
+          10 * MINUTE,
+          10_000,
+        );
+      const refuseUpdate = (error) => {
+        refusal = error;
+        void world.robonet(`update start ${address} --yes`);
+        return () => {
+          refusal = undefined;
+        };
+      };
+      await solveInTurn(world, {
+        async RELEASE_CHECK_FAILING() {
+          await publish('9.0.0');
+          await follow();
+        },
+        async AGENT_TOO_OLD() {
+          files = await publish('8.0.0');
+          await follow();
+        },
+        async RELEASE_AVAILABLE() {
+          assert(await settle());
+          files = await publish('9.0.0');
+          await follow();
+        },
+        async UPDATE_DELAYED() {
+          assert(await settle());
+          files = await publish('9.1.0');
+          return refuseUpdate(new Error('the disk is busy'));
+        },
+        async UPDATE_SKIPPED() {
+          assert(await settle());
+          files = await publish('9.2.0');
+          return refuseUpdate(new Fault(ERROR_CODE.cannotSelfUpdate, 'this agent is not installed as a service'));
+        },
+      });
+    } finally {
+      undo();
+    }
+  },
+
   async 'a held node delays no other, and gets the release when its hold ends'(world) {
     world.patienceMs = 15 * MINUTE;
     const replaced = [];
@@ -309,6 +373,7 @@ export const scenarios: Record<string, Scenario> = {
       assert.equal((await world.robonet(`operations cancel ${id} --yes`)).code, 0);
       assert(await world.until(async () => (await own())?.state === 'failed', 200_000, 5_000));
       assert.match((await own()).detail, /rolled back: it was cancelled/);
+      await solve(world, 'UPDATE_STOPPED');
     } finally {
       undo();
     }

@@ -13,7 +13,7 @@ const KEY = `${SHARED_FOLDER}/.config/robonet/operator.key`;
 const ALERTS = `${SHARED_FOLDER}/alerts.yaml`;
 
 /** The first key becomes the lost one. Returns its name. */
-async function changeKey(world: World): Promise<string> {
+export async function changeKey(world: World): Promise<string> {
   const [{ name }] = JSON.parse(await world.must('operator list --json')).operators;
   renameSync(KEY, `${KEY}.lost`);
   const { key } = JSON.parse(await world.must('operator key --json'));

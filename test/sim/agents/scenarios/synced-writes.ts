@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { VOLUME_LIMITS } from '#agent/features/deploy/volumes/public/limits.ts';
 import { editActions } from '#agent/features/interfaces/ui/apps/edits.ts';
 import { inject } from '../faults.ts';
+import { solve } from '../first-remedy.ts';
 import { now, sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
 import { press } from '../page.ts';
@@ -346,6 +347,7 @@ export const scenarios: Record<string, Scenario> = {
       await statusOn(world, holder),
       /cannot fail over until it has restarted once.*robonet app restart app1/,
     );
+    await solve(world, 'VOLUME_RESTART_NEEDED');
   },
 
   async 'a former holder with files beside a mounted one does not withdraw the stated loss'(world) {

@@ -4,6 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { MINUTE } from '#core/time/time.ts';
 import type { Update } from '../fakes/system.ts';
+import { solve } from '../first-remedy.ts';
 import { interrupted, onEachSize } from '../interruption.ts';
 import { FACTS_FOLDER } from '../os/facts.ts';
 import { sleep } from '../os/time.ts';
@@ -117,6 +118,7 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(err, /a left out the failing source file:\/srv\/gone/);
     await sleep(2_000);
     assert.match(await status(world), /the package source file:\/srv\/gone \.\/ failed/);
+    await solve(world, 'PACKAGE_SOURCE_FAILING');
   },
   async 'status advises waiting for a node that reboots, and says when it has not come back'(world) {
     await setUp(world, 3, 0, KERNEL);

@@ -205,6 +205,15 @@ export const scenarios: Record<string, Scenario> = {
     await solve(world, 'VOLUME_DAMAGED');
     assert(await world.until(() => world.serves(app)));
     assert.equal(filesOn(app.holder).read('photo'), 'on both');
+
+    // Nothing has read the standby's copy, so it does not know of its damage.
+    await world.must('backup run /srv/backup --on a --every 1d --system-disk');
+    await sleep(30_000);
+    for (const { disk } of world.members) rot(disk.medium, 'on both');
+    assert.throws(() => filesOn(app.holder).read('photo'));
+    await solve(world, 'VOLUME_DAMAGED');
+    assert(await world.until(() => world.serves(app)));
+    assert.equal(filesOn(app.holder).read('photo'), 'on both');
   },
 
   async "a standby's bad block is repaired before a move, and in its own time"(world) {
