@@ -8,7 +8,7 @@ import { packPath } from '#core/node/local-archive.ts';
 import { recoverDatabases } from './export-files-beside.ts';
 
 /** Exports a volume whose database has its only row in the WAL. `edit` runs before the stamp is made. */
-async function exported(kind, { edit = (_volume, _store) => undefined, stamp = undefined } = {}) {
+async function exported(kind, { edit = (_volume, _store) => undefined, stamp } = {}) {
   const folder = mkdtempSync(`${tmpdir()}/export-`);
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const volume = `${folder}/volume`;
