@@ -9,6 +9,7 @@ import { findReflashed } from './boards.ts';
 import { changesIn } from './history.ts';
 import type { Resolution } from './layers.ts';
 import { CONFIG_LIMITS } from './public/limits.ts';
+import { quoteWord } from '#core/terminal/quoting.ts';
 import type { History } from './public/records.ts';
 import { conflictText, summarize, viewChange } from './views.ts';
 
@@ -20,8 +21,12 @@ export function configProblems(
   const { members } = platform;
   const conflicts = resolutions.flatMap((resolution): Problem[] => {
     const text = conflictText(resolution, members.list());
+    const setTo = (value: unknown): string => {
+      const word = quoteWord(typeof value === 'string' ? value : JSON.stringify(value ?? null));
+      return `\`robonet config set ${resolution.key} ${word} --node ${members.self().name}\``;
+    };
     const next = inTerminal(
-      `Choose the value: \`robonet config set ${resolution.key} VALUE --node ${members.self().name}\`.`,
+      `To keep the present value, run ${setTo(resolution.layers.at(-1)?.value)}. To use the other, run ${setTo(resolution.blocked?.value)}.`,
     );
     return text === null ? [] : [{ code: 'CONFIG_CONFLICT', severity: 'warning', text, ...next }];
   });

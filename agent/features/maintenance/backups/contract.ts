@@ -64,7 +64,8 @@ export const contract = {
       "A backup lacks a host path or images that wait for the owner's decision, has copied files while they changed, or has no secrets that the current recovery key opens.",
     BACKUP_WITHOUT_RESTIC: 'A node cannot run restic, so a backup reads all of its files after any change.',
     BACKUP_DRILL_FAILED: 'An app did not become healthy when a drill started it from its backup.',
-    BACKUP_UNREACHABLE: 'The node that has a backup is offline, so the backup can neither run nor be restored.',
+    BACKUP_UNREACHABLE:
+      'The node that has a backup is offline, or its folder is missing or empty, so the backup cannot be restored.',
     BACKUP_UNFINISHED: 'The first run of a backup is under way or was interrupted, so the backup is not complete.',
     BACKUP_UNRECORDED: 'A run has ended while the mesh had no quorum. Its node keeps the result, and records it later.',
     RESTORE_NEEDED: 'The store is empty, and has no record of the files that a backup holds.',

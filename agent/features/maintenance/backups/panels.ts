@@ -3,7 +3,7 @@ import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { backupDiskActions } from '#agent/features/maintenance/disks/public/actions.ts';
 import type { Block, Action, Cell, Entries, Panel, PanelRequest, Row } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { disproofOf, problemOf } from './reports/report.ts';
+import { disproofOf, problemOf, titleOf } from './reports/report.ts';
 import type { AppBackup, Destination } from './model/schemas.ts';
 import { filesPanel } from './page/files-panel.ts';
 import { dateOfRun } from './model/newest-copy.ts';
@@ -46,6 +46,8 @@ export const panels: readonly Panel[] = [
       const [destinations, apps] = await Promise.all([api.call('backups.list', {}), api.call('backups.apps', {})]);
       const definitions = await api.call('services.definitions', {});
       const globals = definitions.filter(({ spec }) => spec.mode === 'global').map(({ name }) => name);
+      const { problems } = await api.call('status.checked', {});
+      const unreachable = problems.filter(({ code }) => code === 'BACKUP_UNREACHABLE').map(({ text }) => text);
       const links = [
         { label: 'Browse files', panel: filesPanel.id, method: 'backups.files' },
         { label: 'Set-up', panel: 'setup' },
@@ -60,7 +62,7 @@ export const panels: readonly Panel[] = [
           kind: 'table',
           title: 'Targets',
           columns: ['Target', 'Last run', 'Last backup', 'Size', 'Every', 'At', 'Keeps', 'Made by', 'Note'],
-          rows: destinations.map((backup) => targetRow(request, backup)),
+          rows: destinations.map((backup) => targetRow(request, backup, unreachable)),
           empty: 'Nothing is backed up. Schedule a backup under Set-up.',
         },
         {
@@ -113,21 +115,27 @@ function outcomeOf(backup: Destination): Cell {
   return hasProblem ? { text: 'needs attention', tone: 'warning', link } : { text: 'succeeded', tone: 'good' };
 }
 
-function targetRow(request: PanelRequest, backup: Destination): Row {
+/** `unreachable` has the texts of the problems of backups that are out of reach. */
+function targetRow(request: PanelRequest, backup: Destination, unreachable: readonly string[]): Row {
+  const whyUnreachable = unreachable.find((text) => text.includes(`${titleOf(backup)} `));
   const { host, path, schedule, lastGood, lastFailure } = backup;
   const name = backup.disk ?? path;
   const omitted = (lastGood?.omitted ?? []).join('; ');
   return {
     cells: [
       name,
-      outcomeOf(backup),
+      whyUnreachable === undefined ? outcomeOf(backup) : { text: 'out of reach', tone: 'warning' },
       backupDateCell(request, lastGood && dateOfRun(lastGood)),
       { value: lastGood?.bytes ?? null, unit: 'bytes' },
       schedule === null ? 'not scheduled' : { value: schedule.everyMs, unit: 'ms' },
       schedule?.timeOfDay ? `${schedule.timeOfDay.time} (${schedule.timeOfDay.timezone})` : null,
       schedule && describePolicy(schedule),
       host,
-      schedule?.ended ?? lastFailure?.cause ?? disproofOf(backup) ?? (omitted && `Not included: ${omitted}`),
+      whyUnreachable ??
+        schedule?.ended ??
+        lastFailure?.cause ??
+        disproofOf(backup) ??
+        (omitted && `Not included: ${omitted}`),
     ],
     actions: targetActions(request, backup),
   };

@@ -12,7 +12,7 @@ import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { SECOND } from '#core/time/time.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
 import {
   type AppBackup,
   type Destination,
@@ -26,6 +26,7 @@ import { ANY_NODE, RECOVERY_KEY, secretOf, SERVICE_DEFINITIONS as DEFINITIONS } 
 import { errors } from './storage/errors.ts';
 import { backupDates, restoreApp } from './operations/app-restore.ts';
 import { readDisk } from './target/backup-disk.ts';
+import { FolderWatch } from './target/folder-watch.ts';
 import { FILES } from './model/holds.ts';
 import type { Bucket } from './model/generations.ts';
 import { describeLoss, historyProblems, newLosses } from './reports/history-report.ts';
@@ -65,7 +66,7 @@ import { type ExportPolicy, listState, readBlob, readBlobHere } from './state/ex
 import { isRemoteAddress } from './storage/address.ts';
 import { holdLock } from './target/target-lock.ts';
 import { dataPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
-import { backupConsequences, unreachableProblems } from './reports/consequences.ts';
+import { absentProblem, backupConsequences, unreachableProblems } from './reports/consequences.ts';
 import type { Item } from '#agent/platform/inventory/item.ts';
 import type { Outlook } from '#agent/platform/inventory/outlook.ts';
 import { gapProblems } from './reports/gaps.ts';
@@ -115,6 +116,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
   const operations = await platform.use('operations');
   const restores = new RestoreList(platform, operations);
   const scheduler = new Scheduler(platform, { registry, secrets, operations, restores });
+  const folders = new FolderWatch(platform);
   const plans = new RestorePlans(platform, secrets);
   const shared: Parts = { platform, operations, registry, scheduler, restores, plans };
   const adoptRestores = restoreAdoption(shared, secrets);
@@ -201,6 +203,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       platform.loop('recording the results of backups', { every: CHECK_MS / 2 }, () =>
         registry.results.recordWaiting().catch(ignoreLostQuorum),
       );
+      platform.loop('checking the folders of backups', { every: MINUTE }, () => folders.check(registry.list()));
       platform.loop(activity, { every: CHECK_MS }, () => scheduler.check());
       const check = (): void => {
         void health.loop(activity).run(() => scheduler.check());
@@ -326,6 +329,16 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         const runner = isChosen ? node : schedule && scheduler.runnerOf(schedule);
         if (runner === undefined)
           throw new Fault(errors.backupNotFound, `no online node has a schedule and the credentials for ${input.path}`);
+        const offline = members.list().find(({ aid, name }) => [aid, name].includes(runner) && isAway(members, aid));
+        if (offline !== undefined)
+          throw new Fault(
+            errors.backupTargetUnreachable,
+            `the backup to ${input.path} cannot run, because ${offline.name} is offline`,
+            {
+              effect: 'Nothing was written.',
+              next: `Bring ${offline.name} back online, or set up a backup on another node.`,
+            },
+          );
         return platform.as(principal).rpc.call(runner, 'backups.run-here', input, { signal });
       },
       'backups.dates': ({ name }, context) => backupDates(shared, name, context),
@@ -379,6 +392,8 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         const problem = problemOf(backup, clock.wall());
         const host = members.list().find(({ name }) => name === backup.host);
         if (host === undefined) return problem ?? [];
+        if (folders.isAbsent(backup) && problem?.severity !== 'critical')
+          return [problem ?? [], absentProblem(backup, host)].flat();
         if (problem === undefined) return unreachableProblems(backup, host, isOftenAway(platform, host));
         return [{ ...problem, dependsOn: [fact('online', host.aid), ...(problem.dependsOn ?? [])] }];
       }),

@@ -20,7 +20,11 @@ test.each([
 test.each([
   [{ isAtCapacity: false, otherBytes: 9_000 }, 'of other files', 'Free at least 500 B of other files'],
   [{ isAtCapacity: false, otherBytes: 10 }, 'of other files', '--old-versions'],
-  [{ isAtCapacity: true, otherBytes: 9_000 }, 'objects.capacity', 'Raise that setting by at least 500 B'],
+  [
+    { isAtCapacity: true, otherBytes: 9_000 },
+    'objects.capacity',
+    'Raise the setting `objects.capacity` by at least 500 B',
+  ],
   [{ isAtCapacity: true, otherBytes: 9_000, bytes: 50 }, 'objects.capacity', '--old-versions'],
 ])('a node that is full by %o names the cause, and pruning only where it helps', (why, text, next) => {
   const node = {

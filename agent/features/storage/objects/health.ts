@@ -90,9 +90,9 @@ function spaceAdvice(
   ] as const;
   const [what, bytes] = sizes.reduce((largest, each) => (each[1] > largest[1] ? each : largest));
   if (shortage?.isAtCapacity === false && shortage.otherBytes > usedBytes && bytes < shortage.bytes)
-    return `Free at least ${formatBytes(shortage.bytes)} of other files on that disk of ${name}, or move its store with \`robonet store disk FOLDER\` there.`;
+    return `Free at least ${formatBytes(shortage.bytes)} of other files on that disk of ${name}, or move its store to another of the disks that \`robonet store disk --on ${name}\` lists.`;
   if (shortage?.isAtCapacity === true && bytes < shortage.bytes)
-    return `Raise that setting by at least ${formatBytes(shortage.bytes)} with \`robonet config set objects.capacity SIZE\`, or delete objects and prune their old versions.`;
+    return `Raise the setting \`objects.capacity\` by at least ${formatBytes(shortage.bytes)} with \`robonet config set\`, or delete objects and prune their old versions.`;
   const words = `store prune --${what}`;
   const call = what === 'unreferenced' ? null : (['objects.free', { what }] as const);
   const prune = remedy('discards', words, call, { role: 'admin-key' });
@@ -179,7 +179,7 @@ export function problemsOf(
       severity: 'critical',
       text: `${counted(unavailable, 'stored version')} cannot be read`,
       dependsOn,
-      ...advise`Start the nodes that ${SHOW} shows as offline; ${LIST_UNREADABLE} names the objects. ${inTerminal('If the data is lost, run `robonet backup restore --from FOLDER --missing`; lost old versions count until they expire or are pruned.')}`,
+      ...advise`Start the nodes that ${SHOW} shows as offline; ${LIST_UNREADABLE} names the objects. ${inTerminal('If the data is lost, restore it from a backup with the option `--missing` of `robonet backup restore`; lost old versions count until they expire or are pruned.')}`,
     });
   else if (degraded > 0)
     problems.push({
@@ -195,7 +195,7 @@ export function problemsOf(
       code: 'OBJECT_KEY',
       severity: 'notice',
       text: `only ${keyHolders[0]?.name} has the store's key`,
-      ...advise`Save it with ${remedy('reads', 'store key', ['objects.key', {}], { role: 'admin', node: keyHolders[0]?.name ?? null })}, and run ${inTerminal('`robonet node verify NODE`')} for the nodes that you trust.`,
+      ...advise`Save it with ${remedy('reads', 'store key', ['objects.key', {}], { role: 'admin', node: keyHolders[0]?.name ?? null })}, and verify the nodes that you trust; ${inTerminal('`robonet node verify --help`')} shows how.`,
     });
   // Every node with the key sees the same, including the disks of nodes without it.
   return problems.map((problem) => ({ ...problem, scope: 'mesh' }));
@@ -249,7 +249,7 @@ function diskProblems(node: NodeStatus, now: number, advice: () => Advice | stri
     add(
       'notice',
       `${name} has used its daily write budget of ${formatBytes(dailyBytesMax ?? 0)} and takes no more stored data until midnight UTC`,
-      inTerminal('To raise it, run `robonet config set objects.daily_writes SIZE`.'),
+      inTerminal('To raise it, change the setting `objects.daily_writes` with `robonet config set`.'),
     );
   if (damagedAt !== null && now - damagedAt < DAMAGE_SHOWN_MS)
     problems.push({

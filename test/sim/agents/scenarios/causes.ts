@@ -61,7 +61,7 @@ export const scenarios: Record<string, Scenario> = {
     const { code, err } = await world.robonet('backup restore wiki --dry-run', a);
     assert.match(err, /the backup in \/srv\/backup is on b, which is offline/);
     assert.equal(code, 69);
-    assert.match((await world.robonet('status', a)).out, /can neither run nor be restored while b is offline/);
+    assert.match((await world.robonet('status', a)).out, /The backup on b is out of reach/);
   },
 
   async 'status says that a pinned app may still run on a node that is silent'(world) {

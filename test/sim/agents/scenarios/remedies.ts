@@ -1,5 +1,7 @@
 /** An owner takes the first remedy of each problem, by its button. The problem ends, and nothing unannounced is lost. */
 import assert from 'node:assert/strict';
+import { renameSync } from 'node:fs';
+import { panels as backupPanels } from '#agent/features/maintenance/backups/panels.ts';
 import { controlsFor } from '#agent/features/interfaces/ui/panels/advice.ts';
 import { inject } from '../faults.ts';
 import { END_MS, followFirstRemedy, pressButton, problemsOf } from '../first-remedy.ts';
@@ -112,6 +114,47 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(summary, /camera is down[^]*moved to another node[^]*may be lost[^]*Check its power/);
     assert(summary.match(/^notice/gm).length <= 1, out);
     assert.match((await world.robonet('status --verbose')).out, /volume dismiss[^]*status accept BACKUP_MISSING/);
+  },
+
+  async 'status fits a screen while two apps wait for a dead node and three have moved'(world) {
+    await Owner.setUp(world, 3, 5);
+    const [a] = world.machines;
+    for (const app of world.apps) if (app.holder !== a) await world.must(`volume move ${app.name} --to a`);
+    await world.must('backup run /srv/backup --on a --every 1d --system-disk');
+    for (const { name } of world.apps.slice(0, 2)) a.workloads.gates.setGap(name, 'started-ungated');
+    await sleep(30_000);
+    void inject(world, 'power-cut', a, 3_600_000);
+    for (const waitMs of [30_000, 70_000]) {
+      await sleep(waitMs);
+      const { out } = await world.robonet('status');
+      world.history.note(`status:\n${out}`);
+      const [summary] = out.split(/^NAME /m);
+      assert.match(summary, /app1 and app2 are down, and app3, app4 and app5 moved[^]*robonet node take-over a/);
+      assert(summary.trim().split(/\s+/).length <= WORDS_MAX, out);
+      assert.match(summary, /backup on a is out of reach/);
+    }
+    assert.match((await world.robonet('backup run --yes')).err, /cannot run, because a is offline/);
+  },
+
+  async 'status reports a backup whose folder is empty after a power cut, until the backup is back'(world) {
+    await Owner.setUp(world, 2, 1);
+    const [a, b] = world.machines;
+    await world.must('backup run /srv/backup --on a --every 1d --system-disk');
+    await sleep(20_000);
+    const seenFromB = async () => {
+      const [, targets] = await backupPanels[0].load({
+        api: { call: (method, input) => b.api(method, input) },
+        formatDate: String,
+      });
+      return `${(await world.robonet('status', b)).out}${targets.rows[0].cells[1].text}`;
+    };
+    await a.inAgent(() => renameSync('/srv/backup', '/srv/unmounted'));
+    await inject(world, 'power-cut', a, 5_000);
+    await sleep(90_000);
+    assert.match(await seenFromB(), /^warning +the backup to \/srv\/backup on a .*missing or empty[^]*out of reach$/m);
+    await a.inAgent(() => renameSync('/srv/unmounted', '/srv/backup'));
+    await sleep(120_000);
+    assert.doesNotMatch(await seenFromB(), /missing or empty|out of reach/);
   },
 
   async 'separate crashes after a restart of all agents are no blackout'(world) {

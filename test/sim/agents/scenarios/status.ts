@@ -108,6 +108,7 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal((await alertsSoFar(world)).map(({ rule }) => rule).join(), 'node-down');
     const out = await statusWithin(world, 25);
     assert.match(out, /^critical .*failed over[^]*robonet volume get app1/m);
+    await world.must(`${/`robonet (volume get [^`]+)`/.exec(out)[1]} --dry-run`);
     assert.doesNotMatch(out, /restore/i);
     const [kept] = /\S+-unreplicated/.exec(await world.must('volume snapshots app1'));
     assert.match(await world.must(`volume restore app1 --snapshot ${kept} --dry-run`), /set aside.*since the failover/);

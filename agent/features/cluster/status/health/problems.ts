@@ -2,6 +2,7 @@
 import { doctorOn, pageOfNode, rebootOf, forgetRemedy } from '#agent/platform/health/common-remedies.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { withPublicEffects } from '#agent/lib/requests/for-caller.ts';
+import { purposeOf } from '#agent/lib/requests/sentences.ts';
 import type { OnlyCopies } from '../plain/data-safety.ts';
 import { hasJustStopped } from '#agent/platform/peers/absence.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -133,7 +134,7 @@ function stateProblems(
           'UNJOINED',
           'notice',
           reason ?? 'this node belongs to no mesh',
-          inTerminal('Create one with `robonet init NAME`, or join one with `robonet join`.'),
+          inTerminal('Create one with `robonet init home`, or join one with `robonet join`.'),
         ),
       );
       break;
@@ -361,7 +362,7 @@ export function memberProblems(
         'AGENT_TOO_OLD',
         'warning',
         `${node.name} runs roboNet ${version}, and this release works only beside ${OLDEST_SUPPORTED} or newer; apps and data on it may not work`,
-        advise`Update it with ${remedy('repairs', 'update start', ['update.start', {}], { role: 'admin-key' })}. If that skips it, run ${inTerminal('`sudo robonet update --file FILE`')} on ${node.name}.`,
+        advise`Update it with ${remedy('repairs', 'update start', ['update.start', {}], { role: 'admin-key' })}. If that skips it, update ${node.name} from a file; ${inTerminal('`robonet update --help`')} shows how.`,
       ),
     );
   if (node.trust?.standing === 'frozen')
@@ -529,7 +530,7 @@ function cutOffProblem({ name }: NodeView, relay: LostRelay): Problem {
 function drainProblem(node: NodeView, stage: DrainStage): Problem {
   const { name } = node;
   const undo = remedy('repairs', `node drain ${name} --undo`, ['drain', { node: name, isOver: true }]);
-  const next = advise`To return it to service: ${undo}. To replace it: ${inTerminal(`\`robonet approve FINGERPRINT --replaces ${name}\``)}. To remove it: ${forgetRemedy(name, [])}.`;
+  const next = advise`To return it to service: ${undo}. ${inTerminal(`To replace it, approve the new machine with \`--replaces ${name}\`.`)} To remove it: ${forgetRemedy(name, [])}.`;
   const look = pageRemedy(`node drain ${name}`, pageOfNode(name));
   if (stage === 'done')
     return problem(
@@ -572,8 +573,7 @@ function settle({ name }: NodeView, copy: string | null): Remedy {
 
 function settleAdvice(node: NodeView, lead: string): Advice {
   const [first, second] = node.contest?.holders ?? [];
-  const later =
-    second === undefined ? `\`robonet identity settle ${node.name} --copy BOOT\`` : settle(node, second.boot);
+  const later = second === undefined ? '`robonet identity settle` with `--copy`' : settle(node, second.boot);
   const earlier = first === undefined ? '' : advise`, or ${settle(node, first.boot)} if the first one is`;
   return advise`${lead}${later} if the machine that appeared later is the copy${earlier}.`;
 }
@@ -597,30 +597,34 @@ function commands({ approvals, self }: StatusView): readonly Problem[] {
   return approvals.flatMap((view) => {
     const { id, by, asksHere, given, needed, phase, waitingFor } = view;
     // Every role reads problems, and alerts send them out of the mesh.
-    const what = summaryOf(withPublicEffects(view, false));
+    const shown = withPublicEffects(view, false);
+    const what = summaryOf(shown);
+    const purpose = view.effects === undefined ? what : purposeOf(shown);
+    const request = `${requesterText(view)} wants to ${purpose}`;
+    const covers = purpose === what ? '' : `An approval covers: ${what}. `;
     const number = id.slice(0, 8);
     if (phase !== 'open' && phase !== 'certified') return [];
     if (asksHere === null || phase !== 'open') {
       const awaited = phase === 'open' ? `approval (${Math.min(given, needed)} of ${needed} voters)` : waitingFor;
-      const text = `request ${number}${view.requester === undefined ? '' : ` of ${view.requester}`} (${what}) ${awaited === null ? 'is running' : `is waiting for ${awaited}`}`;
+      const text = `${request}: request ${number} ${awaited === null ? 'is running' : `is waiting for ${awaited}`}`;
       const cancel = remedy('dismisses', `requests cancel ${number}`, ['approvals.cancel', { request: id }], {
         role: 'local',
         node: by.name,
       });
-      return [problem('COMMAND_PENDING', 'notice', text, advise`To cancel it, run ${cancel} or as an admin.`)];
+      const answer = inTerminal(
+        `To answer it, run \`robonet approve ${number}\` or \`robonet deny ${number}\`, as an admin or on another voter.`,
+      );
+      const first = phase === 'open' ? advise`${covers}${answer} ` : '';
+      return [problem('COMMAND_PENDING', 'notice', text, advise`${first}To cancel it, run ${cancel} or as an admin.`)];
     }
     const here = { role: 'local', node: self.name } as const;
     const deny = remedy('dismisses', `deny ${number}`, ['answer', { request: id, approves: false }], here);
     // The request may delete anything.
     const approve = remedy('discards', `approve ${number}`, ['answer', { request: id, approves: true }], here);
-    return [
-      problem(
-        'APPROVAL_WANTED',
-        'warning',
-        `${requesterText(view)} wants to ${what} (${given} of ${needed} approvals)`,
-        advise`Run ${deny} or ${approve}: ${asksHere.join('; ')}.`,
-      ),
-    ];
+    const text = `${request} (${given} of ${needed} approvals)`;
+    const advice = advise`Run ${deny} or ${approve}: ${asksHere.join('; ')}.`;
+    const plain = { data: `${covers}Nothing changes unless it is approved.` };
+    return [{ ...problem('APPROVAL_WANTED', 'warning', text, advice), plain }];
   });
 }
 

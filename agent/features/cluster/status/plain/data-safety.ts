@@ -34,15 +34,17 @@ export function dataSafetyOf(family: readonly Located[], down: readonly string[]
   const others = statementsOf(family.filter((each) => !offline.includes(each)));
   // Beside sentences about other apps, "its data" would be ambiguous.
   const specific = [...sparesOf(compared, family.some(isLoss) ? [] : down), ...statementsOf(family.filter(isLoss))];
-  const risks = others.filter((statement) => statement !== UNAFFECTED && statement !== UNKNOWN);
+  const ofBackups = statementsOf(family.filter(({ problem }) => problem.code === 'BACKUP_UNREACHABLE'));
+  const risks = others.filter((statement) => ![UNAFFECTED, UNKNOWN, ...ofBackups].includes(statement));
   const isCovered = offline.length > 0 && specific.length > 0;
   const statements = distinct([
     ...(isCovered ? [] : risks.slice(0, 1)),
     ...specific,
     ...outOfReach(offline, appsOf(compared), knowledge),
   ]);
-  if (statements.length > 0) return statements.join(' ');
-  if (offline.length > 0) return `No data is known to exist only on ${nodesOf(offline)}.`;
+  const nothingOnlyThere = offline.length > 0 ? [`No data is known to exist only on ${nodesOf(offline)}.`] : [];
+  const sentences = distinct([...(statements.length > 0 ? statements : nothingOnlyThere), ...ofBackups]);
+  if (sentences.length > 0) return sentences.join(' ');
   return others.includes(UNKNOWN) ? UNKNOWN : UNAFFECTED;
 }
 

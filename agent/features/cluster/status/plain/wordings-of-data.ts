@@ -113,7 +113,7 @@ export const DATA_WORDINGS: Wordings = {
     'Check that its disk or server is connected and has room, or find the cause in the details. Then back up again.',
   ],
   BACKUP_OVERDUE: ['The backup to {title} is overdue', NOT_BACKED_UP],
-  BACKUP_UNREACHABLE: ['The backup to {title} is out of reach', UNAFFECTED],
+  BACKUP_UNREACHABLE: ['The backup to {title} is out of reach', 'Nothing can be restored from that backup now.'],
   BACKUP_UNFINISHED: ['The first backup to {title} has not finished', 'It does not protect your data yet.'],
   BACKUP_UNRECORDED: [
     'Only {nodes} knows how the last backup to {title} ended',

@@ -20,16 +20,19 @@ const WORDS_MAX = 150;
 interface Layout extends Detail {
   /** Whether the lines on what each app survives and on backups are printed. */
   readonly hasDetails: boolean;
+  /** True if the line of mesh-wide figures is left out too. */
+  readonly omitsFigures?: boolean;
 }
 
 const VERBOSE: Layout = { consequences: 'steps', notices: 'steps', hasDetails: true };
-const BRIEFEST: Layout = { consequences: 'none', notices: 'count', hasDetails: false };
+const BRIEFEST: Layout = { consequences: 'none', notices: 'count', hasDetails: false, omitsFigures: true };
 /** The layouts to try before `BRIEFEST`, longest first. */
 const LAYOUTS: readonly Layout[] = [
   { consequences: 'steps', notices: 'texts', hasDetails: true },
   { consequences: 'steps', notices: 'texts', hasDetails: false },
   { consequences: 'texts', notices: 'texts', hasDetails: false },
   { consequences: 'none', notices: 'texts', hasDetails: false },
+  { consequences: 'none', notices: 'count', hasDetails: false },
 ];
 
 /** Prints the status, as JSON or as text. `init` and `join` also end with it. */
@@ -54,12 +57,13 @@ export function printStatus(
     ...listed.flatMap(({ text, lines = [] }) => (output.verbose ? lines : [text])).filter((line) => line !== ''),
   ];
   const linesOf = (layout: Layout): readonly string[] => {
-    const hasMore = isAbridged(status.problems, layout) || (!layout.hasDetails && details.length > 0);
+    const { hasDetails, omitsFigures = false } = layout;
+    const hasMore = omitsFigures || isAbridged(status.problems, layout) || (!hasDetails && details.length > 0);
     return [
       headline(status),
       ...healthLines(status, layout, output).map(inLocalTime),
-      ...figures,
-      ...(layout.hasDetails ? details.map((line) => printable(`  ${line}`)) : []),
+      ...(omitsFigures ? [] : figures),
+      ...(hasDetails ? details.map((line) => printable(`  ${line}`)) : []),
       ...(hasMore ? [paint.dim('More: `robonet status --verbose`')] : []),
     ];
   };

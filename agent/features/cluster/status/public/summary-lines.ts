@@ -17,16 +17,38 @@ type Palette = Output['palette'];
 
 const INDENT = ' '.repeat('critical '.length);
 
+/** The notices that keep their own line and step, because a protection that the owner expects is off until then. */
+const NOTICES_WITH_STEP = ['VOLUME_RESTART_NEEDED'];
+
 export function problemLines(problems: readonly ListedProblem[], detail: Detail, paint: Palette): readonly string[] {
-  const entries = entriesOf(problems, detail.notices === 'steps');
+  const entries = withAlikeNoticesJoined(entriesOf(problems, detail.notices === 'steps'));
   // A notice that is the only problem has no line to share.
-  const isShared = ({ severity }: Entry): boolean =>
-    severity === 'notice' && detail.notices !== 'steps' && entries.length > 1;
+  const isShared = ({ severity, code }: Entry): boolean =>
+    severity === 'notice' &&
+    entries.length > 1 &&
+    (detail.notices === 'count' || (detail.notices === 'texts' && !NOTICES_WITH_STEP.includes(code)));
   const causes = entries.filter((entry) => !isShared(entry));
   return [
     ...causes.flatMap((entry) => entryLines(entry, detail, paint)),
     ...noticeLine(entries.filter(isShared), detail, paint),
   ];
+}
+
+/** Joins the same notice of several services into one entry, which has the step of each. */
+function withAlikeNoticesJoined(entries: readonly Entry[]): readonly Entry[] {
+  const groups = Map.groupBy(entries, (entry): unknown => {
+    const { severity, code, summary, consequences } = entry;
+    return severity === 'notice' && summary !== undefined && consequences.length === 0 ? `${code} ${summary}` : entry;
+  });
+  return [...groups.values()].flatMap((alike) => {
+    const [first, second] = alike;
+    if (first === undefined || second === undefined) return alike;
+    const services = new Set(alike.flatMap(({ service }) => service ?? []));
+    const nodes = new Set(alike.flatMap((each) => each.nodes));
+    const place = nodes.size === 0 ? '' : ` (on ${[...nodes].join(', ')})`;
+    const next = [...new Set(alike.map((each) => each.next))].join(' ');
+    return [{ ...first, text: `${[...services].join(', ')}${place}: ${first.summary ?? ''}`, next }];
+  });
 }
 
 /** Whether `problemLines` leaves out a notice's step, or anything about a consequence, at this level of detail. */

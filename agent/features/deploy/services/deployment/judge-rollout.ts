@@ -69,6 +69,7 @@ function failureOf(replica: Replica | undefined, detail = replica?.detail ?? '')
     node: replica?.node,
     detail: detail.slice(0, DETAIL_CHARACTERS_MAX),
     isBlocked: replica?.isBlocked,
+    failedToStart: replica?.failedToStart,
     exitCode: replica?.exitCode ?? undefined,
   };
 }

@@ -103,9 +103,9 @@ function stoppedFault({ undo }: Deployment, { name, spec }: ServiceView): Fault 
 function adviceFor(
   { kind, undo }: Deployment,
   { name, spec, previous }: ServiceView,
-  { isBlocked, exitCode }: RolloutStatus,
+  { isBlocked, failedToStart, exitCode }: RolloutStatus,
 ): Advice {
-  if (isBlocked === true) return advise`Remove that cause; ${STATUS} has the next step.`;
+  if (isBlocked === true) return advise`Its volumes are unavailable; ${STATUS} has the next step.`;
   const isApp = spec.containers !== undefined && !(MAIN_CONTAINER in spec.containers);
   const canRollBack = previous !== null && kind !== 'rollback';
   if (isApp && kind === 'rollback' && undo !== undefined && spec.volumes !== undefined)
@@ -122,6 +122,8 @@ function adviceFor(
     undo === undefined
       ? advise` Or run ${canRollBack ? rollback : stop}.`
       : advise` To keep the present version, run ${keepVersion(name)}.`;
+  if (isApp && failedToStart === true)
+    return advise`Correct that on the node, or change the file and deploy it again.${otherwise}`;
   if (isApp) return advise`Read ${appLog(name)}. Then correct the file, and deploy it again.${otherwise}`;
   const log = remedy('reads', `service logs ${name}`, ['services.logs', { name }], { role: 'user' });
   const hint =

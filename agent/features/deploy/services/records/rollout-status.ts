@@ -20,8 +20,10 @@ export const rolloutStatus = z.object({
   node: z.string().optional(),
   /** The cause of the failure, in the words of the replica or the scheduler. */
   detail: z.string().optional(),
-  /** True if the failing replica cannot start for a cause outside its version, such as a port that is taken. */
+  /** True if the failing replica cannot start for a cause outside its version. */
   isBlocked: z.boolean().optional(),
+  /** True if the replica failed before a process ran, as on a port that is taken. Its log then lacks the cause. */
+  failedToStart: z.boolean().optional(),
   exitCode: z.int().optional(),
 });
 export type RolloutStatus = z.infer<typeof rolloutStatus>;

@@ -34,7 +34,8 @@ export async function prepareGroup(
   );
   const group = { containers: Object.fromEntries(containers), bundles: Object.fromEntries(bundles) };
   const [taken] = await platform.workloads.containers.takenPorts(name, group);
-  if (taken !== undefined) throw new Error(`another program listens on port ${taken}`);
+  if (taken !== undefined)
+    throw new Error(`another program listens on port ${taken}; stop that program, or publish another port`);
   return group;
 }
 

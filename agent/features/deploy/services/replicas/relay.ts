@@ -164,7 +164,7 @@ export class Relay {
       severity: 'warning',
       subject: client,
       text: `${client} cannot connect to ${name} on ${nodes.nameOf(node)}: ${cause}`,
-      ...advise`Update both nodes if they run different releases. ${inTerminal(`Otherwise run both apps on one node with \`robonet app up --on NODE\`, or publish the port of ${name}.`)}`,
+      ...advise`Update both nodes if they run different releases. ${inTerminal(`Otherwise run both apps on one node (see \`--on\` in \`robonet app up --help\`), or publish the port of ${name}.`)}`,
     };
     this.#failures.set(keyOf(request), { at: platform.clock.mono(), problem });
   }

@@ -70,11 +70,10 @@ export class ScheduleRunner {
   }
 
   problems(): readonly Problem[] {
-    return this.#scheduled().flatMap((each) => {
-      const status = this.#statusOf(each);
-      return status === undefined
-        ? []
-        : scheduleProblems(each.assignment.name, status, this.#parts.platform.members.self().name);
+    const byApp = Map.groupBy(this.#scheduled(), ({ assignment }) => assignment.name);
+    return [...byApp].flatMap(([app, scheduled]) => {
+      const statuses = scheduled.flatMap((each) => this.#statusOf(each) ?? []);
+      return scheduleProblems(app, statuses, this.#parts.platform.members.self().name);
     });
   }
 

@@ -13,6 +13,10 @@ import type { LostWrites, SetAside, VolumeSet } from '../public/records.ts';
 import { isOnline, memberOf, nameOf, type Parts } from '../sets/parts.ts';
 import { dismissal, oldCopy } from './advice.ts';
 
+const GET_HELP = '`robonet volume get --help`';
+const STEP_WITH_SNAPSHOT =
+  'Check the latest entries in the app. If some are missing, the details have the command that copies them out. Then dismiss this.';
+
 interface ServiceLoss {
   readonly service: string;
   readonly loss: LostWrites;
@@ -56,14 +60,12 @@ function problemOf(parts: Parts, lost: ServiceLoss, alike: readonly ServiceLoss[
   const mayLackFilesBeside = loss.mayLackFilesBeside === true;
   const keptChanges = mayLackFilesBeside ? 'The changes to its volumes' : 'They';
   const place = kept === undefined ? '' : `. ${keptChanges} are in ${describeSetAside(kept)}`;
-  const fate =
-    kept === undefined
-      ? `made on ${node} may be lost${extent}`
-      : `made on ${node} after ${since} were set aside, and are kept as a snapshot`;
+  const fate = `made on ${node} may be lost${extent}`;
   const services = namesOf(alike.map((each) => each.service));
-  const data = hasSyncedAll
+  const risk = hasSyncedAll
     ? `As after a power cut, the last changes that ${services} ${fate}. Earlier ones are there.`
     : `The last changes that ${services} ${fate}.`;
+  const data = kept === undefined ? risk : `The last changes of ${service} are kept until you delete their snapshot.`;
   const beside = mayLackFilesBeside
     ? " Apart from a database's, the files that it had saved beside a mounted file may be missing, however old."
     : '';
@@ -77,7 +79,7 @@ function problemOf(parts: Parts, lost: ServiceLoss, alike: readonly ServiceLoss[
     ...(sharesLine(lost) && {
       summary: `failed over, ${outcome} changes made on ${node} after ${since}${extent}`,
     }),
-    plain: { data: data + beside },
+    plain: { data: data + beside, ...(kept !== undefined && { step: STEP_WITH_SNAPSHOT }) },
     dependsOn: [fact('online', loss.node), fact('disk', loss.node)],
     ...adviceFor(parts, lost, alike),
   };
@@ -100,10 +102,16 @@ function adviceFor(
   const hasContainer = loss.mayLackFilesBeside === true && isOnline(parts, loss.node);
   if (kept !== undefined) {
     // A restore of that snapshot would set aside everything written since the failover.
-    const volume = kept.volumes.length === 1 ? kept.volumes.join() : 'VOLUME';
-    const get = `robonet volume get ${service}/${volume} PATH --snapshot ${kept.snapshot}`;
+    const { snapshot, volumes } = kept;
+    const commands = volumes.map(
+      (volume) =>
+        `\`robonet volume get ${service}/${volume} . ${service}-${volume}-${snapshot} --snapshot ${snapshot}\``,
+    );
+    const get = inTerminal(
+      `Copy its files into a new folder with ${commands.join(' and ') || GET_HELP}, and take those that you miss.`,
+    );
     const when = hasOthers ? `When you have done that for each loss of ${service}, run` : 'Then run';
-    return advise`${hasContainer ? advise`${container} ` : ''}Copy the files that you miss with \`${get}\`. ${when} ${dismissOwn}. The snapshot stays until you delete it.`;
+    return advise`${hasContainer ? advise`${container} ` : ''}${get} ${when} ${dismissOwn}.`;
   }
   if (memberOf(parts, loss.node) === undefined)
     return advise`Check the latest data, then run ${dismissAll}.${oldCopy(parts, service, node)}`;
@@ -112,9 +120,9 @@ function adviceFor(
   // If the volumes had further changes, their snapshot soon becomes `kept`.
   if (hasContainer) return advise`${container} Then run ${dismissOwn}.`;
   const snapshots = snapshotsOf(service);
-  const get = `robonet volume get ${service}/VOLUME PATH --snapshot ID`;
+  const get = inTerminal(`Copy the files that you miss from each such snapshot; ${GET_HELP} shows how.`);
   const forAll = alike.length > 1 ? advise` To do without those of every app, run ${dismissAll}.` : '';
-  return advise`${snapshots} lists them as unreplicated, unless they were lost with a disk. Copy the files that you miss from each such snapshot with \`${get}\`, then run ${dismissOwn}.${forAll}`;
+  return advise`${snapshots} lists them as unreplicated, unless they were lost with a disk. ${get} Then run ${dismissOwn}.${forAll}`;
 }
 
 /**

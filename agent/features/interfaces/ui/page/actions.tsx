@@ -11,8 +11,17 @@ import { NoticeView } from './notice.tsx';
 import { hrefOf } from './route.ts';
 
 const MESSAGE_MS = 8_000;
-/** The longest message that disappears by itself. A longer message stays until it is dismissed. */
+/** How long a longer report of success stays. A failure stays until it is this old and another page is opened. */
+const LONG_MESSAGE_MS = 60_000;
+/** The longest message that disappears after `MESSAGE_MS`. */
 const BRIEF_CHARACTERS_MAX = 80;
+
+interface Shown extends Message {
+  /** A text to copy. Its message stays until it is dismissed. */
+  readonly code?: string | undefined;
+  /** When the action ended, by `performance.now()`. Absent while it runs. */
+  readonly endedAt?: number;
+}
 
 interface Props {
   route: Route;
@@ -29,7 +38,7 @@ export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.El
     draft: Values | undefined;
     newPlan?: Preview;
   }>();
-  const [message, setMessage] = useState<Message & { code?: string | undefined }>();
+  const [message, setMessage] = useState<Shown>();
   const running = useRef(new Set<string>());
   /** What was typed for an action that failed, so that it need not be typed again. */
   const drafts = useRef(new Map<string, Values>());
@@ -37,11 +46,18 @@ export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.El
     if (message !== undefined && document.activeElement === document.body) onFocusLost();
   });
   useEffect(() => {
-    const isBrief =
-      message?.tone === 'good' && message.code === undefined && message.text.length <= BRIEF_CHARACTERS_MAX;
-    const timer = isBrief ? setTimeout(() => setMessage(undefined), MESSAGE_MS) : undefined;
+    if (message?.endedAt === undefined || message.code !== undefined) return undefined;
+    if (message.tone !== 'good' && message.tone !== 'active') return undefined;
+    const isBrief = message.tone === 'good' && message.text.length <= BRIEF_CHARACTERS_MAX;
+    const timer = setTimeout(() => setMessage(undefined), isBrief ? MESSAGE_MS : LONG_MESSAGE_MS);
     return () => clearTimeout(timer);
   }, [message]);
+  useEffect(() => {
+    const isOld = ({ endedAt = Infinity, code }: Shown): boolean =>
+      code === undefined && performance.now() - endedAt > LONG_MESSAGE_MS;
+    setMessage((shown) => (shown !== undefined && isOld(shown) ? undefined : shown));
+  }, [route]);
+  const showResult = (result: Shown): void => setMessage({ ...result, endedAt: performance.now() });
 
   const track: Track = async (first, work) => {
     const startedOn = location.hash;
@@ -49,12 +65,12 @@ export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.El
     progress(first);
     try {
       const { message: text, tone = 'good', code, link, url } = await work(progress);
-      setMessage({ tone, text, next: '', code });
-      if (url !== undefined) download(url).catch((error: unknown) => setMessage(noticeOf(error)));
+      showResult({ tone, text, next: '', code });
+      if (url !== undefined) download(url).catch((error: unknown) => showResult(noticeOf(error)));
       if (link !== undefined && location.hash === startedOn) location.hash = hrefOf(link);
       return tone !== 'critical';
     } catch (error) {
-      setMessage(noticeOf(error));
+      showResult(noticeOf(error));
       return false;
     } finally {
       onDone();

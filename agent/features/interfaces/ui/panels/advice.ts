@@ -19,6 +19,7 @@ interface Offer {
   readonly name: string;
   readonly verb: 'choose' | 'open';
   readonly isPermitted: boolean;
+  readonly effect: Remedy['effect'];
 }
 
 const NOT_PERMITTED = 'Your role may not do that. Ask an admin.';
@@ -43,11 +44,9 @@ export function withPageAdvice(api: ApiCaller, { remedies = [], ...notice }: Not
   const unoffered = remedies.map(mentionOf).filter((mention) => !offers.some((offer) => offer.mention === mention));
   const passages = [...(notice.inTerminal ?? []).flatMap(sentencesOf), ...unoffered];
   const { next, inTerminal } = split(notice.next, offers, passages);
-  const hasNoButton = offers.every(({ verb, isPermitted }) => verb !== 'choose' || !isPermitted);
-  const isForOthers = hasNoButton && offers.some(({ isPermitted }) => !isPermitted);
   return {
     ...notice,
-    next: isForOthers ? `${next} ${NOT_PERMITTED}`.trim() : next,
+    next: [next, refusalOf(offers)].filter((text) => text !== '').join(' '),
     inTerminal: inTerminal.length === 0 ? undefined : inTerminal,
     ...(notice.consequences && {
       consequences: notice.consequences.map((line) => ({ ...line, next: split(line.next, offers, passages).next })),
@@ -55,13 +54,24 @@ export function withPageAdvice(api: ApiCaller, { remedies = [], ...notice }: Not
   };
 }
 
+/** Returns the sentences for a role that has no button, or can only dismiss what an admin could repair. */
+function refusalOf(offers: readonly Offer[]): string {
+  const withheld = offers.filter(({ isPermitted }) => !isPermitted);
+  const buttons = offers.filter(({ verb, isPermitted }) => verb === 'choose' && isPermitted);
+  if (buttons.length === 0) return withheld.length === 0 ? '' : NOT_PERMITTED;
+  const repair = withheld.find(({ effect }) => effect !== 'dismisses');
+  const canOnlyDismiss = buttons.every(({ effect }) => effect === 'dismisses');
+  return repair !== undefined && canOnlyDismiss ? `Your role may not choose ${repair.name}. Ask an admin.` : '';
+}
+
 function offerOf(api: ApiCaller, remedy: Remedy, mayCall: MayCall): Offer | undefined {
   const mention = mentionOf(remedy);
+  const { effect } = remedy;
   const [action] = actionsFor(api, remedy);
   if (action !== undefined)
-    return { mention, name: `“${action.label}”`, verb: 'choose', isPermitted: mayCall(action.method) };
+    return { mention, effect, name: `“${action.label}”`, verb: 'choose', isPermitted: mayCall(action.method) };
   const page = pageOf(remedy);
-  return page && { mention, name: `“${page.title}”`, verb: 'open', isPermitted: true };
+  return page && { mention, effect, name: `“${page.title}”`, verb: 'open', isPermitted: true };
 }
 
 function split(

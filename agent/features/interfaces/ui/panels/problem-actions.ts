@@ -104,7 +104,12 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
   'status.accept': ({ code = '' }, _, api) => changeAction(api, acceptRisk, { code }, { label: 'Accept' }),
   'volumes.dismiss': ({ volume = '' }, input, api) => {
     const more = Array.isArray(input['more']) ? input['more'].map(String) : [];
-    return changeAction(api, dismissLosses, { volume, more }, { label: more.length > 0 ? 'Dismiss all' : 'Dismiss' });
+    return changeAction(
+      api,
+      dismissLosses,
+      { volume, more },
+      { label: more.length > 0 ? 'Dismiss the lost changes' : 'Dismiss' },
+    );
   },
   'volumes.move': ({ volume = '', to = '' }, input, api) => {
     const acceptLoss = input['acceptLoss'] === true;

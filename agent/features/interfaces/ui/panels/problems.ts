@@ -44,14 +44,16 @@ export function problemNotices(
     .map((entry): Notice => {
       const consequences = entry.consequences.map((each) => inFull(api, each));
       const notice = noticeOf(api, entry);
+      // Removing an offline node is the last resort.
+      const inOrder = entry.code === 'NODE_DOWN' ? [...consequences, notice] : [notice, ...consequences];
       return {
         ...notice,
         isMinor: entry.severity === 'notice' && !AWAITS_ANSWER.test(entry.code),
         link: notice.link ?? linkOf(entry),
         consequences: [...(notice.consequences ?? []), ...consequences.map(({ text, next }) => ({ text, next }))],
-        actions: [notice, ...consequences].flatMap(({ actions = [] }) => actions),
+        actions: inOrder.flatMap(({ actions = [] }) => actions),
         inTerminal: [notice, ...consequences].flatMap(({ inTerminal = [] }) => inTerminal),
-        remedies: [notice, ...consequences].flatMap(({ remedies = [] }) => remedies),
+        remedies: inOrder.flatMap(({ remedies = [] }) => remedies),
       };
     });
   // The cards of the apps show what is not confirmed yet.

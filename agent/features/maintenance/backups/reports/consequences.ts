@@ -58,8 +58,23 @@ export function unreachableProblems(backup: Destination, host: NodeView, mayBeAw
       subject: titleOf(backup),
       title: labelOf(backup),
       text: `${titleOf(backup)} can neither run nor be restored while ${host.name} is offline`,
+      plain: { data: `The backup on ${host.name} is out of reach.` },
       next: `Bring ${host.name} back online.`,
       dependsOn: [fact('online', host.aid)],
     },
   ];
+}
+
+/** Says that the folder of a good backup has turned out to be missing or empty, before its next run fails. */
+export function absentProblem(backup: Destination, host: NodeView): Problem {
+  return {
+    code: 'BACKUP_UNREACHABLE',
+    severity: 'warning',
+    scope: 'mesh',
+    subject: titleOf(backup),
+    title: labelOf(backup),
+    text: `${titleOf(backup)} is out of reach: its folder is missing or empty`,
+    next: `Check that its disk is connected to ${host.name} and mounted.`,
+    dependsOn: [fact('online', host.aid)],
+  };
 }

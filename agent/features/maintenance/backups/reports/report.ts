@@ -8,6 +8,7 @@ import { fact } from '#agent/platform/health/obligation.ts';
 import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { formatDuration, formatLimit } from '#core/terminal/duration.ts';
+import { withoutFullStop } from '#core/terminal/sentence.ts';
 import { HOUR, MINUTE, type Millis } from '#core/time/time.ts';
 import { dateOfRun } from '../model/newest-copy.ts';
 import type { Destination, UnrecordedRun } from '../model/schemas.ts';
@@ -84,6 +85,12 @@ export function findingOf({ schedule, lastGood }: Destination): string | undefin
   return findings.length === 0 ? undefined : findings.join(', and ');
 }
 
+/** The most characters of a failure's cause above its button. The problem's text has all of them. */
+const CAUSE_CHARACTERS_MAX = 160;
+
+const shortened = (cause: string): string =>
+  cause.length > CAUSE_CHARACTERS_MAX ? `${cause.slice(0, CAUSE_CHARACTERS_MAX)}…` : withoutFullStop(cause);
+
 export function problemOf(backup: Destination, now: Millis): Problem | undefined {
   const { host, path, schedule, lastGood, lastFailure } = backup;
   const what = titleOf(backup);
@@ -109,7 +116,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
     const every = formatLimit(schedule.everyMs);
     const advice =
       schedule.ended === NODE_GONE
-        ? advise`Wait if that node is being restored. Otherwise end it with ${off}. Then schedule another with ${inTerminal(`\`robonet backup run FOLDER --on NODE --every ${every}\``)}.`
+        ? advise`Wait if that node is being restored. Otherwise end it with ${off}. Then schedule another; ${inTerminal('`robonet backup run --help`')} shows how.`
         : advise`Become its author with ${remedy('repairs', `${words} --every ${every}`, null, { role: 'admin-key' })}.`;
     return {
       ...base,
@@ -129,7 +136,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       ...base,
       code: 'BACKUP_FAILED',
       text: `${what} failed: ${lastFailure.cause} (${last})`,
-      plain: { data },
+      plain: { data, step: `The cause: ${shortened(lastFailure.cause)}. Correct that, then back up again.` },
       explains,
       ...(lastFailure.service !== undefined && {
         dependsOn: [fact('storing', lastFailure.service)],
