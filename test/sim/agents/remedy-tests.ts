@@ -138,6 +138,7 @@ export const ENDS_BY_DISMISSAL = ['DATA_DISK_LOSS', 'OBJECT_DAMAGED'];
 
 /** The codes whose first remedy only a terminal offers, or a page with buttons of its own. */
 export const WITHOUT_BUTTON = [
+  'APPROVAL_WANTED',
   'BACKUP_DRILL_FAILED',
   'BACKUP_SHORT_HISTORY',
   'BACKUP_UNFINISHED',

@@ -68,6 +68,7 @@ const INPUTS = {
   act: { action: 'reboot', on: ['a'] },
   'approvals.request': { name: 'services.prepare-node', input: { name: 'a' } },
   'backups.set-up': { path: '/mnt/usb', everyMs: 86_400_000 },
+  'config.change': { rollBackTo: 1 },
   'objects.rebuild': { node: 'a' },
   'objects.free': { what: 'purged' },
   'services.deploy': { name: 'a', target: { kind: 'start' } },

@@ -63,7 +63,6 @@ import type { Remedy } from '#agent/platform/health/remedy.ts';
 import { confirmAction } from './add-node.ts';
 import { forgetAction, prepareAction, rejoinAction, restoreAction, takeOverAction } from './node-actions.ts';
 import { cancelRequestAction, powerAction } from './power-actions.ts';
-import { answerAction } from './request-actions.ts';
 import { systemUpdateAction } from './system-update-action.ts';
 import { deployService } from '#agent/features/deploy/services/public/deploy-change.ts';
 import { type DeployRequest, deployTarget, type Target } from '#agent/features/deploy/services/public/deployment.ts';
@@ -94,7 +93,7 @@ const preparation = z.object({ name: z.literal('services.prepare-node'), input: 
 const backupSettings = setUpRequest.omit({ credentials: true, recoveryKey: true });
 
 /** The methods whose remedy names a node for the terminal, but which the page can call through any node. */
-const THROUGH_ANY_NODE: ReadonlySet<string | null> = new Set(['answer', 'objects.rebuild', 'support.check']);
+const THROUGH_ANY_NODE: ReadonlySet<string | null> = new Set(['objects.rebuild', 'support.check']);
 
 const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
   'operations.resume': ({ id = '' }, _, api) => resumeAction(api, id),
@@ -242,7 +241,6 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
   'revoke-invitation': ({ tokenId = '' }, _, api) =>
     changeAction(api, revokeInvitation, { tokenId }, { label: 'Revoke' }),
   'images.prune': (_names, _input, api) => changeAction(api, pruneImages, {}, { label: 'Remove unused images' }),
-  answer: ({ request = '' }, { approves }, api) => answerAction(api, request, approves === true),
   'objects.rebuild': ({ node }, _, api) => {
     if (node === undefined) return undefined;
     const warnings = [`Stored files that the index of ${node} lacks are lost, unless a backup has them.`];

@@ -31,6 +31,7 @@ const PAGES: { readonly [Method in keyof Api]?: PageFor } = {
   'pools.status': panel('pools', 'Pools'),
   'workflows.show': panel('workflows', 'Workflows'),
   'workflows.approve': panel('workflows', 'Workflows'),
+  answer: panel('approvals', 'Approvals'),
 };
 
 export function pageOf({ page, method, input }: Remedy): RemedyPage | undefined {
