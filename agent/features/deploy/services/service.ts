@@ -51,6 +51,7 @@ import { isMove, moveHere } from './deployment/move-delegation.ts';
 import { delegateUpdates, witnessUpdate } from './deployment/delegate-updates.ts';
 import { Drills } from './backups/drill.ts';
 import { fillHostPath } from './backups/host-paths.ts';
+import { describeLackedPaths } from './placement/host-path-check.ts';
 import { Layouts } from './cluster/layouts.ts';
 import { moveApp, spreadApps } from './scheduling/spread.ts';
 import { Preloader } from './replicas/preloader.ts';
@@ -73,7 +74,12 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const hardware = await platform.use('hardware');
   const holds = await platform.use('holds');
   const records = new Records(store);
-  const volumes = new VolumeLink(platform, records);
+  const volumes: VolumeLink = new VolumeLink(platform, records, async (name, node, by) => {
+    const { spec } = records.find(name).value;
+    const member = members.find(node);
+    const misses = nodes.misses(member, name, { ...spec, on: [node] });
+    return misses.length > 0 ? `${member.name}: ${misses.join(', ')}` : describeLackedPaths(platform, spec, node, by);
+  });
   const nodes = new Nodes(platform, records, secrets, volumes);
   const publisher = new Publisher(platform, records, nodes, secrets);
   const parts: Parts = {

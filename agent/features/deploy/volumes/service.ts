@@ -337,6 +337,9 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
     provides: {
       space: localSpace(parts, local, sizes),
       relocation: () => relocationOf(parts, local, (path, signal) => backedUpFiles(path, signal)),
+      provideTieCheck: (check) => {
+        parts.checkTie = check;
+      },
       provideBackups: (files) => {
         backedUpFiles = files;
       },

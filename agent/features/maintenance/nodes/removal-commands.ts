@@ -66,7 +66,7 @@ export const removalCommands: readonly VerbSpec[] = [
       agentSilent,
     ],
     run: changeCommand(
-      async () => (await import('#agent/features/deploy/volumes/public/takeover-change.ts')).takeOverNode,
+      async () => (await import('#agent/features/deploy/services/public/takeover-change.ts')).takeOverWithHostPaths,
       (invocation) => ({ node: invocation.argument(0) ?? '' }),
       { asks: 'always', document: 'node-take-over' },
     ),

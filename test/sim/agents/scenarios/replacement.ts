@@ -351,6 +351,26 @@ export const scenarios: Record<string, Scenario> = {
     await assertServes(world, app, machine);
   },
 
+  async 'an app with a host path has a copy, which continues only on a node that has the path'(world) {
+    const { app, machine } = await appOnSecond(world, '', '/srv/films');
+    const [survivor] = world.machines;
+    const copies = async () => (await survivor.api('volumes.list', {}))[0].copies.filter(({ ageMs }) => ageMs !== null);
+    assert(await world.until(async () => (await copies()).length === 1, 30_000), 'the volume has no copy');
+    assert.match((await world.robonet('node retire b --dry-run')).out, /srv.films stay on b/);
+    assert.match((await world.robonet('service update app1 --on a --yes')).err, /a lacks .srv.films/);
+    world.faults.begin([machine]);
+    world.faults.hasDestroyed = true;
+    machine.powerCut();
+    await sleep(40_000);
+    assert.match((await world.robonet('status')).out, /node take-over b/);
+    assert.match((await world.robonet('node take-over b --yes')).err, /app1 stays down: a lacks .srv.films/);
+    const move = await world.robonet('volume move app1 --to a --accept-loss --yes');
+    assert.match(move.err, /a lacks .srv.films/);
+    survivor.workloads.hostFolders.set('/srv/films', new Uint8Array());
+    await world.must('node take-over b --yes');
+    await assertServes(world, app, survivor);
+  },
+
   async 'a host path on the card returns from the backup'(world) {
     const { owner, app, machine } = await appOnSecond(world, '', '/srv/films');
     await world.must(`backup run ${BACKUP} --system-disk --include host-paths`);

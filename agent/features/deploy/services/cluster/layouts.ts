@@ -16,7 +16,7 @@ import {
   place,
   rank,
 } from '../placement/place.ts';
-import { followedDevicesOf } from '../placement/devices.ts';
+import { followedDevicesOf, staysWithPaths } from '../placement/devices.ts';
 import { reservedBytesOf } from '../placement/memory.ts';
 import { closedAddressWarnings } from '../public/addresses.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
@@ -38,6 +38,7 @@ type Wanted = Pick<
   | 'use'
   | 'volumes'
   | 'isManual'
+  | 'isTied'
   | 'acceptsLoss'
   | 'on'
   | 'candidates'
@@ -190,14 +191,20 @@ export class Layouts {
 
   #wantedBy(spec: ServiceSpec, { candidates: able, awaitingDevice = [] }: App): Wanted {
     const candidates = [...able, ...awaitingDevice];
-    const allowed = this.#allowed(spec);
-    const canReceive = (node: NodeView): boolean => candidates.includes(node.aid) || this.#nodes.canStore(node, spec);
+    const isTied = staysWithPaths(spec) && !isRemote(this.#nodes.find(spec.on[0] ?? ''));
+    // The owner has named no node for the copies of a tied service, so only verified nodes get one.
+    const keepers = isTied ? this.#allowed({ on: [] }).filter(({ access }) => access?.admission === 'verified') : [];
+    const allowed = [...this.#allowed(spec), ...keepers.filter(({ aid }) => !spec.on.includes(aid))];
+    // A copy needs neither the node's selection nor the service's secrets.
+    const stored = isTied ? { ...spec, on: [], needs: '', secrets: {} } : spec;
+    const canReceive = (node: NodeView): boolean => candidates.includes(node.aid) || this.#nodes.canStore(node, stored);
     return {
       use: spec.replicas > 0 ? 'running' : 'stopped',
       volumes: spec.volumes ?? {},
       on: spec.on,
-      isManual: spec.failover === 'manual',
-      acceptsLoss: spec.failover === 'always',
+      isManual: spec.failover === 'manual' || isTied,
+      isTied,
+      acceptsLoss: spec.failover === 'always' && !isTied,
       mountsFile: Object.values(spec.containers ?? {}).some(mountsWritableFile),
       candidates,
       awaitingDevice,
@@ -240,7 +247,10 @@ export class Layouts {
     const volumes = Object.fromEntries(
       Object.entries(kinds).map(([name, kind]) => [name, { copies: kind === 'local' ? 1 : copies }]),
     );
-    return { use: 'removed', volumes, on, candidates, allowed: idsOf(allowed), receivers: candidates };
+    // The standbys of a service that was tied to its node are not among `on`.
+    const keepers = idsOf(this.#allowed({ on: [] })).filter((node) => standbys.includes(node));
+    const all = [...new Set([...idsOf(allowed), ...keepers])];
+    return { use: 'removed', volumes, on, candidates, allowed: all, receivers: candidates };
   }
 
   #allowed(spec: Pick<ServiceSpec, 'on'>): readonly NodeView[] {
@@ -249,14 +259,16 @@ export class Layouts {
       .filter((node) => node.liveness !== 'left' && isSelected(node, spec) && mayRunOwn(node));
   }
 
-  #volumesOf(service: string, state: VolumeState, { volumes, candidates, allowed, receivers }: Wanted): AppVolumes {
+  #volumesOf(service: string, state: VolumeState, wanted: Wanted): AppVolumes {
+    const { volumes, candidates, allowed, receivers, isTied = false } = wanted;
+    const able = isTied ? receivers.filter((node) => this.#nodes.isOnline(node)) : candidates;
     const now = this.#platform.clock.mono();
     const earlier = this.#unfitSince.get(service);
-    const unfit = state.standbys.filter((node) => !candidates.includes(node) || !canReplicate(this.#nodes.find(node)));
+    const unfit = state.standbys.filter((node) => !able.includes(node) || !canReplicate(this.#nodes.find(node)));
     const since = new Map(unfit.map((node) => [node, earlier?.get(node) ?? now]));
     this.#unfitSince.set(service, since);
     const unfitMs = Object.fromEntries(Array.from(since, ([node, at]) => [node, now - at]));
-    return { ...state, standbysWanted: copiesWanted(state.kinds, volumes) - 1, allowed, receivers, unfitMs };
+    return { ...state, standbysWanted: copiesWanted(state.kinds, volumes) - 1, isTied, allowed, receivers, unfitMs };
   }
 }
 

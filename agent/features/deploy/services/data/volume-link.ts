@@ -1,5 +1,11 @@
 /** Connects services to the volumes feature, which starts only once a service has volumes. */
-import type { VolumePlan, Volumes, VolumeState, VolumeUndo } from '#agent/features/deploy/volumes/public/interfaces.ts';
+import type {
+  TieCheck,
+  VolumePlan,
+  Volumes,
+  VolumeState,
+  VolumeUndo,
+} from '#agent/features/deploy/volumes/public/interfaces.ts';
 import type { KeptUpdate } from '#agent/features/deploy/volumes/public/records.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
@@ -22,10 +28,12 @@ export class VolumeLink {
   readonly #platform: Platform;
   readonly #records: Records;
   readonly #former: FormerVolumes;
+  readonly #checkTie: TieCheck;
   #volumes: Volumes | undefined;
   #onChange: (() => void) | undefined;
 
-  constructor(platform: Platform, records: Records) {
+  constructor(platform: Platform, records: Records, checkTie: TieCheck) {
+    this.#checkTie = checkTie;
     this.#platform = platform;
     this.#records = records;
     this.#former = new FormerVolumes(platform);
@@ -174,6 +182,7 @@ export class VolumeLink {
     const volumes = await this.#platform.use('volumes');
     if (volumes === this.#volumes) return volumes;
     this.#volumes = volumes;
+    volumes.provideTieCheck(this.#checkTie);
     volumes.onChange(() => this.#onChange?.());
     this.#onChange?.();
     return volumes;

@@ -15,6 +15,9 @@ import type { PlannedChange } from './effects.ts';
 import { filesBesideEffects } from './files-beside.ts';
 import { removedVersion } from './removed-version.ts';
 import { describeWindow } from '#agent/features/deploy/volumes/public/describe-copies.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { staysWithPaths } from '../placement/devices.ts';
 import { isSelected } from '../cluster/nodes.ts';
 import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
@@ -51,7 +54,9 @@ export async function windowEffects(
 ): Promise<readonly Effect[]> {
   const replicated = Object.entries(spec.volumes ?? {}).filter(([, { copies }]) => copies !== 1);
   if (isUnchanged || isGlobal(spec) || spec.replicas === 0 || replicated.length === 0) return [];
-  const nodes = platform.members.online().flatMap((node) => (isSelected(node, spec) ? [node.aid] : []));
+  const copied = staysWithPaths(spec) && !isRemote(platform.members.get(spec.on[0] ?? '')) ? { on: [] } : spec;
+  const mayCopy = (node: NodeView): boolean => isSelected(node, copied);
+  const nodes = platform.members.online().flatMap((node) => (mayCopy(node) ? [node.aid] : []));
   const afforded = await (await platform.use('volumes')).windowOn(name, nodes);
   if (afforded === undefined) return [];
   const demanded = Math.min(...replicated.flatMap(([, volume]) => volume.windowMs ?? []));

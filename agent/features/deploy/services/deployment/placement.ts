@@ -12,7 +12,9 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isUsbId } from '#agent/lib/facts/device-names.ts';
 import { isRemote, mayRunOwn } from '#agent/platform/peers/remote.ts';
-import { devicesOf, isTiedToNode, whyNotFollowed } from '../placement/devices.ts';
+import { devicesOf, isTiedToNode, staysWithPaths, whyNotFollowed } from '../placement/devices.ts';
+import { describeLackedPaths } from '../placement/host-path-check.ts';
+import { refused } from '../public/errors.ts';
 import type { Draft } from './draft.ts';
 import { memberNamed, wasCalled } from '#agent/platform/peers/selection.ts';
 
@@ -113,6 +115,16 @@ export async function nodesFor(
       );
   if (isTied) notice(`Its host paths tie ${name} to one node. To choose it, add --on NODE.`);
   return isChosen ? [best.name] : on;
+}
+
+/** Throws if a change would move a service with volumes from its host paths to a node that lacks one of them. */
+export async function requireHostPaths({ name, current, parts, by }: Draft, spec: ServiceSpec): Promise<void> {
+  const [node] = spec.on;
+  if (current === undefined || node === undefined || current.on.includes(node) || spec.replicas === 0) return;
+  if (!staysWithPaths(current) || !staysWithPaths(spec) || spec.volumes === undefined) return;
+  const lack = await describeLackedPaths(parts.platform, spec, node, by);
+  if (lack !== null)
+    throw refused(`${name} cannot move: ${lack}`, 'Copy, mount or create the paths on that node, and try again.');
 }
 
 /** Refuses to choose a node, because the app would start on an empty folder if an unchecked node has its files. */

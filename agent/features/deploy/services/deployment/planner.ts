@@ -22,6 +22,7 @@ import type { Draft } from './draft.ts';
 import { earlierSourceOf } from './earlier-source.ts';
 import { effectsOf } from './effects.ts';
 import { checkMoveIn, unfinishedMove } from './move-in.ts';
+import { requireHostPaths } from './placement.ts';
 import { overridesAfter } from './kept-settings.ts';
 import { downloadsOf } from './images.ts';
 import { sourceOf, wantedSpec } from './targets.ts';
@@ -101,6 +102,7 @@ async function planRequest(
   const { spec, applied } = preview;
   const { change, version } = applied;
   checkMoveIn(draft, spec, existing?.value);
+  if (options.skipPlacement !== true) await requireHostPaths(draft, spec);
   const isManaged = parts.permissions.isManagedBy(name, by) && !reachesBeyondItself(name, spec);
   const needsApproval = !isManaged && (applied.needsApproval || pendingSecret !== undefined);
   const source = target.kind === 'compose' ? target.source : undefined;

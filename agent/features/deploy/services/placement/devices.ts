@@ -78,3 +78,7 @@ export function isTiedToNode(
   if (spec.mode === 'global') return false;
   return localPathsOf(spec).length > 0 || whyNotFollowed(members, spec, before) !== undefined;
 }
+
+/** Whether host paths or generic device paths keep the service on one node. Other nodes still copy its volumes. */
+export const staysWithPaths = (spec: ServiceSpec): boolean =>
+  spec.mode !== 'global' && spec.on.length === 1 && localPathsOf(spec).length > 0;

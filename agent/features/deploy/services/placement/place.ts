@@ -21,6 +21,8 @@ export interface Host {
 
 export interface AppVolumes extends Pick<VolumeState, 'holder' | 'formerHolder' | 'standbys' | 'canMove' | 'copies'> {
   readonly standbysWanted: number;
+  /** See `VolumePlan.isTied`. */
+  readonly isTied?: boolean;
   /** The members that may keep a copy, online or not. */
   readonly allowed: readonly string[];
   /** The members that could receive a copy now, even if they cannot run the app. */
@@ -181,7 +183,7 @@ function placeVolumes(
   const triesAnother = crashedOn.includes(holder) && untried !== undefined;
   // Only a holder that is online can hand over.
   const mustLeave = idsOf(ranked).includes(holder) && (!candidates.includes(holder) || triesAnother);
-  const standbys = chooseStandbys(volumes, others, fit);
+  const standbys = chooseStandbys(volumes, others, volumes.isTied === true ? others : fit);
   assert(!standbys.includes(holder), 'the holder is not its own standby');
   assert(
     standbys.every((node) => allowed.includes(node)),

@@ -2,7 +2,7 @@
 import { inTerminal } from '#core/errors/advice.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { DataFolder } from '../public/schemas.ts';
-import { writtenPathsOf } from '../public/host-data.ts';
+import { dataPathsOf } from '../public/host-data.ts';
 import { refused } from '../public/errors.ts';
 import type { Parts } from '../cluster/parts.ts';
 import type { Item } from '#agent/platform/inventory/item.ts';
@@ -44,11 +44,11 @@ export function foldersLeftOn(
   });
 }
 
-/** Lists the host folders that apps write to on a node that leaves the mesh. No drain or failover copies them. */
+/** Lists the host folders that apps use on a node that leaves the mesh. No drain or failover copies them. */
 export function hostFoldersOn({ records }: Parts, { aid, name: node }: NodeView): readonly Item[] {
   return records.all().flatMap(({ key: name, value: { spec } }): Item[] => {
     const usesNode = spec.on.includes(aid) || records.placementOf(name).replicas.some((each) => each.node === aid);
-    const paths = writtenPathsOf(spec);
+    const paths = dataPathsOf(spec);
     if (!usesNode || paths.length === 0) return [];
     const text = `the files of ${name} in ${paths.join(', ')} stay on ${node}, and no other node gets them`;
     return [{ kind: 'host-folder', name, impact: 'loses', text, next: 'Copy what you need, or keep that disk.' }];

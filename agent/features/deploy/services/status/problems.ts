@@ -18,7 +18,7 @@ import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import type { Parts } from '../cluster/parts.ts';
 import type { Definition } from '../records/records.ts';
 import { isPrivileged, versionOf } from '../public/versions.ts';
-import { followedDevicesOf, lackedDevices } from '../placement/devices.ts';
+import { followedDevicesOf, lackedDevices, staysWithPaths } from '../placement/devices.ts';
 import { leftDockerAddress, unfinishedMove } from './from-docker.ts';
 import { deviceProblems, missingDevice, outOfReach } from './device-problems.ts';
 import { diskStopProblem } from '../disk-guard/disk-problems.ts';
@@ -281,7 +281,7 @@ export class Problems {
 
   #ofDefinition(entry: Entry<Definition>): readonly Problem[] {
     const { key: name, value } = entry;
-    const stall = stallOf(this.#parts, entry);
+    const stall = this.#afterTakeover(entry) ?? stallOf(this.#parts, entry);
     if (stall !== null)
       return [
         {
@@ -325,6 +325,21 @@ export class Problems {
         ...advise`Run ${adoption(name)}.`,
       },
     ];
+  }
+
+  /** Returns why a service waits after a takeover: its host paths are approved only for the node that it has left. */
+  #afterTakeover({ key: name, value: { spec } }: Entry<Definition>): { why: string; advice: Advice } | undefined {
+    const { volumes, nodes } = this.#parts;
+    const [tied = ''] = spec.on;
+    const holder = volumes.holderOf(name, spec)?.node;
+    const isWaiting = staysWithPaths(spec) && spec.replicas > 0 && !nodes.isOnline(tied);
+    if (!isWaiting || holder === undefined || !nodes.isOnline(holder)) return undefined;
+    const node = nodes.nameOf(holder);
+    const place = { name, target: { kind: 'place', node } } as const;
+    const role = roleFor(this.#parts, name);
+    const run = remedy('repairs', `service update ${name} --on ${node}`, ['services.deploy', place], { role });
+    const why = `its volumes are on ${node}, but its host paths are approved only for ${nodes.nameOf(tied)}`;
+    return { why, advice: advise`Let it use those of ${node} with ${run}.` };
   }
 
   #ofRevokedDevice({ key: name, value }: Entry<Definition>): readonly Problem[] {

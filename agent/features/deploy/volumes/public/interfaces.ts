@@ -42,6 +42,10 @@ export interface VolumePlan {
   readonly use: 'running' | 'stopped' | 'removed';
   /** True if a standby takes over only on the owner's command. */
   readonly isManual?: boolean | undefined;
+  /**
+   * True if host paths keep the service on one node. Its standbys are then no `candidates`, and `isManual` is true.
+   */
+  readonly isTied?: boolean | undefined;
   /** True if a standby takes over by itself even though it lacks changes that the service has synced. */
   readonly acceptsLoss?: boolean | undefined;
   /** True if a container can write a single file of a volume, whose folder is then not in that volume. */
@@ -147,7 +151,11 @@ export interface VolumeRelocation {
   end(): Promise<void>;
 }
 
+/** Resolves to why a standby cannot continue a tied service, such as a missing host path, or to null if it can. */
+export type TieCheck = (service: string, node: string, by: Principal) => Promise<string | null>;
+
 export interface Volumes {
+  provideTieCheck(check: TieCheck): void;
   relocation(): VolumeRelocation;
   /** Lets a move to another disk take an unreadable file from the backup. */
   provideBackups(files: BackedUpFiles): void;

@@ -25,6 +25,7 @@ import { compareSnapshots, contradictionOf, newestOf, isAbandoned, snapshotToRes
 import { lossKeptIn, withCorrection } from '../lease/split-brain.ts';
 import { keepUndoPoint } from '../undo/undo-points.ts';
 import { find, type Found, listSnapshots, lookUp, whyPinned } from '../sets/views.ts';
+import { whyNotUntied } from '../sets/placement.ts';
 import { newHolderOf } from '../sets/node-set-holders.ts';
 import { isNodeSet } from '../public/node-sets.ts';
 import { lostChangesOf } from '../model/lost-changes.ts';
@@ -66,7 +67,11 @@ export class Requests {
     if (capabilities === null) throw refused(`${name} has not reported what it can run yet`, 'Try again in a minute.');
     if (!canReplicate(parts, to))
       throw refused(`${name} lacks btrfs-progs or systemd`, `Install btrfs-progs on ${name}.`);
-    if (servicePlanOf(parts, service)?.candidates.includes(to) === false)
+    const leavesItsPaths = servicePlanOf(parts, service)?.isTied === true && !isOnline(parts, record.holder);
+    const obstacle = leavesItsPaths ? await whyNotUntied(parts, service, to, this.#principal) : null;
+    if (obstacle !== null)
+      throw refused(`${service} cannot continue: ${obstacle}`, 'Remove that cause, and try again.');
+    if (!leavesItsPaths && servicePlanOf(parts, service)?.candidates.includes(to) === false)
       throw refused(`${name} cannot run ${service}`, advise`See ${serviceDetails(service)}.`);
     if ((await reportOf(parts, record.holder, service))?.failure === null) {
       if (!canMove(record))

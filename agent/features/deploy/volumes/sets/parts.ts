@@ -5,7 +5,7 @@ import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { SyncGates } from '#agent/platform/workloads/sync-gate/calls.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Device, NodeView } from '#mesh/node/state/views.ts';
-import type { VolumePlan } from '../public/interfaces.ts';
+import type { TieCheck, VolumePlan } from '../public/interfaces.ts';
 import type { Report } from '../public/schemas.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { Departures } from '../lease/departures.ts';
@@ -31,6 +31,8 @@ export interface Parts {
   readonly copyAges: Map<string, CopyAge>;
   /** The plan for each service's volumes. Empty until the services feature has started. */
   plans: ReadonlyMap<string, VolumePlan>;
+  /** Set together with the first plans. */
+  checkTie?: TieCheck;
 }
 
 /** Returns the plan for these volumes, or undefined unless a service uses them. */

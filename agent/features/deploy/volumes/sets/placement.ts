@@ -1,5 +1,7 @@
 /** Whether a service's volumes can fail over now. */
 import { systemClock } from '#agent/platform/time/clock.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { assert } from '#core/errors/assert.ts';
 import type { Instant } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isBoundToDevices } from '../lease/device-lease.ts';
@@ -48,9 +50,13 @@ export interface UsableCopy {
   readonly windowMs: number | undefined;
 }
 
-/** The intact copies on reachable standbys that can run the service, the newest first. */
+/**
+ * The intact copies on reachable standbys that can run the service, the newest first. A standby of a tied service may
+ * still lack its host paths; see `whyNotUntied`.
+ */
 export async function usableCopies(parts: Parts, service: string, record: VolumeSet): Promise<readonly UsableCopy[]> {
-  const candidates = parts.plans.get(service)?.candidates ?? record.standbys;
+  const { candidates: able = record.standbys, isTied = false } = parts.plans.get(service) ?? {};
+  const candidates = isTied ? [...new Set([...able, ...record.standbys])] : able;
   const askedAt = systemClock.now();
   const copyOn = async (node: string): Promise<UsableCopy[]> => {
     const { snapshots = [], damage, isDiskFull, ageMs = null, windowMs } = (await reportOf(parts, node, service)) ?? {};
@@ -63,6 +69,13 @@ export async function usableCopies(parts: Parts, service: string, record: Volume
   const standbys = candidates.filter((node) => record.standbys.includes(node) && canReplicate(parts, node));
   const copies = (await Promise.all(standbys.map(copyOn))).flat();
   return copies.sort((a, b) => compareSnapshots(b.newest, a.newest));
+}
+
+/** Returns why a tied service cannot continue on this standby. Null if it can, and for a service that is not tied. */
+export async function whyNotUntied(parts: Parts, service: string, node: string, by: Principal): Promise<string | null> {
+  if (parts.plans.get(service)?.isTied !== true) return null;
+  assert(parts.checkTie !== undefined, 'the feature that plans also checks ties');
+  return parts.checkTie(service, node, by);
 }
 
 export const takeOverCommand = (parts: Parts, node: string): string =>

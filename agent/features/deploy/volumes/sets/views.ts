@@ -101,6 +101,8 @@ export function whyPinned(parts: Parts, service: string, record: VolumeSet): str
   const devices = record.devices ?? servicePlanOf(parts, service)?.devices ?? [];
   if (devices.length > 0 && record.isPinned && record.standbys.length > 0)
     return `it moves only with ${devices.join(' and ')}`;
+  const isTied = servicePlanOf(parts, service)?.isTied === true;
+  if (local === undefined && record.standbys.length > 0 && isTied) return 'its host paths tie it to its node';
   if (local === undefined && record.standbys.length > 0) return record.isPinned ? whyStandbysWait(parts, record) : null;
   if (local === undefined) return whyNoStandby(parts, service, record);
   if (servicePlanOf(parts, service)?.volumes[local]?.copies === 1)

@@ -8,7 +8,7 @@ import type { Takeover } from '../public/schemas.ts';
 import { canMove } from '../holder/holder.ts';
 import type { LocalSet } from '../sets/local-set.ts';
 import { isAbsent, nameOf, type Parts } from '../sets/parts.ts';
-import { usableCopies } from '../sets/placement.ts';
+import { usableCopies, whyNotUntied } from '../sets/placement.ts';
 import { isEmpty } from '../public/records.ts';
 import { isNodeSet } from '../public/node-sets.ts';
 import { ageOfCopy } from './spare.ts';
@@ -29,10 +29,12 @@ export async function takeOverFrom(
       result.resumed.push(service);
     }
     if (record.holder !== lost.aid || isEmpty(record) || isNodeSet(service)) continue;
-    const [copy] = await usableCopies(parts, service, record);
+    const copies = await usableCopies(parts, service, record);
+    const obstacles = await Promise.all(copies.map((each) => whyNotUntied(parts, service, each.node, principal)));
+    const copy = copies[obstacles.indexOf(null)];
     if (copy === undefined || !canMove(record)) {
       const reason = canMove(record)
-        ? 'no reachable node that can run it has a copy'
+        ? obstacles.join('; ') || 'no reachable node that can run it has a copy'
         : 'it has a volume without copies';
       result.skipped.push({ service, reason });
       continue;
