@@ -26,6 +26,13 @@ import { parseFields } from './yaml-fields.ts';
 
 export const RESOURCES = ['networks', 'volumes', 'secrets', 'configs'] as const;
 
+/**
+ * What a folder that is mounted by a relative path becomes, in place of the default. `host`: a host path. `volume`: a
+ * volume, even if it is read-only. `live`: a volume that the folder will show. `shown`: a volume that has the folder's
+ * files already.
+ */
+export const FOLDER_KINDS = ['host', 'volume', 'live', 'shown'] as const;
+
 /** The file system of the computer that has the Compose files. All paths are absolute. */
 export interface Host {
   readonly home: string;
@@ -33,6 +40,8 @@ export interface Host {
   readonly kindOf: (path: string) => 'missing' | 'file' | 'empty folder' | 'folder';
   /** Whether a file is too large to be copied with the source, or cannot be read. */
   readonly isPartial?: (path: string) => boolean;
+  /** By absolute path. */
+  readonly folderUses?: ReadonlyMap<string, { readonly kind: (typeof FOLDER_KINDS)[number] }>;
   /** The absolute paths of the files whose read-only mounts must be private values. */
   readonly privateFiles?: ReadonlySet<string>;
   /** Returns one of those files, and undefined for any other path. */

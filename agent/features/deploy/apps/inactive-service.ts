@@ -7,8 +7,8 @@ import { buildImages } from '#agent/features/deploy/services/public/compose/buil
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
 import { collectSource, readApp } from '#agent/features/deploy/services/public/compose/load.ts';
 import { readSource, refusal } from '#agent/features/deploy/services/public/compose/read-source.ts';
-import { bytesOf, type SourceTree } from '#agent/features/deploy/services/public/compose/source-tree.ts';
-import { type App, appOf } from '#agent/features/deploy/services/public/compose/translation/app.ts';
+import { bytesOf, SourceTree } from '#agent/features/deploy/services/public/compose/source-tree.ts';
+import type { App } from '#agent/features/deploy/services/public/compose/translation/app.ts';
 import { pendingDigest } from '#agent/features/deploy/services/public/compose/translation/mounts.ts';
 import { PRIVATE_VALUES } from '#agent/features/deploy/services/public/containers.ts';
 import type { Guest } from '#agent/features/deploy/services/public/guest.ts';
@@ -76,10 +76,12 @@ export async function guestOf(
   const { signal } = context;
   const inventory = await client.call('volumes.inventory', {}, { signal });
   const volumes = inventory.volumes.flatMap((each) => (namesSet(view.name, each.service) ? each.name : []));
-  const reading = local && readApp({ ...local, services });
-  const translated = reading?.project && appOf(reading.project, reading.local, reading.findings, volumes);
+  // A folder must be the same host path or volume as for the app's own containers.
+  const deployed = local && (await client.call('services.source', { name: view.name }, { signal }))?.source;
+  const reading =
+    local && readApp({ ...local, services }, volumes, { uses: new SourceTree(deployed ?? { files: {} }).folderUses });
   const source = reading
-    ? collectSource({ ...reading, app: translated }).source
+    ? collectSource(reading).source
     : (await client.call('services.source', { name: view.name, withPrivate: true }, { signal, timeoutMs: 0 }))?.source;
   assert(source !== undefined, 'the service was found in a source');
   const { app, project, tree, findings } = readSource(view.name, { ...source, services }, volumes);

@@ -7,7 +7,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor, selectClient, socketPath } from '#agent/cli/connection.ts';
 import { applyChange } from '#agent/features/cluster/changes/public/apply.ts';
 import { runLocalChange, runnerOf } from '#agent/features/cluster/changes/public/terminal.ts';
-import { collectSource, optionsOf, readApp } from '#agent/features/deploy/services/public/compose/load.ts';
+import { collectSource, optionsOf, readApp, readForMesh } from '#agent/features/deploy/services/public/compose/load.ts';
 import type { App } from '#agent/features/deploy/services/public/compose/translation/app.ts';
 import { usesWebPortOfNode } from '#agent/features/deploy/services/public/addresses.ts';
 import { confirmEffects, printDifference, runDeployment } from '#agent/features/deploy/services/public/deploy.ts';
@@ -38,7 +38,7 @@ import {
 export async function moveIn(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output, signal } = context;
   const client = clientFor(invocation);
-  const reading = readApp(optionsOf(invocation, context));
+  const reading = await readForMesh(client, readApp(optionsOf(invocation, context)), invocation.texts('on'), context);
   const { name, source } = collectSource(reading, context);
   const app = reading.app as App;
   if (process.getuid?.() !== 0) throw refused("only root can read Docker's data", 'Run the command with `sudo -E`.');
@@ -104,7 +104,7 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
       stopped = containers;
       const substitutes = await stopForCopy(containers, imported, scratch.path);
       // A program may write its files as it stops.
-      const { source: files } = collectSource(readApp(reading.options));
+      const { source: files } = collectSource(readApp(reading.options, [], reading.folders));
       const request = { ...requestFor(files, false), folder: files.directory, substitutes };
       return await runDeployment(request, invocation, context, { confirmed });
     } finally {

@@ -176,7 +176,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   draft.privateValues = app.privateValues;
   draft.partlyPrivate = app.partlyPrivate;
   const named = withChosenNodes(draft, app.spec, source.on?.length ? source.on : nodeToName(draft, app.spec));
-  const on = await nodesFor(draft, { ...app.spec, on: named }, volumes.holder);
+  const on = await nodesFor(draft, { ...app.spec, on: named }, volumes.holder, translation);
   // Private values must survive the loss of one SD card. If the owner has named the nodes, only confirmed nodes get
   // further copies.
   const isStrict = draft.acting.node.policy().rights === 'strict';

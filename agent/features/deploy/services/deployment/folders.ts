@@ -7,6 +7,7 @@ import { type Advice, inTerminal } from '#core/errors/advice.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { FileComparison, FolderListing } from '../public/schemas.ts';
+import type { FolderUse } from '../public/source.ts';
 import { listingOf } from '../data/owner-files.ts';
 import type { Draft } from './draft.ts';
 import { slowHash } from './slow-hash.ts';
@@ -37,15 +38,41 @@ export const asTyped = ({ tree }: Translation, path: string): string =>
  * the app would share these folders. Only a source from a computer has any.
  */
 export function planReplacedFolders({ name, current, effects, steps, parts }: Draft, translation: Translation): void {
-  const { app, source } = translation;
+  const { app, source, tree } = translation;
   if (source.host === undefined) return;
-  const added = [...app.folders].filter(([volume]) => current?.volumes?.[volume] === undefined);
+  for (const [path, use] of tree.folderUses) {
+    const text = describeUse(name, asTyped(translation, path), path, use);
+    if (text !== undefined) effects.push({ kind: 'host-path', level: 'notice', subject: path, text });
+  }
+  const copied = [...app.folders].filter(([, path]) => !isLive(tree.folderUses.get(path)));
+  const added = copied.filter(([volume]) => current?.volumes?.[volume] === undefined);
   if (added.length > 0) {
     const paths = added.map(([, path]) => asTyped(translation, path)).join(', ');
-    const text = `Volumes take the place of ${paths}: ${name} does not write there, and gets only small files from there, at each \`app up\`. To share a folder with it, mount its absolute path.`;
+    const text = `Volumes take the place of ${paths}: ${name} does not write there, and gets only small files from there, at each \`app up\`. To share a folder with it, run \`app up\` on a node.`;
     effects.push({ kind: 'host-path', level: 'notice', subject: name, text });
   }
-  steps.push(async () => parts.replacedFolders.watch(name, source.host, [...app.folders.values()]));
+  steps.push(async () => parts.replacedFolders.watch(name, source.host, copied.map(([, path]) => path)));
+}
+
+export const isLive = (use: FolderUse | undefined): boolean => use?.kind === 'live' || use?.kind === 'shown';
+
+const REASONS: Readonly<Record<NonNullable<FolderUse['reason']>, string>> = {
+  outside: 'it is outside the project',
+  'other-disk': 'it is on another disk',
+  project: 'it contains the project',
+  tracked: 'Git tracks files in it',
+  foreign: 'it belongs to another user',
+  large: 'it is too large to be copied with the app',
+  'no-space': 'the node has no space for a copy of it',
+};
+
+function describeUse(app: string, typed: string, path: string, { kind, reason }: FolderUse): string | undefined {
+  if (kind === 'live')
+    return `${typed} will show its volume while ${app} is on this node. Its present files stay beside it until you delete them.`;
+  if (reason === undefined) return undefined;
+  return kind === 'host'
+    ? `${typed} is a host path, because ${REASONS[reason]}. It gets no snapshots and no copies, and ties ${app} to its node.`
+    : `${app} uses a volume in place of ${typed}, which cannot show that volume because ${REASONS[reason]}. To use the folder itself, fetch the app's files with \`robonet app cp\`, and write ${path} in the Compose file.`;
 }
 
 /**
@@ -96,6 +123,7 @@ export async function planFolders(
     if (isEdited || current?.volumes?.[volume] === undefined) digests.set(volume, digest);
   }
   for (const volume of digests.keys()) {
+    if (isLive(tree.folderUses.get(app.folders.get(volume) ?? ''))) continue;
     if (app.seeds.has(volume) || app.files.has(volume) || app.spec.volumes?.[volume] === undefined) continue;
     const text = `The ${volumeTitle(volume)} keeps its files: an empty or missing folder deletes nothing.`;
     effects.push({ kind: 'file-kept', level: 'notice', subject: volume, text });

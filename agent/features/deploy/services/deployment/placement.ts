@@ -15,6 +15,8 @@ import { isRemote, mayRunOwn } from '#agent/platform/peers/remote.ts';
 import { devicesOf, isTiedToNode, staysWithPaths, whyNotFollowed } from '../placement/devices.ts';
 import { describeLackedPaths } from '../placement/host-path-check.ts';
 import { refused } from '../public/errors.ts';
+import { isWithin } from '../public/compose/source-tree.ts';
+import type { Translation } from './source.ts';
 import type { Draft } from './draft.ts';
 import { memberNamed, wasCalled } from '#agent/platform/peers/selection.ts';
 
@@ -62,6 +64,7 @@ export async function nodesFor(
   draft: Draft,
   spec: ServiceSpec,
   holder: string | undefined,
+  { source, tree }: Pick<Translation, 'source' | 'tree'>,
 ): Promise<readonly string[]> {
   const { current, name, effects } = draft;
   let { on } = spec;
@@ -69,12 +72,14 @@ export async function nodesFor(
   if (spec.mode === 'global') return on;
   const notice = (text: string): void => void effects.push({ kind: 'host-path', level: 'notice', subject: name, text });
   const members = draft.acting.members.list();
+  const realFolders = [...tree.folderUses].flatMap(([path, { kind }]) => (kind === 'host' ? path : []));
   if (on.length === 0) on = nodesWithAddresses(draft, spec);
   if (on.length === 0) {
     if (!isTiedToNode(members, spec, current)) return on;
     const why = whyNotFollowed(members, spec, current);
     if (why !== undefined) notice(`${name} will not follow its device to another node, because ${why}.`);
     if (current !== undefined && current.on.length > 0 && isBoundToNode(current.containers)) on = current.on;
+    else if (source.node !== undefined && realFolders.length > 0) on = [source.node];
     else if (holder !== undefined && spec.volumes !== undefined) on = [holder];
     else if (draft.moveIn?.node !== undefined) on = [draft.moveIn.node];
   }
@@ -93,6 +98,15 @@ export async function nodesFor(
   const isOpen = on.length === 0 && hosts.length > 1;
   const unchecked = hosts.filter((node) => !answers.some((answer) => answer.name === node.name));
   if (isOpen && missing.length > 0 && unchecked.length > 0) throw unknownPlace(name, missing, unchecked);
+  // Under Docker, these paths would be on the user's own computer.
+  const ownFolders = source.host === undefined ? [] : [tree.home, ...realFolders];
+  const isOnOwnComputer = hosts.every(({ aid, name: host }) => aid === source.node || host === source.host);
+  const expected = missing.filter((path) => !isOnOwnComputer && ownFolders.some((folder) => isWithin(folder, path)));
+  if (expected.length > 0) {
+    const finding = best === undefined ? 'may be missing on the node' : 'was not found on any node that may run it';
+    const text = `${name} does not get ${listOf(expected, Infinity)} from ${source.host ?? ''}. That path ${finding}, and then starts empty.`;
+    effects.push({ kind: 'host-path', level: 'confirm', subject: name, text });
+  }
   if (best === undefined) return on;
   const equals = answers.filter((answer) => answer.missing.length === best.missing.length);
   const hasAnyPath = best.missing.length < paths.length;

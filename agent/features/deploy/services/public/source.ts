@@ -1,6 +1,7 @@
 /** The source of an app: everything that the Compose parser may read. */
 import * as z from 'zod';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { FOLDER_KINDS } from '#agent/lib/compose/sources.ts';
 import { text } from './spec.ts';
 
 const path = text.min(1).max(4_096);
@@ -21,6 +22,17 @@ export const sourceFile = z.union([
 ]);
 export type SourceFile = Readonly<z.infer<typeof sourceFile>>;
 
+const folderUse = z.strictObject({
+  kind: z
+    .enum(FOLDER_KINDS)
+    .describe('a host path, a volume, a volume that the folder will show, or a volume that has its files already'),
+  reason: z
+    .enum(['outside', 'other-disk', 'project', 'tracked', 'foreign', 'large', 'no-space'])
+    .optional()
+    .describe('why the folder cannot show a volume'),
+});
+export type FolderUse = Readonly<z.infer<typeof folderUse>>;
+
 export const appSource = z.strictObject({
   files: z.record(path, sourceFile).describe('by path relative to `directory`, such as compose.yaml and .env'),
   variables: z.record(z.string(), text).optional().describe("as from the user's shell; they override .env"),
@@ -36,6 +48,8 @@ export const appSource = z.strictObject({
   privateFiles: paths
     .optional()
     .describe('the files of read-only mounts that are private values; the agent adds to it'),
+  folderUses: z.record(path, folderUse).optional().describe('what mounted folders become, by relative path'),
+  node: z.string().max(100).optional().describe('the identity of `host`, if it is a node that can run the app'),
   outside: paths.optional().describe('what was read from outside the project'),
 });
 export type AppSource = Readonly<z.infer<typeof appSource>>;

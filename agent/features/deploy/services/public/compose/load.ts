@@ -12,6 +12,7 @@ import { printable } from '#core/terminal/table.ts';
 import { portablePath } from '#core/node/portable-path.ts';
 import { APP_LIMITS as LIMITS } from '#agent/lib/compose/limits.ts';
 import { buildImages, hasSource } from './build-images.ts';
+import { type FolderPlan, planFolderUses } from './folder-uses.ts';
 import { child, textOf } from '#agent/lib/compose/field.ts';
 import { FILE_NAMES, TEMPLATE_NAME } from '#agent/lib/compose/file-names.ts';
 import type { ProjectOptions } from '#agent/lib/compose/project.ts';
@@ -23,12 +24,16 @@ import { syncBuildsOf, type WatchSession } from './synced-files.ts';
 import { appOf } from './translation/app.ts';
 import { appName } from './translation/app-name.ts';
 
-export interface LocalReading extends Reading, ProjectReading {}
+export interface LocalReading extends Reading, ProjectReading {
+  readonly folders?: FolderPlan | undefined;
+}
 
-export function readApp(given: ProjectOptions): LocalReading {
+/** Reads and translates a project. `existing` names the volumes that the app has. */
+export function readApp(given: ProjectOptions, existing: readonly string[] = [], folders?: FolderPlan): LocalReading {
   const reading = readProject(given);
   const { project, local, findings } = reading;
-  return { ...reading, app: project && appOf(project, local, findings) };
+  local.folderUses = folders?.uses ?? new Map();
+  return { ...reading, folders, app: project && appOf(project, local, findings, existing) };
 }
 
 /**
@@ -64,7 +69,7 @@ export function optionsOf(invocation: Invocation, context: VerbContext): Project
  * `context` is given.
  */
 export function collectSource(
-  { options, local, findings, project, app }: LocalReading,
+  { options, local, findings, project, app, folders }: LocalReading,
   context?: VerbContext,
   isDeployed = false,
 ): { readonly name: string; readonly source: AppSource } {
@@ -82,6 +87,7 @@ export function collectSource(
   for (const upload of app.uploads) findings.attempt(() => local.addCopy(upload));
   if (findings.errors.length > 0) throw refusal(findings.errors, here);
 
+  const uses = [...local.folderUses].map(([path, use]) => [inProject(path), use] as const);
   const shell = Object.entries(environment);
   const source: AppSource = {
     files: Object.fromEntries([...local.files].map(([path, file]) => [inProject(path), file])),
@@ -96,6 +102,8 @@ export function collectSource(
     host: hostname(),
     directory,
     home: local.home,
+    ...(uses.length > 0 && { folderUses: Object.fromEntries(uses) }),
+    ...(uses.length > 0 && folders?.node !== undefined && { node: folders.node }),
     outside: local.outside([directory, ...files, ...envFiles].map(absolute)),
   };
   const problems = sizeProblems(app, source, project.model.at);
@@ -122,6 +130,37 @@ export async function readWithDeployed(
   return readApp({ ...options, services: [...new Set([...services, ...kept])] });
 }
 
+interface MeshReading extends LocalReading {
+  /** All volumes of the mesh. Empty if the app has none. */
+  readonly volumes: readonly { readonly service: string; readonly name: string }[];
+  readonly isDeployed: boolean;
+}
+
+/** Translates a project again, with the volumes that its app has and with the use of each folder. */
+export async function readForMesh(
+  client: AgentClient,
+  first: LocalReading,
+  on: readonly string[],
+  context: VerbContext,
+): Promise<MeshReading> {
+  const { signal } = context;
+  if (first.app === undefined) return { ...first, volumes: [], isDeployed: false };
+  const { name, spec, mountedFolders } = first.app;
+  const needsDefinition = mountedFolders.size > 0 || !first.findings.warnings.every(isRepeated);
+  const services = needsDefinition ? await client.call('services.list', {}, { signal }) : [];
+  const deployed = services.find((each) => each.name === name)?.spec;
+  const hasVolumes = (spec.volumes ?? deployed?.volumes) !== undefined;
+  const { volumes = [] } = hasVolumes ? await client.call('volumes.inventory', {}, { signal }) : {};
+  const existing = volumes.filter(({ service }) => service === name).map((volume) => volume.name);
+  const known = { volumes, isDeployed: deployed !== undefined };
+  const second = existing.length === 0 ? first : readApp(first.options, existing);
+  const { app, project, local } = second;
+  if (app === undefined || project === undefined) return { ...second, ...known };
+  const { directory } = project;
+  const folders = await planFolderUses(client, { app, directory, local, deployed, existing, on }, context);
+  return { ...(folders.uses.size === 0 ? second : readApp(first.options, existing, folders)), folders, ...known };
+}
+
 interface Choices {
   readonly on?: readonly string[];
   readonly pull?: boolean;
@@ -140,20 +179,9 @@ export async function composeRequest(
   context: VerbContext,
   { on, pull, build, session }: Choices,
 ): Promise<CommandRequest> {
-  const reading = await readWithDeployed(client, options, context);
-  const { project, local, findings } = reading;
-  let { app } = reading;
-  const { signal } = context;
-  const { volumes = [] } =
-    app?.spec.volumes === undefined ? {} : await client.call('volumes.inventory', {}, { signal });
-  if (project !== undefined && volumes.length > 0) {
-    const own = volumes.filter(({ service }) => service === reading.app?.name).map(({ name }) => name);
-    app = appOf(project, local, findings, own);
-  }
-  const hasHarmless = !findings.warnings.every(isRepeated);
-  const deployed = hasHarmless ? await client.call('services.list', {}, { signal: context.signal }) : [];
-  const isDeployed = deployed.some((each) => each.name === reading.app?.name);
-  const { name, source } = collectSource({ ...reading, app }, context, isDeployed);
+  const reading = await readForMesh(client, await readWithDeployed(client, options, context), on ?? [], context);
+  const { project, app, volumes, isDeployed } = reading;
+  const { name, source } = collectSource(reading, context, isDeployed);
   if (app !== undefined)
     await refuseStaleData(client, { app, source, isNamed: options.name !== undefined }, volumes, context);
   const builds = app?.builds.filter((each) => build !== false && hasSource(each, context)) ?? [];

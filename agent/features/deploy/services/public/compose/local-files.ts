@@ -15,7 +15,7 @@ import {
 } from 'node:fs';
 import { join, relative } from 'node:path/posix';
 import { IMAGE_LIMITS } from '#agent/features/deploy/images/public/limits.ts';
-import type { SourceFile } from '#agent/features/deploy/services/public/source.ts';
+import type { FolderUse, SourceFile } from '#agent/features/deploy/services/public/source.ts';
 import { fileTrouble, readTextFile, type TextFile } from '#core/node/read-text-file.ts';
 import { nativePath, portableMode, portablePath } from '#core/node/portable-path.ts';
 import { APP_LIMITS as LIMITS } from '#agent/lib/compose/limits.ts';
@@ -66,6 +66,7 @@ export class LocalFiles implements Host {
   readonly files = new Map<string, SourceFile>();
   /** Texts that stand in for missing files, by absolute path. */
   readonly implied = new Map<string, string>();
+  folderUses: ReadonlyMap<string, FolderUse> = new Map();
 
   constructor(home: string) {
     this.home = home;

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { dirname, relative, resolve } from 'node:path/posix';
 import { IMAGE_LIMITS } from '#agent/features/deploy/images/public/limits.ts';
-import type { AppSource, SourceFile } from '#agent/features/deploy/services/public/source.ts';
+import type { AppSource, FolderUse, SourceFile } from '#agent/features/deploy/services/public/source.ts';
 import type { BundledFile } from '#agent/platform/workloads/containers.ts';
 import { type TextFile, textFileOf } from '#core/node/read-text-file.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -30,15 +30,17 @@ export class SourceTree implements Host {
   /** The computer and folder that the files come from. */
   readonly origin: string;
   readonly privateFiles: ReadonlySet<string>;
+  readonly folderUses: ReadonlyMap<string, FolderUse>;
   /** The files and folders by absolute path. Every folder above an entry has an entry too, and is in `#parents`. */
   readonly #files = new Map<string, SourceFile>();
   readonly #parents = new Set<string>();
 
-  constructor({ files, privateFiles = [], host = '', home = '/root', directory = '/app' }: AppSource) {
+  constructor({ files, privateFiles = [], folderUses = {}, host = '', home = '/root', directory = '/app' }: AppSource) {
     this.home = home;
     this.directory = resolve(directory);
     this.origin = `${host}:${this.directory}`;
     this.privateFiles = new Set(privateFiles.map((path) => this.absolute(path)));
+    this.folderUses = new Map(Object.entries(folderUses).map(([path, use]) => [this.absolute(path), use]));
     this.#files.set(this.directory, FOLDER);
     for (const [path, file] of Object.entries(files)) this.#files.set(this.absolute(path), file);
     for (const path of this.#files.keys()) {

@@ -9,7 +9,7 @@ import { type Host, RESOURCES } from '#agent/lib/compose/sources.ts';
 import { type Build, buildOf } from './build.ts';
 import { containerOf } from './container.ts';
 import { Draft } from './draft.ts';
-import { type LocalPath, Mounts } from './mounts.ts';
+import { type LocalPath, type MountedFolder, Mounts } from './mounts.ts';
 import { checkNetworks } from './network.ts';
 import { type Naming, namingOf, type PortsInUse, publishApp } from './publish.ts';
 import { addReplicas, type Replica, runs } from './replicas.ts';
@@ -30,6 +30,8 @@ export interface App {
   readonly seeds: ReadonlyMap<string, LocalPath>;
   /** The project folder that each volume replaces, by volume name. The folder may be empty or missing. */
   readonly folders: ReadonlyMap<string, string>;
+  /** The folders that are mounted by a relative path, by path. Host paths are left out. */
+  readonly mountedFolders: ReadonlyMap<string, MountedFolder>;
   /** The writable file that fills each volume, by volume name. */
   readonly files: ReadonlyMap<string, string>;
   /** The name in Docker of each volume that must exist already, by volume name. */
@@ -153,6 +155,7 @@ export function appOf(
       uploads: mounts.uploads,
       seeds: mounts.seeds,
       folders: mounts.folders,
+      mountedFolders: mounts.mountedFolders,
       files: mounts.files,
       externalVolumes: mounts.externalVolumes,
       volumeSettingsOf,

@@ -6,7 +6,7 @@ import { FILE_VOLUME_PREFIX } from '#agent/features/deploy/volumes/public/suppor
 import type { Position } from '#core/node/user-files/problem.ts';
 import { child, entriesOf, type Field, FieldError, itemsOf, textOf } from '#agent/lib/compose/field.ts';
 import { bytesOf, cleanPath } from '#agent/lib/compose/short-forms.ts';
-import { readText } from '#agent/lib/compose/sources.ts';
+import { type FOLDER_KINDS, readText } from '#agent/lib/compose/sources.ts';
 import type { Draft } from './draft.ts';
 import { numberOf, type Settings } from './settings.ts';
 import { shareOf } from './shares.ts';
@@ -16,6 +16,19 @@ import { balenaMountsOf } from './balena.ts';
 export interface LocalPath {
   readonly path: string;
   readonly at: Position;
+}
+
+/** A folder that is mounted by a relative path, and lies in no other such folder. */
+export interface MountedFolder {
+  /** The name of the volume that the folder has, or would get. */
+  readonly volume: string;
+  /** True if `x-robonet` has settings for that volume. */
+  readonly hasSettings: boolean;
+  /** True if those settings keep the folder's files out of the volume. */
+  readonly startsEmpty: boolean;
+  readonly isWritten: boolean;
+  /** True if another mount lies inside the folder. */
+  readonly hasInnerMounts: boolean;
 }
 
 /** Returns the placeholder digest that stands for the upload with this index until its real digest is known. */
@@ -41,6 +54,8 @@ export class Mounts {
   readonly seeds = new Map<string, LocalPath>();
   /** The project folder that each volume replaces, by volume name. The folder may be empty or missing. */
   readonly folders = new Map<string, string>();
+  /** By path, whatever each has become. */
+  readonly mountedFolders = new Map<string, MountedFolder>();
   /** The writable file that fills each volume, by volume name. */
   readonly files = new Map<string, string>();
   readonly volumes = new Set<string>();
@@ -150,7 +165,7 @@ export class Mounts {
       ({ folder }) => folder,
     );
     return (this.#mountedIn.get(outer) ?? [])
-      .filter(({ path }) => this.#isWritten(path))
+      .filter(({ path }) => this.#kindOf(path) !== 'host' && this.#isWritten(path))
       .map(({ path }) => {
         const target = join(textOf(child(item, 'target')), relative(outer, path));
         const volume = this.#folderVolume(path);
@@ -211,7 +226,7 @@ export class Mounts {
     const draft = this.#draft;
     const { host, findings, project } = draft;
     const path = cleanPath(textOf(source));
-    if (source.isRelative !== true) {
+    if (source.isRelative !== true || this.#kindOf(this.#rootOf(path)) === 'host') {
       if (basename(path) === 'docker.sock')
         findings.warn(
           'dockerSocket',
@@ -225,23 +240,26 @@ export class Mounts {
     }
     const kind = host.kindOf(path);
     const shown = relative(project.directory, path) || '.';
-    if (draft.take(item, 'bind', 'create_host_path') !== undefined && kind === 'missing')
+    const root = this.#rootOf(path);
+    const isLive = this.#kindOf(root) === 'live' || this.#kindOf(root) === 'shown';
+    const isMissing = kind === 'missing' && this.#kindOf(root) !== 'shown';
+    if (draft.take(item, 'bind', 'create_host_path') !== undefined && isMissing)
       throw new FieldError(item.at, `${shown} does not exist; create it`);
     // A new clone of the project may lack a file that holds the app's data.
     const isKeptFile = kind === 'missing' && this.#existing.includes(this.#fileVolume(path));
     if (kind === 'file' || isKeptFile) return this.#file(path, item, access);
-    const root = this.#rootOf(path);
-    if (kind === 'folder' && !this.#isWritten(root))
+    this.#noteFolder(root);
+    if (kind === 'folder' && !this.#isWritten(root) && this.#kindOf(root) === undefined)
       return { type: 'files', source: this.#upload(path, item), ...access };
     const volume = this.#useFolder(root, item);
-    if (EXCHANGE_FOLDER.test(basename(path)) && !this.#settings.volumes.has(volume))
+    if (EXCHANGE_FOLDER.test(basename(path)) && !isLive && !this.#settings.volumes.has(volume))
       findings.warn(
         'exchangeFolder',
         item.at,
-        `${shown} becomes a volume, so the app does not see files that you put into the folder, nor write to it; to share a folder, mount its absolute path on a node`,
+        `${shown} becomes a volume, so the app does not see files that you put into the folder, nor write to it, unless you run \`robonet app up\` on a node`,
       );
     if (
-      kind === 'missing' &&
+      isMissing &&
       (!this.#written.has(path) || /[^/.]\.(?:conf|cfg|ini|json|toml|xml|ya?ml|sh|sql)$/.test(path))
     )
       findings.warn(
@@ -249,8 +267,26 @@ export class Mounts {
         item.at,
         `${shown} does not exist, so the container gets an empty folder, as in Docker; create it first`,
       );
-    // An empty volume gets the image's files and their owner, so that the image's user can write to it.
-    return { type: 'volume', source: volume, subpath: relative(root, path) || undefined, ...access };
+    // An empty volume gets the image's files and their owner, so that the image's user can write to it. A live folder
+    // keeps its own owner, as in Docker.
+    const subpath = relative(root, path) || undefined;
+    return { type: 'volume', source: volume, subpath, ...access, ...(isLive && { noCopy: true }) };
+  }
+
+  #kindOf(root: string): (typeof FOLDER_KINDS)[number] | undefined {
+    return this.#draft.host.folderUses?.get(root)?.kind;
+  }
+
+  #noteFolder(root: string): void {
+    const volume = this.#folderVolume(root);
+    const settings = this.#settings.volumes.get(volume);
+    this.mountedFolders.set(root, {
+      volume,
+      hasSettings: settings !== undefined,
+      startsEmpty: settings?.isEmpty === true,
+      isWritten: this.#isWritten(root),
+      hasInnerMounts: this.#mountedIn?.has(root) === true,
+    });
   }
 
   /** Returns the name of the volume that replaces a writable folder. */
@@ -258,8 +294,9 @@ export class Mounts {
     const volume = this.#folderVolume(root);
     this.volumes.add(volume);
     this.folders.set(volume, root);
-    if (this.#draft.host.kindOf(root) === 'folder' && this.#settings.volumes.get(volume)?.isEmpty !== true)
-      this.seeds.set(volume, this.#seed(root, item));
+    if (this.#draft.host.kindOf(root) !== 'folder' || this.#settings.volumes.get(volume)?.isEmpty === true) return volume;
+    const seed = this.#seed(root, item);
+    if (this.#kindOf(root) !== 'shown') this.seeds.set(volume, seed);
     return volume;
   }
 
