@@ -94,6 +94,7 @@ test('only the platform starts workloads', () => {
     'pools/semaphore-command.ts',
     'pools/worker-command.ts',
     'queries/answers/program.ts',
+    'services/public/compose/folder-facts.ts',
     'update/install/release.ts',
     'update/install/update.ts',
     'voice/audio/alsa.ts',

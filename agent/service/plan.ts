@@ -8,6 +8,7 @@ export type ServiceStep =
   | { readonly kind: 'change-group'; readonly argv: readonly [string, ...string[]] }
   | { readonly kind: 'remove-file'; readonly path: string }
   | { readonly kind: 'remove-directory'; readonly path: string }
+  | { readonly kind: 'return-folders'; readonly path: string }
   | { readonly kind: 'unmount'; readonly path: string }
   | { readonly kind: 'systemctl'; readonly arguments: readonly string[]; readonly optional: boolean }
   | { readonly kind: 'start-supervised' }
@@ -57,13 +58,20 @@ export function planInstall(facts: ServiceFacts, target: InstallTarget): readonl
 /** The steps that remove the service. `purge` also deletes everything the agent wrote. */
 export function planUninstall(
   facts: ServiceFacts,
-  target: { readonly unitPath: string; readonly unitName: string; readonly purge: readonly string[] },
+  target: {
+    readonly unitPath: string;
+    readonly unitName: string;
+    readonly purge: readonly string[];
+    /** The folder with the records of live folders, if there is one. */
+    readonly liveFolders?: string | undefined;
+  },
 ): readonly ServiceStep[] {
   const steps: ServiceStep[] = [];
   if (facts.supervised) steps.push({ kind: 'stop-supervised' });
   if (facts.systemd) {
     if (facts.active) steps.push(systemctl('stop', target.unitName));
     if (facts.unit !== null) steps.push({ ...systemctl('stop', 'robonet-service-*.service'), optional: true });
+    if (target.liveFolders !== undefined) steps.push({ kind: 'return-folders', path: target.liveFolders });
     if (facts.enabled) steps.push(systemctl('disable', target.unitName));
     if (facts.unit !== null && !facts.packaged)
       steps.push({ kind: 'remove-file', path: target.unitPath }, systemctl('daemon-reload'), {
@@ -104,6 +112,8 @@ export function describeStep(step: ServiceStep): string {
     case 'remove-file':
     case 'remove-directory':
       return `remove ${step.path}`;
+    case 'return-folders':
+      return "stop the apps, and copy their files back to their projects' folders";
     case 'unmount':
       return `unmount ${step.path}`;
     case 'systemctl':

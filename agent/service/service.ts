@@ -5,6 +5,7 @@ import { createClient } from '#agent/api/client.ts';
 import { endWords, forgetEnd, lastEnd } from '#agent/api/last-end.ts';
 import {
   CONFIG_DIRECTORY,
+  LIVE_FOLDERS_DIRECTORY,
   RUN_DIRECTORY,
   SOCKET_NAME,
   STATE_DIRECTORY,
@@ -80,9 +81,10 @@ export async function uninstallPlan(purge: boolean): Promise<readonly ServiceSte
     previousPath(executable),
     ...(purge ? [STATE_DIRECTORY, CONFIG_DIRECTORY, RUN_DIRECTORY] : []),
   ].filter((path) => existsSync(path));
+  const liveFolders = existsSync(LIVE_FOLDERS_DIRECTORY) ? LIVE_FOLDERS_DIRECTORY : undefined;
   const group = existsSync(packagedUnitPath) ? [] : groupRemovalPlan();
   return [
-    ...planUninstall(await serviceFacts(), { unitPath: UNIT_PATH, unitName: UNIT_NAME, purge: leftovers }),
+    ...planUninstall(await serviceFacts(), { unitPath: UNIT_PATH, unitName: UNIT_NAME, purge: leftovers, liveFolders }),
     ...planUnmounts(readFileSync('/proc/self/mountinfo', 'utf8'), purge ? volumePool : undefined),
     ...group,
   ];
@@ -98,7 +100,8 @@ export async function perform(
   for (const step of steps) {
     onStep(step);
     try {
-      await performStep(step);
+      if (step.kind === 'return-folders') warnings.push(...returnFolders(step.path));
+      else await performStep(step);
     } catch (error) {
       if (!['change-group', 'make-directory', 'unmount'].includes(step.kind)) throw error;
       warnings.push(`warning: could not ${describeStep(step)}: ${messageOf(error).trim().split('\n').at(-1) ?? ''}`);
@@ -187,7 +190,18 @@ async function runningBuild(): Promise<string | undefined> {
   }
 }
 
-async function performStep(step: ServiceStep): Promise<void> {
+/** Gives the live folders their files back, and returns a warning for each that may lack some. */
+function returnFolders(records: string): readonly string[] {
+  const words = ['-eu', `${records}/live-folders.sh`, 'uninstall', records];
+  const { status, stdout, stderr } = spawnSync('sh', words, { env: cleanEnvironment(), encoding: 'utf8' });
+  if (status === 0) return stdout.split('\n').flatMap((line) => (line === '' ? [] : `warning: ${line}`));
+  throw new Fault(ERROR_CODE.systemctlFailed, `an app's files were not returned: ${stderr.trim()}`, {
+    effect: 'The agent is stopped, but still installed. No data was deleted.',
+    next: 'Remove that cause, and run the command again. Or run `robonet agent start`.',
+  });
+}
+
+async function performStep(step: Exclude<ServiceStep, { kind: 'return-folders' }>): Promise<void> {
   switch (step.kind) {
     case 'write-unit':
       replaceFile(step.path, Buffer.from(step.text), 0o644);

@@ -77,16 +77,15 @@ test("one command takes the running image and all volumes, and leaves Docker's d
     'closed\n70:700',
   );
   expect(await root(DOCKER_DATA)).toBe(before);
-  expect(printed).toContain('consume becomes a volume');
+  expect(printed).toContain('consume now shows the files of papers');
   expect(printed).not.toContain('Not found');
   expect(await pi('robonet app up')).toContain('up to date');
   expect(await pi(`! ${MOVE} --yes`)).toContain('in the mesh already');
 });
 
-test('a dropped file is reported, and arrives by the absolute path; clearing a leftover deletes nothing', async () => {
+test('a dropped file reaches the app, and clearing a leftover deletes nothing', async () => {
   await pi('echo letter >consume/scan.pdf');
-  await eventually(lan.host('a'), 'sleep 4; { robonet status --json || true; } | grep "consume have not reached"');
-  await pi('rm -rf library/*; sed -i "s|./consume:|$PWD/consume:|" compose.yaml; robonet app up --yes');
+  await root('rm -r ~pi/papers/library.before-robonet');
   expect(await pi('robonet app exec papers web -- cat /consume/scan.pdf')).toBe('letter');
   expect(await pi('robonet status --json || true')).not.toContain('have not reached');
   await expectData();

@@ -31,7 +31,7 @@ export const RESOURCES = ['networks', 'volumes', 'secrets', 'configs'] as const;
  * volume, even if it is read-only. `live`: a volume that the folder will show. `shown`: a volume that has the folder's
  * files already.
  */
-export const FOLDER_KINDS = ['host', 'volume', 'live', 'shown'] as const;
+export type FolderKind = 'host' | 'volume' | 'live' | 'shown';
 
 /** The file system of the computer that has the Compose files. All paths are absolute. */
 export interface Host {
@@ -41,7 +41,7 @@ export interface Host {
   /** Whether a file is too large to be copied with the source, or cannot be read. */
   readonly isPartial?: (path: string) => boolean;
   /** By absolute path. */
-  readonly folderUses?: ReadonlyMap<string, { readonly kind: (typeof FOLDER_KINDS)[number] }>;
+  readonly folderUses?: ReadonlyMap<string, { readonly kind: FolderKind }>;
   /** The absolute paths of the files whose read-only mounts must be private values. */
   readonly privateFiles?: ReadonlySet<string>;
   /** Returns one of those files, and undefined for any other path. */

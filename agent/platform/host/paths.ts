@@ -3,6 +3,8 @@
 export const STATE_DIRECTORY = '/var/lib/robonet';
 export const RUN_DIRECTORY = '/run/robonet';
 export const CONFIG_DIRECTORY = '/etc/robonet';
+/** The records of live folders, and the script that blocks them at boot and returns their files at an uninstall. */
+export const LIVE_FOLDERS_DIRECTORY = '/var/lib/robonet-folders';
 
 export const SOCKET_NAME = 'agent.sock';
 export const UNIT_NAME = 'robonet.service';

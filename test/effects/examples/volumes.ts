@@ -109,6 +109,10 @@ export const api: Examples = {
   'volumes.prune': onApps(async (scene, app) => ({ volume: (await spareSnapshot(scene, app)).volume })),
   'volumes.move': onApps((scene, app) => ({ volume: app, to: scene.standby(app) })),
   'volumes.take-over-from': { node: 'd' },
+  'volumes.folders': onApps((_scene, app) => ({ service: app })),
+  'volumes.claim-folders': onApps((_scene, app) => ({ service: app, folders: [], proof: '0'.repeat(64) }), {
+    fails: /cannot show volumes/,
+  }),
   'volumes.recover': example({ on: 'a' }, NO_EARLIER_POOL),
   'volumes.restore': onApps(async (scene, app) => ({ volume: app, snapshot: await earlierSnapshot(scene, app) })),
   'volumes.import': onApps(ofVolume, oneArchive),

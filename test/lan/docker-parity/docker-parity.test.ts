@@ -31,6 +31,7 @@ const DIFFERENCES = {
 const DOCKER = {
   load: 'systemctl start docker; docker load',
   up: 'docker compose up --detach',
+  down: 'docker compose down',
   ready: 'true',
   exec: (container) => `docker compose exec -T ${container} sh`,
   run: (container) => `docker compose run --rm --no-deps -T ${container} sh`,
@@ -39,6 +40,7 @@ const DOCKER = {
 const ROBONET = {
   load: 'robonet image push -',
   up: 'robonet app up --yes',
+  down: 'robonet app down --yes',
   ready: 'robonet app list --check',
   exec: (container, app = PROJECT) => `robonet app exec -i ${app} ${container} -- sh`,
   run: (container) => `robonet app run -i ${PROJECT} ${container} -- sh`,
@@ -160,5 +162,33 @@ test("a robot's containers observe the same as under Docker", async () => {
     observeRobot('podman4', ROBONET),
   ]);
   expect.soft(Object.entries(docker).filter(([, output]) => /^$|not found|No such file/.test(output))).toEqual([]);
+  for (const seen of ours) expect.soft(seen).toEqual(docker);
+}, 840_000);
+
+async function observeFolders(name, system) {
+  const sh = (script, stdin = '') =>
+    lan.host(name).check(['sh', '-ec', `mkdir -p /srv/drop; cd /srv/drop; ${script}`], { stdin, timeoutMs: 300_000 });
+  const inApp = (script) => sh(system.exec('web', 'drop'), script);
+  const web = { image: IMAGE, init: true, volumes: ['./consume:/consume', './config:/config', '../films:/films'] };
+  await sh(
+    `mkdir consume config ../films; chown 1000 consume; echo first >config/file; cat >compose.yaml; ${system.up}`,
+    JSON.stringify({ services: { web } }),
+  );
+  await sh('echo scan >consume/new; echo film >../films/one; sed -i s/first/edited/ config/file');
+  const seen = {
+    'what the host has written': await inApp('cat /consume/new /config/file /films/one; stat -c %u /consume'),
+    'what the app has written': await inApp('echo app >/config/own').then(() => sh('cat config/own')),
+  };
+  await sh(system.down);
+  return { ...seen, 'what stays after the removal': await sh('grep -r . consume config ../films | sort') };
+}
+
+test("the host reads and writes a project's folders as under Docker", async () => {
+  const [docker, ...ours] = await Promise.all([
+    observeFolders('docker', DOCKER),
+    observeFolders('podman5', ROBONET),
+    observeFolders('podman4', ROBONET),
+  ]);
+  expect(docker['what the host has written']).toBe('scan\nedited\nfilm\n1000\n');
   for (const seen of ours) expect.soft(seen).toEqual(docker);
 }, 840_000);

@@ -83,7 +83,7 @@ test(
     await attic.check(['robonet', 'image', 'push', '-'], { stdin, timeoutMs: 120_000 });
     await attic.writeFile('/root/notes/compose.yaml', COMPOSE);
     await onAttic('cd /root/notes; mkdir site; echo bundle >site/file; echo TOKEN=hunter1 >.env; echo hunter5 >key');
-    // Without --on, its host path would pin the app to one node, and it would get no standbys.
+    // Without --on, its host path would pin the app to one node, and it could not fail over.
     await onAttic('cd /root/notes; robonet app up --on attic --on shed --on cabin --yes');
     await inNotes('echo earlier >/www/data/file; sync');
 

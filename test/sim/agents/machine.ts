@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { features } from '#agent/features.ts';
+import { FOLDER_MOUNTS } from '#agent/features/deploy/volumes/folders/port.ts';
 import { POOL_COPY } from '#agent/features/deploy/volumes/disk/pool-copy.ts';
 import { EXECUTABLE } from '#agent/features/maintenance/update/install/executable.ts';
 import { STICK } from '#agent/features/cluster/onboarding/installer/port.ts';
@@ -314,6 +315,8 @@ export class SimMachine implements NetworkHost, FakeHost {
     if (port === SYSTEM_TIME) return this.time.connect();
     if ([BOARD, DIAGNOSTICS, EXECUTABLE, STICK].includes(port))
       return port.linux({ ...FOLDERS, stateDirectory: '/not-installed' });
+    // A simulated machine has no mounts.
+    if (port === FOLDER_MOUNTS) return { isSupported: () => false };
     if (port === POOL_COPY) return this.drives.poolCopy();
     if (port === volumeDisk) return this.disk.connect();
     if (port === BACKUP_DISK) return fakeBackupDisk(this);

@@ -24,6 +24,7 @@ export async function up(
     const build = invocation.flag('build') && (isDryRun ? 'dry-run' : true);
     const choices = {
       build,
+      mayClaim: true,
       on: invocation.texts('on'),
       pull: invocation.flag('pull'),
       session: watch?.session,

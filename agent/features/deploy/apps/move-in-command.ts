@@ -38,7 +38,12 @@ import {
 export async function moveIn(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output, signal } = context;
   const client = clientFor(invocation);
-  const reading = await readForMesh(client, readApp(optionsOf(invocation, context)), invocation.texts('on'), context);
+  const reading = await readForMesh(
+    client,
+    readApp(optionsOf(invocation, context)),
+    { on: invocation.texts('on'), mayClaim: true },
+    context,
+  );
   const { name, source } = collectSource(reading, context);
   const app = reading.app as App;
   if (process.getuid?.() !== 0) throw refused("only root can read Docker's data", 'Run the command with `sudo -E`.');
@@ -105,7 +110,12 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
       const substitutes = await stopForCopy(containers, imported, scratch.path);
       // A program may write its files as it stops.
       const { source: files } = collectSource(readApp(reading.options, [], reading.folders));
-      const request = { ...requestFor(files, false), folder: files.directory, substitutes };
+      const request = {
+        ...requestFor(files, false),
+        folder: files.directory,
+        substitutes,
+        live: reading.folders?.live,
+      };
       return await runDeployment(request, invocation, context, { confirmed });
     } finally {
       output.note(await conclude(client, name, stopped).catch(messageOf));

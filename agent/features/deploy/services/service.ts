@@ -348,7 +348,14 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
           const own = schedules?.statusOf(replica.name) ?? [];
           return own.length === 0 ? replica : { ...replica, schedules: own };
         });
-        return { ...report, replicas, ...(only === undefined && { lacksImagesOf: preloader.lacking }) };
+        const mounted = volumes.liveFolders().filter(({ state }) => state !== 'returned');
+        const liveFolders = mounted.map(({ service: name, failure }) => ({ name, failure }));
+        return {
+          ...report,
+          replicas,
+          ...(mounted.length > 0 && { liveFolders }),
+          ...(only === undefined && { lacksImagesOf: preloader.lacking }),
+        };
       },
       'services.folders': async () => [...(await folders.list())],
     },

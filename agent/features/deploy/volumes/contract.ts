@@ -4,6 +4,7 @@ import type { Contract } from '#agent/platform/contract/contract.ts';
 import { inTerminal } from '#core/errors/advice.ts';
 import { acceptLosses, approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';
 import { errors } from './public/errors.ts';
+import { folderClaim, liveFolder } from './public/live-folders.ts';
 import { VOLUME_LIMITS as LIMITS } from './public/limits.ts';
 import { retention, serviceName, setAside, snapshotId, volumeName, volumeSet } from './public/records.ts';
 import {
@@ -219,6 +220,28 @@ export const contract = {
       timeline: 'take over the volumes of {node}',
       input: z.strictObject({ node: nodeReference, dryRun }),
       output: takeover,
+    },
+    'volumes.folders': {
+      summary: "The folders on this node that show a service's volumes.",
+      role: 'admin',
+      risk: 'read',
+      touches: 'unprotected',
+      input: z.strictObject({ service: serviceName }),
+      output: z.object({
+        challenge: z.string().nullable().describe('for `volumes.claim-folders`; null if this node cannot show volumes'),
+        folders: z.array(liveFolder).readonly(),
+      }),
+    },
+    'volumes.claim-folders': {
+      summary:
+        "Let folders that the caller owns on this node show a service's volumes. Their earlier contents stay beside them.",
+      role: 'admin',
+      risk: 'write',
+      touches: 'computed',
+      safeguard: 'own-node',
+      timeline: 'show the volumes of {service} in folders',
+      input: folderClaim,
+      output: z.null(),
     },
     'volumes.recover': {
       summary:

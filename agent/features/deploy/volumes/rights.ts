@@ -47,6 +47,7 @@ export function touchesOf(parts: Parts): Touches<'volumes'> {
     'volumes.files-here': ({ service }) => [volumesOf(service, 'export')],
     'volumes.read-here': ({ service }) => [volumesOf(service, 'export')],
     'volumes.read-files-here': ({ service }) => [volumesOf(service, 'export')],
+    'volumes.claim-folders': ({ service }) => [volumesOf(service, 'replace'), volumesOf(service, 'export')],
     'volumes.move': named('move'),
     'volumes.restore': named('replace'),
     'volumes.import': (input, { principal }) =>

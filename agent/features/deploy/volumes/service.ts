@@ -5,6 +5,9 @@ import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { SYNC_GATES } from '#agent/platform/workloads/sync-gate/port.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { LiveFolders } from './folders/live-folders.ts';
+import { FOLDER_MOUNTS } from './folders/port.ts';
+import { refused } from './public/errors.ts';
 import { canMove } from './holder/holder.ts';
 import { PartReader } from '#agent/platform/codec/parts-stream.ts';
 import { fingerprintOf, hasLostVolume } from './sets/contents.ts';
@@ -81,6 +84,9 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
     promises: new PromiseServer(platform),
   };
   const local = new LocalVolumes(parts);
+  const mounts = platform.machine.use(FOLDER_MOUNTS);
+  const folders = mounts.isSupported() ? new LiveFolders(parts, local, mounts) : undefined;
+  parts.folders = folders;
   const removals = new Removals(parts);
   const sizes = new Sizes(parts);
   const reclaimer = new Reclaimer(parts, local, sizes);
@@ -104,6 +110,7 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
     parts.gates.onChange((service) => local.serveSyncs(service)),
   ];
   platform.loop('starting the work on volumes', { every: LIMITS.roundMs }, round);
+  if (folders !== undefined) platform.loop('following live folders', { every: LIMITS.roundMs }, () => folders.round());
   platform.loop('watching the disk of volumes', { every: LIMITS.roundMs }, () => pool.watchProgress());
   platform.loop('measuring the space for volumes', { every: LIMITS.spaceCheckMs }, () => pool.maintain());
   platform.loop('deleting removed volumes', { every: LIMITS.roundMs, ...LONG_ROUNDS }, async () => {
@@ -195,6 +202,17 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
         for (const each of planned)
           if (each.skipped === null) await protectImport(parts, `${each.service}/`, principal);
         return Array.fromAsync(streams.open(on, 'volumes.recover-here', { service, dryRun }, { signal }));
+      },
+      'volumes.folders': async ({ service }) => ({
+        challenge: folders?.challenge ?? null,
+        folders: (await folders?.currentList(service)) ?? [],
+      }),
+      'volumes.claim-folders': async (input, { principal }) => {
+        if (folders === undefined) throw refused('this node cannot show volumes in folders, because it lacks systemd');
+        await keepUndoPoint(parts, input.service, principal, 'data');
+        replan?.();
+        await folders.claim(input);
+        return null;
       },
       'volumes.export': (input, context) => new Requests(parts, context).export(input),
       'volumes.files': (input, context) => new Requests(parts, context).files(input),
@@ -291,7 +309,7 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       },
       async *'volumes.hand-over'({ service, to }, { signal }) {
         for (;;) {
-          const postponement = await local.holder(service).handOver(members.find(to).aid);
+          const postponement = await local.holder(service).handOver(members.find(to).aid, true);
           if (postponement === null) break;
           await platform.clock.sleep(postponement.retryMs, { signal });
         }
@@ -337,6 +355,8 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
     provides: {
       space: localSpace(parts, local, sizes),
       relocation: () => relocationOf(parts, local, (path, signal) => backedUpFiles(path, signal)),
+      liveFolders: () => folders?.list() ?? [],
+      endHostWrites: async (service) => (await folders?.endWrites(service)) === true,
       provideTieCheck: (check) => {
         parts.checkTie = check;
       },

@@ -21,7 +21,7 @@ import { reservedBytesOf } from '../placement/memory.ts';
 import { closedAddressWarnings } from '../public/addresses.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import type { ServiceSpec } from '../public/spec.ts';
-import { portsOf, isGlobal } from '../public/versions.ts';
+import { portsOf, isGlobal, versionOf } from '../public/versions.ts';
 import type { Records } from '../records/records.ts';
 import { hasVolumes, type VolumeLink } from '../data/volume-link.ts';
 import { isNodeSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
@@ -146,7 +146,10 @@ export class Layouts {
         candidates: want.candidates,
       };
       const volumes = this.#volumesOf(service, state, want);
-      apps.set(name, { ...app, runsOn: [state.holder], volumes });
+      const returnsTo = this.#isFreeToReturn(service, state)
+        ? this.#records.deploymentsOf(service).homeNode
+        : undefined;
+      apps.set(name, { ...app, runsOn: [state.holder], volumes: { ...volumes, returnsTo } });
     }
     for (const service of this.#unfitSince.keys()) if (!states.has(service)) this.#unfitSince.delete(service);
 
@@ -162,6 +165,14 @@ export class Layouts {
         layout: layouts.get(appNameOf(name, want))?.volumes,
       });
     return { cluster, layouts, plans };
+  }
+
+  /** Whether volumes may move to the node of their live folders now. Those of a removed app go there to be copied. */
+  #isFreeToReturn(name: string, { isChosen = false, isUpdating = false }: VolumeState): boolean {
+    const spec = this.#records.definitions.local.get(name)?.value.spec;
+    if (spec === undefined) return true;
+    const isRolledOut = spec.replicas === 0 || this.#records.placementOf(name).proven[0] === versionOf(spec);
+    return isRolledOut && !isChosen && !isUpdating;
   }
 
   #moveWarningsOf(name: string, state: VolumeState | undefined): readonly string[] {
@@ -184,6 +195,7 @@ export class Layouts {
       crashedOn: replicas[0]?.node === this.#volumes.holderOf(name, spec)?.node ? (arrival?.crashedOn ?? []) : [],
       dataOn: idsOf(online).filter((node) => lastNodes.includes(node) || this.#records.hasFolder(node, name)),
       formerNodes: replicas.length === 0 ? this.#records.deploymentsOf(name).formerNodes : undefined,
+      homeNode: this.#records.deploymentsOf(name).homeNode,
       wantsVolumes: hasVolumes(spec),
       isGlobal: isGlobal(spec),
     };

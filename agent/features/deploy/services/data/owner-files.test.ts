@@ -136,7 +136,7 @@ async function plan(files, ownerFiles?, by = {}) {
     parts: { permissions: { isClosedTo: () => false }, nodes: { isOnline: () => true } },
     acting: { streams: { open: (_node, _method, query, { upload }) => [compareHere(platform, query, upload[0])] } },
   };
-  const app = { seeds: new Map([['dir.config', { path: '.' }]]) };
+  const app = { seeds: new Map([['dir.config', { path: '.' }]]), folders: new Map() };
   const tree = new SourceTree({ host: 'laptop', files });
   const digests = await planFolders(draft, { app, tree }, { names: ['dir.config'], holder: 'a' }, true);
   return { ...draft, digest: digests.get('dir.config') };

@@ -60,7 +60,7 @@ export class ReplacedFolders {
       severity: 'warning',
       subject: path,
       text: `new or changed files in ${path} have not reached ${name}, which uses a volume in that folder's place`,
-      next: 'Deploy the project again to send small files once. For a folder that you drop files into, first write its absolute path in the Compose file.',
+      next: 'Deploy the project again on this node. Its plan says whether the folder can show the volume.',
     }));
   }
 }

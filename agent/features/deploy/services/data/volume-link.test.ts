@@ -4,7 +4,12 @@ import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
 
 test('the version that replaces a failed update gets the volumes that the update added', async () => {
   const holder = { node: 'a', canMove: true };
-  const volumes = { attach: vi.fn(() => new Wait('quorum', '')), onChange: vi.fn(), holderOf: () => holder };
+  const volumes = {
+    attach: vi.fn(() => new Wait('quorum', '')),
+    onChange: vi.fn(),
+    provideTieCheck: vi.fn(),
+    holderOf: () => holder,
+  };
   const updated = { spec: { volumes: { data: {} } } };
   const link = new VolumeLink(
     { use: async () => volumes },

@@ -53,6 +53,10 @@ export class VolumeLink {
     return this.#volumes?.states() ?? new Map();
   }
 
+  liveFolders(): ReturnType<Volumes['liveFolders']> {
+    return this.#volumes?.liveFolders() ?? [];
+  }
+
   /** Passes the placement plans to the volumes feature. In a mesh without volumes, `plans` is not called. */
   follow(plans: () => ReadonlyMap<string, VolumePlan>): void {
     this.#volumes?.follow(plans());

@@ -11,8 +11,11 @@ test.each([
   const removedAt = performance.now() + 1_000 * seconds;
   const report = async () => ({ replicas: performance.now() < removedAt ? [{ name: 'photos' }] : [] });
   const registry = new Registry({
-    records: { historyOf: () => [{ spec: { containers: { web: {}, db: {} } } }, { spec: null }] },
-    nodes: { isOnline: () => true, reports: () => report, nameOf: (node) => node },
+    records: {
+      historyOf: () => [{ spec: { containers: { web: {}, db: {} } } }, { spec: null }],
+      deploymentsOf: () => ({}),
+    },
+    nodes: { isOnline: () => true, reports: () => report, nameOf: (node) => node, find: () => undefined },
   });
   expect(await registry.awaitStop('photos', ['pi'], new AbortController().signal)).toEqual(unconfirmed);
 });

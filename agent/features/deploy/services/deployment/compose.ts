@@ -28,7 +28,7 @@ import { withDockerVolumes } from './docker.ts';
 import type { Draft } from './draft.ts';
 import { requireExternalVolumes } from './external-volumes.ts';
 import { privateFileDigests, subpathOf } from './files.ts';
-import { type ExistingVolumes, planFolders, planReplacedFolders } from './folders.ts';
+import { type ExistingVolumes, isLive, planFolders, planReplacedFolders } from './folders.ts';
 import { withImageVolumes } from './image-volumes.ts';
 import { planImages } from './images.ts';
 import { withPlannedFiles } from './imported-files.ts';
@@ -172,6 +172,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const merged = await withKeptSettings(draft, file, () => earlierFileOf(draft, source, volumes));
   noteKeptVariables(draft, fromFile, merged);
   const app = { ...translation.app, spec: merged };
+  if ([...translation.tree.folderUses.values()].some(isLive)) draft.homeNode = source.node;
   draft.renamed = app.renamed;
   draft.privateValues = app.privateValues;
   draft.partlyPrivate = app.partlyPrivate;

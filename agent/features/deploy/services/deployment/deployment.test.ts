@@ -426,7 +426,7 @@ describe('`app up`', () => {
 
   test.each([
     ['a link', { volumes: ['./site:/www:ro'] }],
-    ['a writable folder', { volumes: ['../private:/data'] }],
+    ['a mounted file', { volumes: ['../private/key:/key:ro'] }],
     ['a label file', { label_file: '../private/key' }],
   ])('asks before it copies a file from outside the project through %s', async (how, web) => {
     const name = how.replaceAll(' ', '-');

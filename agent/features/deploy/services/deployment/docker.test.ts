@@ -5,7 +5,9 @@ import { nodesFor } from './placement.ts';
 import { readSource } from '../public/compose/read-source.ts';
 
 const COMPOSE = 'services: {web: {image: shop, volumes: [/data, /mnt/films:/films]}}';
-const { spec } = readSource('shop', { files: { 'compose.yaml': COMPOSE } }, []).app;
+const source = { files: { 'compose.yaml': COMPOSE } };
+const { app, tree } = readSource('shop', source, []);
+const { spec } = app;
 const draftWith = (more, history = []) => ({
   imports: [],
   effects: [],
@@ -42,7 +44,7 @@ function place(states, on = []) {
     return states[node] === 'has' ? [] : ['/mnt/films'];
   };
   const acting = { members: { list: () => nodes }, rpc: { call } };
-  return nodesFor(draftWith({ name: 'shop', acting }), { ...spec, on });
+  return nodesFor(draftWith({ name: 'shop', acting }), { ...spec, on }, undefined, { source, tree });
 }
 
 test.each([
@@ -74,5 +76,18 @@ test.each([{ a: 'lacks', b: 'lacks' }, { a: 'has', b: 'has', c: 'offline' }, { b
 test('an app does not move to a node that lacks its host path', async () => {
   const node = { name: 'a', liveness: 'up', capabilities: { skills: ['containers'] } };
   const acting = { members: { list: () => [node] }, rpc: { call: () => ['/mnt/films'] } };
-  await expect(nodesFor(draftWith({ acting, fromDocker: [] }), spec)).rejects.toThrow('without /mnt/films');
+  await expect(nodesFor(draftWith({ acting, fromDocker: [] }), spec, undefined, { source, tree })).rejects.toThrow(
+    'without /mnt/films',
+  );
+});
+
+test.each([
+  ['laptop', 'confirm'],
+  ['a', 'notice'],
+])('a path under ~ on %s that the node lacks starts empty after a plan item of the level %s', async (host, level) => {
+  const node = { name: 'a', aid: 'a', liveness: 'up', capabilities: { skills: ['containers'] } };
+  const draft = draftWith({ acting: { members: { list: () => [node] }, rpc: { call: () => ['/mnt/films'] } } });
+  const typed = { ...source, host, home: '/mnt' };
+  await nodesFor(draft, spec, undefined, { source: typed, tree: readSource('shop', typed, []).tree });
+  expect(draft.effects[0].level).toBe(level);
 });

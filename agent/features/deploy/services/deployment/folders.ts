@@ -51,7 +51,13 @@ export function planReplacedFolders({ name, current, effects, steps, parts }: Dr
     const text = `Volumes take the place of ${paths}: ${name} does not write there, and gets only small files from there, at each \`app up\`. To share a folder with it, run \`app up\` on a node.`;
     effects.push({ kind: 'host-path', level: 'notice', subject: name, text });
   }
-  steps.push(async () => parts.replacedFolders.watch(name, source.host, copied.map(([, path]) => path)));
+  steps.push(async () =>
+    parts.replacedFolders.watch(
+      name,
+      source.host,
+      copied.map(([, path]) => path),
+    ),
+  );
 }
 
 export const isLive = (use: FolderUse | undefined): boolean => use?.kind === 'live' || use?.kind === 'shown';

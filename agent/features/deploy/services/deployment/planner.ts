@@ -96,6 +96,7 @@ async function planRequest(
     ifRevision: options.ifRevision ?? revision,
     moveIn: draft.moveIn,
     keepsUnreadableValues: unreadableOrigin !== undefined,
+    homeNode: draft.homeNode,
   };
   const preview = await registry.change({ ...request, spec: wanted, pendingSecret, dryRun: true }, by);
 
@@ -124,7 +125,8 @@ async function planRequest(
     ...describeFields(fields.filter(({ field }) => field !== 'generation' || spec.replicas > 0)),
     ...effects.filter(({ level }) => level === 'change').map(({ text }) => text),
   ];
-  const [on] = preferredNodes(parts, name, withoutSecret(spec, pendingSecret));
+  const able = preferredNodes(parts, name, withoutSecret(spec, pendingSecret));
+  const on = able.find((node) => node === draft.homeNode) ?? able[0];
   const plan = {
     name,
     change,

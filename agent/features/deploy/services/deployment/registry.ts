@@ -43,6 +43,7 @@ import { isPrivileged, rolledBack, versionOf } from '../public/versions.ts';
 import type { Succession } from './draft.ts';
 import { confirmUpdate } from './delegate-updates.ts';
 import { endingOf, putFallback, removedVersion } from './removed-version.ts';
+import { awaitReturnedFolders } from './returned-folders.ts';
 import { replacedSources } from './replaced-sources.ts';
 import { hasVolumes } from '../data/volume-link.ts';
 import { checkMode } from '../cluster/global-services.ts';
@@ -69,6 +70,7 @@ interface Request extends Omit<DeployRequest, 'target'> {
   readonly moveIn?: MoveIn | undefined;
   /** True if another program gets stored values that the caller may not read. */
   readonly keepsUnreadableValues?: boolean;
+  readonly homeNode?: string | undefined;
 }
 
 interface Changed {
@@ -303,7 +305,9 @@ export class Registry {
         if ((await nodes.reports()(node))?.replicas.some((replica) => replica.name === name) === false) return [];
       return [nodes.nameOf(node)];
     });
-    return (await Promise.all(unconfirmed)).flat();
+    const running = (await Promise.all(unconfirmed)).flat();
+    if (running.length === 0) await awaitReturnedFolders(this.#parts, name, signal);
+    return running;
   }
 
   async remove(name: string, by: Principal, action: ChangeAction, dryRun = false): Promise<void> {
@@ -347,7 +351,17 @@ export class Registry {
   }
 
   #putDeployment(
-    { name, id = randomUUID(), kind = 'spec', source: given, isUnattended, overrides, moveIn }: Request,
+    {
+      name,
+      id = randomUUID(),
+      kind = 'spec',
+      source: given,
+      isUnattended,
+      overrides,
+      moveIn,
+      homeNode,
+      succession,
+    }: Request,
     spec: ServiceSpec,
     by: Principal,
   ): Write<unknown> {
@@ -362,6 +376,7 @@ export class Registry {
     const current = records.definitions.local.get(name);
     const earlier = current && records.rollbackOf(current);
     const needed = [...Object.keys(versions), ...(earlier == null ? [] : [versionOf(earlier)])];
+    const continues = current !== undefined || succession !== undefined;
     const value: Deployments = {
       last: {
         id,
@@ -374,6 +389,7 @@ export class Registry {
       replaced: replacedSources(this.#parts, name, source, by),
       sources: keptSources(all, needed, failed),
       dockerNode: moveIn === undefined ? records.deploymentsOf(name).dockerNode : moveIn.node,
+      homeNode: homeNode ?? (continues ? records.deploymentsOf(succession?.from ?? name).homeNode : undefined),
       overrides: overrides ?? records.deploymentsOf(name).overrides,
       formerNodes: moveIn?.node === undefined ? this.#formerNodesOf(name) : [moveIn.node],
     };

@@ -114,7 +114,7 @@ test('volumes without a service go only to verified nodes that the service allow
   };
   const layouts = new Layouts(
     platform,
-    { all: () => [] },
+    { all: () => [], definitions: { local: new Map() }, deploymentsOf: () => ({}) },
     { find: () => members[0] },
     { states: () => new Map([['db', state]]) },
   );

@@ -21,6 +21,8 @@ export interface Host {
 
 export interface AppVolumes extends Pick<VolumeState, 'holder' | 'formerHolder' | 'standbys' | 'canMove' | 'copies'> {
   readonly standbysWanted: number;
+  /** The node to which the volumes move as soon as it can run the app. */
+  readonly returnsTo?: string | undefined;
   /** See `VolumePlan.isTied`. */
   readonly isTied?: boolean;
   /** The members that may keep a copy, online or not. */
@@ -51,6 +53,8 @@ export interface App {
   readonly dataOn: readonly string[];
   /** The nodes on which an app without a replica ran last. Its clients know their addresses. */
   readonly formerNodes?: readonly string[] | undefined;
+  /** The node whose project folders show the app's volumes. */
+  readonly homeNode?: string | undefined;
   readonly wantsVolumes: boolean;
   /** True for a global app, whose replicas never move. */
   readonly isGlobal?: boolean;
@@ -111,12 +115,13 @@ export function place(cluster: Cluster): ReadonlyMap<string, Layout> {
 }
 
 /**
- * Sorts hosts for an app, best first. Hosts that await a device come last. Otherwise prefers hosts that have the app's
+ * Sorts hosts for an app, best first. Hosts that await a device come last. Otherwise prefers the app's home node, then hosts that have its
  * data, then its former nodes, then servers, then hosts that can replicate, then the least loaded.
  */
 export function rank(hosts: readonly Host[], app: App, load: Load): readonly Host[] {
   const drawbacksOf = ({ id, sleeps, isEdge, canReplicate }: Host): number =>
-    16 * Number(lacksDevice(app, id)) +
+    32 * Number(lacksDevice(app, id)) +
+    16 * Number(app.homeNode !== id) +
     8 * Number(!app.dataOn.includes(id)) +
     4 * Number(app.formerNodes?.includes(id) !== true) +
     2 * Number(sleeps || isEdge === true) +
@@ -189,6 +194,9 @@ function placeVolumes(
     standbys.every((node) => allowed.includes(node)),
     'only an allowed node gets a copy',
   );
+  const home = able.find((node) => node === volumes.returnsTo && !crashedOn.includes(node));
+  if (home !== undefined && !mustLeave && idsOf(ranked).includes(holder))
+    return { holder: home, nextHolder: home, isReturn: true, standbys, successors };
   return { holder: mustLeave ? (nextHolder ?? holder) : holder, nextHolder, standbys, successors };
 }
 

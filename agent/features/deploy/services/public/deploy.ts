@@ -6,11 +6,14 @@ import { confirm } from '#agent/features/cluster/approvals/public/prompt.ts';
 import { type LocalPlan, runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { archiveOf, withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import type { Outcome } from '#agent/platform/changes/change.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { nativePath } from '#core/node/portable-path.ts';
 import { printable } from '#core/terminal/table.ts';
+import { ignoreFault } from '#core/errors/fault.ts';
+import { claimFolders, reportFolders, type WantedFolders } from './live-folders.ts';
 import { describePrivileges } from './containers.ts';
 import { deployService, type DeployInput } from './deploy-change.ts';
 import type { DeploymentPlan, DeployRequest } from './deployment.ts';
@@ -28,10 +31,15 @@ export interface CommandRequest extends DeployRequest {
   readonly folder?: string | undefined;
   /** Folders that are imported in place of the project's files, by the absolute paths of those. */
   readonly substitutes?: ReadonlyMap<string, string> | undefined;
+  readonly live?: WantedFolders | undefined;
 }
 
-export const requestOf = ({ folder: _folder, substitutes: _substitutes, ...request }: CommandRequest): DeployRequest =>
-  request;
+export const requestOf = ({
+  folder: _folder,
+  substitutes: _substitutes,
+  live: _live,
+  ...request
+}: CommandRequest): DeployRequest => request;
 
 export interface Layout {
   /** The type of the JSON document with the service's state. */
@@ -85,7 +93,7 @@ interface Options {
  * Runs a command that deploys, and returns its exit code. The command must have the options `--dry-run`, `--yes`,
  * `--detach` and `--reason`.
  */
-export function runDeployment(
+export async function runDeployment(
   given: CommandRequest | ((isDryRun: boolean) => Promise<CommandRequest>),
   invocation: Invocation,
   context: VerbContext,
@@ -99,9 +107,15 @@ export function runDeployment(
     request = { reason: invocation.text('reason'), canary: invocation.text('canary'), ...asked };
     return { ...requestOf(request), isDetached, ...(leavesPostponed && { leavesPostponed }) };
   };
-  return runChange(deployService, inputOf, invocation, context, {
+  let upload: Upload | undefined;
+  const deploying = runChange(deployService, inputOf, invocation, context, {
     connect: () => client,
-    upload: ({ resolved }) => importFolders(client, request, resolved, context),
+    upload: async ({ resolved }) => {
+      const imports = [...resolved.imports, ...(await ownImportsOf(client, request, resolved))];
+      const at = systemClock.wall();
+      await importFolders(client, request, { ...resolved, imports }, context);
+      upload = { request, at, volumes: imports.map(({ volume }) => volume) };
+    },
     document: layout.document,
     exitCode: (outcome) => (outcome !== undefined && mayStillRun(outcome) ? EXIT.tryAgain : undefined),
     layout: {
@@ -116,6 +130,52 @@ export function runDeployment(
       },
     },
   });
+  const [result] = await Promise.allSettled([deploying]);
+  if (upload === undefined || context.signal.aborted) return deploying;
+  const hasSucceeded = result.status === 'fulfilled' && result.value === EXIT.ok;
+  const hasFolderFailed = await showFolders(upload, { hasSucceeded, isDetached }, context);
+  return hasFolderFailed ? EXIT.partlyFailed : deploying;
+}
+
+/** The volumes that a command has filled from its folders, and when it began to. */
+interface Upload {
+  readonly request: CommandRequest;
+  readonly volumes: readonly string[];
+  readonly at: number;
+}
+
+/** Makes the project's folders show their volumes after a deployment. Returns whether the node has failed with one. */
+async function showFolders(
+  { request: { name, live }, volumes, at }: Upload,
+  { hasSucceeded, isDetached }: { readonly hasSucceeded: boolean; readonly isDetached: boolean },
+  context: VerbContext,
+): Promise<boolean> {
+  if (live === undefined) return false;
+  const folders = live.folders.map((each) => (volumes.includes(each.volume) ? { ...each, since: at } : each));
+  if (hasSucceeded) {
+    if (live.hasOthers || folders.some(({ isShown }) => !isShown))
+      await claimFolders(name, { ...live, folders }, true, context);
+    return reportFolders(name, live, !isDetached, context);
+  }
+  // An app that fails still has its new volumes, and the owner will correct its files in the folders.
+  const filled = folders.filter(({ volume }) => volumes.includes(volume));
+  if (filled.length > 0) await claimFolders(name, { ...live, folders: filled }, false, context).catch(ignoreFault);
+  return false;
+}
+
+/** Returns the imports of live folders that the plan lacks. */
+async function ownImportsOf(
+  client: AgentClient,
+  { name, live }: CommandRequest,
+  { imports }: DeploymentPlan,
+): Promise<DeploymentPlan['imports']> {
+  const folders = live?.folders.filter(
+    (each) => each.needsImport && !imports.some(({ volume }) => volume === each.volume),
+  );
+  if (live === undefined || folders === undefined || folders.length === 0) return [];
+  const { volumes } = await client.call('volumes.inventory', {});
+  const on = volumes.some(({ service }) => service === name) ? undefined : (imports[0]?.on ?? live.node);
+  return folders.map(({ volume, path }) => ({ volume, path, on }));
 }
 
 /** Whether a node has not confirmed a stop. Only that outcome has no message. */

@@ -32,6 +32,8 @@ export const SERVICE_LIMITS = {
   processesMax: 1_024,
   /** Default time between SIGTERM and SIGKILL. */
   stopGraceMs: 10 * SECOND,
+  /** How long the removal of an app waits for its live folders to get their files back. The copy continues afterwards. */
+  returnFoldersMsMax: 600 * SECOND,
   /** The longest time between SIGTERM and SIGKILL that a definition may set. */
   stopTimeoutMsMax: 10 * MINUTE,
   /** The extra time that a stop waits for Podman to remove an app's containers and network. */

@@ -99,6 +99,10 @@ export const nodeReport = z.object({
   refusal: z.string().nullable(),
   specFormat: z.int().optional().describe('of the definitions that it reads'),
   lacksImagesOf: z.array(serviceName).optional().describe('services that could move to it, but not start there yet'),
+  liveFolders: z
+    .array(z.object({ name: serviceName, failure: z.string().optional() }))
+    .optional()
+    .describe("the folders that lack files of their own, with their app's name"),
   replicas: z.array(replicaStatus.extend({ name: serviceName })),
 });
 export type NodeReport = z.infer<typeof nodeReport>;

@@ -1,7 +1,6 @@
 /** The source of an app: everything that the Compose parser may read. */
 import * as z from 'zod';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
-import { FOLDER_KINDS } from '#agent/lib/compose/sources.ts';
 import { text } from './spec.ts';
 
 const path = text.min(1).max(4_096);
@@ -24,7 +23,7 @@ export type SourceFile = Readonly<z.infer<typeof sourceFile>>;
 
 const folderUse = z.strictObject({
   kind: z
-    .enum(FOLDER_KINDS)
+    .enum(['host', 'volume', 'live', 'shown'])
     .describe('a host path, a volume, a volume that the folder will show, or a volume that has its files already'),
   reason: z
     .enum(['outside', 'other-disk', 'project', 'tracked', 'foreign', 'large', 'no-space'])

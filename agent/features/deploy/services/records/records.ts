@@ -192,6 +192,8 @@ export const deployments = z.object({
   formerNodes: names.optional(),
   /** The node on which Docker ran the app before it moved in. */
   dockerNode: z.string().optional(),
+  /** The node whose project folders show the app's volumes. The app starts there, and returns there after a failover. */
+  homeNode: z.string().optional(),
 });
 export type Deployments = z.infer<typeof deployments>;
 

@@ -164,6 +164,7 @@ export class UpdateData {
    */
   async undo(hasRunSinceBoot: boolean): Promise<void> {
     if (hasRunSinceBoot && this.#traffic.stateOf(this.#name) !== 'paused') await this.keep();
+    else if ((await this.volumes?.endHostWrites(this.set)) === true) await this.keep();
     await this.volumes?.undoUpdate(this.set);
     await this.#endPause();
   }

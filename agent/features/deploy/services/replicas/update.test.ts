@@ -54,6 +54,7 @@ function update(given) {
       step('commit', { committed, onTrial: undefined });
     },
     keepUpdate: async () => step('keep', { committed: node.onTrial, onTrial: undefined }),
+    endHostWrites: async () => false,
     undoUpdate: async () => step('undo', { onTrial: undefined, running: undefined }),
   };
   const hold = {

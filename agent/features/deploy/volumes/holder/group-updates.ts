@@ -13,6 +13,7 @@ import { fetchSnapshot } from '../replication/fetch.ts';
 import type { Replicator } from '../replication/replicator.ts';
 import { missing, openLive, pathOf } from '../sets/contents.ts';
 import type { LocalSet } from '../sets/local-set.ts';
+import { whileFoldersClosed } from '../sets/parts.ts';
 import { withBegunUpdate, withFailedUpdate, withKeptUpdate } from './update-records.ts';
 
 interface Host {
@@ -57,7 +58,7 @@ export class GroupUpdates {
     await this.#stop(group.containers);
     await this.#host.flattenWithin(group.volumes);
     const written = await this.#writtenSince(snapshot, this.#replicated(group.volumes));
-    await set.disk.runExclusive(async () => {
+    const begin = async (): Promise<void> => {
       const present = await this.#host.replicator.snapshot();
       if (setsAside && written.length > 0) await this.#setAside(present, written);
       // If the restore is interrupted, the undo of this trial completes it.
@@ -66,7 +67,8 @@ export class GroupUpdates {
       await this.#restore(snapshot, written, (record) =>
         withBegunUpdate(record, { snapshot: present, from, to }, update),
       );
-    });
+    };
+    await whileFoldersClosed(set, false, () => set.disk.runExclusive(begin), written);
   }
 
   /** Stops the changed containers of a kept update, and records its failure; see `Volumes.failUpdate`. */
@@ -143,7 +145,7 @@ export class GroupUpdates {
   async #restore(snapshot: string, volumes: readonly string[], end: (record: VolumeSet) => VolumeSet): Promise<void> {
     const set = this.#set;
     const { replicator } = this.#host;
-    await set.copy.restoreVolumes(set.record.epoch, snapshot, volumes);
+    await whileFoldersClosed(set, true, () => set.copy.restoreVolumes(set.record.epoch, snapshot, volumes), volumes);
     const restored = await replicator.snapshot(undefined, true);
     await Promise.allSettled(completeStandbysOf(set.record).map((node) => replicator.flush(node)));
     replicator.sendAll();

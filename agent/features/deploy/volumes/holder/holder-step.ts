@@ -12,6 +12,8 @@ export interface HolderFacts {
   /** True if this node's own settings forbid work, which other nodes cannot see. */
   readonly refusesWork: boolean;
   readonly hasMoveJustFailed: boolean;
+  /** True if this node has only just become the holder. */
+  readonly isNew?: boolean;
   /** True if a standby has snapshots of a later epoch than the record's. */
   readonly hasUndoneTakeover: boolean;
   /** True if the fence may be running although no service should use the volumes. */
@@ -30,7 +32,8 @@ export function nextHolderStep(facts: HolderFacts): HolderStep {
   // A shutdown leaves no time for a first copy.
   if (facts.isShuttingDown) return { kind: 'shut-down', to: standbys.find((node) => node === to) ?? standbys[0] };
   if (facts.hasUndoneTakeover) return { kind: 'skip-epochs' };
-  const mustLeave = layout?.holder !== self || facts.refusesWork;
+  const isEarlyReturn = layout?.isReturn === true && facts.isNew === true;
+  const mustLeave = (layout?.holder !== self && !isEarlyReturn) || facts.refusesWork;
   if (mustLeave && to !== undefined && !facts.hasMoveJustFailed) return { kind: 'hand-over', to };
   return { kind: facts.hasIdleFence ? 'close-fence' : 'none' };
 }

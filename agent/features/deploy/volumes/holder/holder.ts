@@ -24,7 +24,7 @@ import { handedOver, needsNoLease } from '../lease/lease.ts';
 import type { Gap } from '#agent/platform/workloads/sync-gate/calls.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LocalSet } from '../sets/local-set.ts';
-import { canReplicate, isOnline, nameOf } from '../sets/parts.ts';
+import { canReplicate, isOnline, nameOf, whileFoldersClosed } from '../sets/parts.ts';
 import { POOL } from '../disk/calls.ts';
 import {
   displacedSnapshot,
@@ -59,6 +59,8 @@ const STOPPING = 'stopping';
 interface StopOptions {
   readonly keepsFence?: boolean;
   readonly keepsContainers?: boolean;
+  /** True if the live folders stay open, because the data stays as it is. */
+  readonly keepsFolders?: boolean;
 }
 
 export class Holder {
@@ -100,6 +102,16 @@ export class Holder {
           await this.#whileStopped(() => this.snapshotOfStopped());
       },
     });
+  }
+
+  /** Whether this agent has only just learned that this node holds the volumes in this epoch. */
+  get isNew(): boolean {
+    return sinceBoot() - this.#createdAt < LIMITS.returnDelayMs;
+  }
+
+  /** Whether this node has the newest data and a lease, so that its own programs may write to the volumes. */
+  get mayWrite(): boolean {
+    return this.#leaseObstacle() === null && this.replicator.standbyAhead() === undefined;
   }
 
   async reviewStandbys(): Promise<void> {
@@ -209,13 +221,14 @@ export class Holder {
       isShuttingDown: fence.isStopping,
       refusesWork: !parts.platform.settings.tasks,
       hasMoveJustFailed: sinceBoot() - this.#moveFailedAt < LIMITS.retryMs,
+      isNew: this.isNew,
       hasUndoneTakeover: this.replicator.hasUndoneTakeover,
       hasIdleFence: isUnused && this.#mayHaveFence && isReplicated(record),
     };
   }
 
   #closeFence(): Promise<void> {
-    return this.#exclusive(STOPPING, () => this.#whileStopped(() => Promise.resolve()));
+    return this.#exclusive(STOPPING, () => this.#whileStopped(() => Promise.resolve(), { keepsFolders: true }));
   }
 
   async folderOf(name: string): Promise<string> {
@@ -253,9 +266,9 @@ export class Holder {
   /**
    * Moves the volumes to the node `to`. The service keeps running until that node has nearly everything, and starts
    * here again if the move fails. Returns null once the volumes have moved, or else the hold that keeps them here. A
-   * shutdown of the node waits for no hold.
+   * shutdown of the node waits for no hold. `isChosen` is true if the owner asks for the move.
    */
-  async handOver(to: string): Promise<Postponement | null> {
+  async handOver(to: string, isChosen = false): Promise<Postponement | null> {
     const { parts, service, disk, fence } = this.#set;
     const name = nameOf(parts, to);
     const checkHolds = async (): Promise<Postponement | null> =>
@@ -282,7 +295,10 @@ export class Holder {
         await this.#requireNoFilesBeside();
         const base = await this.snapshotOfStopped();
         await this.replicator.flush(to);
-        await this.#set.write((record) => handedOver(record, to, base));
+        await this.#set.write(({ chosenHolder: _earlier, ...record }) => ({
+          ...handedOver(record, to, base),
+          ...(isChosen && { chosenHolder: to }),
+        }));
       };
       await this.#whileStopped(move, { keepsFence: fence.isStopping, keepsContainers: this.#set.mayHaveFilesBeside });
       parts.platform.node.record({
@@ -340,6 +356,7 @@ export class Holder {
       if (restore === undefined) this.replicator.sendAll();
       else await set.retireLives(update.setsAside === true ? [] : [mark.snapshot]);
     };
+    if (update.isTrial) await set.parts.folders?.watch(set.id);
     const beginStopped = (): Promise<void> => this.#whileStopped(async () => begin(await this.snapshotOfStopped()));
     if (restore === undefined) {
       const hasBegun = await set.disk.runExclusive(async () => {
@@ -470,7 +487,7 @@ export class Holder {
    */
   async snapshotOfStopped(label?: 'undo'): Promise<string> {
     await this.#openLive();
-    await this.#set.copy.flatten(this.epoch);
+    await this.#set.copy.flatten(this.epoch, (work) => whileFoldersClosed(this.#set, false, work));
     return this.replicator.snapshot(label);
   }
 
@@ -504,11 +521,15 @@ export class Holder {
   }
 
   #obstacle(): Wait | null {
-    const { lease, record } = this.#set;
+    const { record } = this.#set;
     if (this.#isStopped || record.epoch !== this.epoch)
       return new Wait('busy', `its volumes are busy: ${this.activity ?? 'moving'}`);
     if (this.#set.fence.isStopping) return new Wait('shutdown', 'this node is shutting down');
-    const { guard, parts } = this.#set;
+    return this.#leaseObstacle();
+  }
+
+  #leaseObstacle(): Wait | null {
+    const { guard, parts, lease, record } = this.#set;
     const successor = guard.supersededBy(record);
     if (successor !== undefined)
       return new Wait('holder', `its volumes were taken over, according to ${nameOf(parts, successor)}`);
@@ -701,7 +722,12 @@ export class Holder {
   }
 
   /** Stops the service in order, and then ends the fence, which also kills a start that was under way. `work` runs on the disk queue. */
-  async #whileStopped<Result>(work: () => Promise<Result>, options: StopOptions = {}): Promise<Result> {
+  #whileStopped<Result>(work: () => Promise<Result>, options: StopOptions = {}): Promise<Result> {
+    const stop = (): Promise<Result> => this.#stopFor(work, options);
+    return options.keepsFolders === true ? stop() : whileFoldersClosed(this.#set, this.#set.fence.isStopping, stop);
+  }
+
+  async #stopFor<Result>(work: () => Promise<Result>, options: StopOptions): Promise<Result> {
     const set = this.#set;
     const { services } = set.parts.platform.workloads;
     const keepsContainers = options.keepsContainers === true || set.parts.plans.get(set.service)?.use === 'stopped';

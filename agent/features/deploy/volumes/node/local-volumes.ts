@@ -16,7 +16,7 @@ import type { Versioned } from '../lease/lease.ts';
 import { localFolderOf, LocalSet } from '../sets/local-set.ts';
 import { isDiskHung, nameOf, type Parts } from '../sets/parts.ts';
 import { emptySet, swapRecord } from '../sets/record-writes.ts';
-import { folderNameOf, isEmpty, KEYS, removal, type VolumeSet } from '../public/records.ts';
+import { folderNameOf, isEmpty, KEYS, removal, trialOf, type VolumeSet } from '../public/records.ts';
 import { Standby } from '../takeover/standby.ts';
 import { isRecent } from '../lease/choices.ts';
 import { requireOnlySet } from '../sets/node-set-holders.ts';
@@ -243,7 +243,20 @@ function stateOf(sides: Sides): VolumeState {
   }
   // A takeover puts the former holder first among the standbys.
   const formerHolder = waitMs > 0 ? standbys[0] : undefined;
-  return { epoch, holder, standbys, policy, kinds, canMove: canMove(record), formerHolder, copies };
+  const isChosen = record.chosenHolder === holder;
+  const isUpdating = (trialOf(record) ?? record.keptUpdate) !== undefined;
+  return {
+    epoch,
+    holder,
+    standbys,
+    policy,
+    kinds,
+    canMove: canMove(record),
+    formerHolder,
+    copies,
+    isChosen,
+    isUpdating,
+  };
 }
 
 type Activity = 'copy' | 'formerHolders' | 'lease' | 'list' | 'move' | 'record' | 'syncs' | 'takeover';

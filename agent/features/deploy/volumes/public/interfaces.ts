@@ -7,6 +7,7 @@ import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import type { Transaction } from '#mesh/store/types.ts';
 import type { VolumeSet, KeptUpdate, Mark, UpdateGroup, UpdateScope } from './records.ts';
 import type { Rescue, VolumeLoss, BackedUpFiles } from './relocation.ts';
+import type { LiveFolder } from './live-folders.ts';
 import type { Wait } from './wait.ts';
 import type { VolumeView } from './schemas.ts';
 
@@ -14,6 +15,10 @@ import type { VolumeView } from './schemas.ts';
 export interface VolumeState extends Pick<VolumeSet, 'epoch' | 'holder' | 'standbys' | 'policy'> {
   readonly kinds: VolumeSet['volumes'];
   readonly canMove: boolean;
+  /** True if the owner has moved the volumes to their holder. */
+  readonly isChosen?: boolean;
+  /** True while an update is on trial or kept. */
+  readonly isUpdating?: boolean;
   /** The holder before the last takeover. Set only until that node's lease has ended. */
   readonly formerHolder?: string | undefined;
   /**
@@ -28,6 +33,8 @@ export interface VolumeLayout {
   /** The present holder, or `nextHolder` if the present holder must hand over. */
   readonly holder: string;
   readonly nextHolder: string | undefined;
+  /** True if the holder hands over only because `nextHolder` has the live folders. */
+  readonly isReturn?: boolean;
   readonly standbys: readonly string[];
   /** The standbys that can run the service, best first. Of those with the newest copy, the first takes over. */
   readonly successors: readonly string[];
@@ -156,6 +163,13 @@ export type TieCheck = (service: string, node: string, by: Principal) => Promise
 
 export interface Volumes {
   provideTieCheck(check: TieCheck): void;
+  /** The folders on this node that show a volume. */
+  liveFolders(): readonly LiveFolder[];
+  /**
+   * Closes the service's live folders until its trial has ended. Returns whether a program of this node may have
+   * written to one of them during the trial.
+   */
+  endHostWrites(service: string): Promise<boolean>;
   relocation(): VolumeRelocation;
   /** Lets a move to another disk take an unreadable file from the backup. */
   provideBackups(files: BackedUpFiles): void;

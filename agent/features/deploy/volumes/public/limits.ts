@@ -61,6 +61,8 @@ export const VOLUME_LIMITS = {
   compareMs: 10 * SECOND,
   /** How long a pinned holder waits after a reboot for standbys that were offline before. */
   rejoinMs: 30 * SECOND,
+  /** How long volumes stay on a new holder before they return to the node of their live folders, which may be shutting down. */
+  returnDelayMs: 30 * SECOND,
   /** The least time without a renewal after which a standby takes over, whatever its failure detector reports. */
   silenceMsMin: 5 * SECOND,
   /**

@@ -149,6 +149,8 @@ export const volumeSet = z.object({
   /** A counter that rises with each new holder, restore and import. */
   epoch: z.int().min(1),
   holder: z.string(),
+  /** The node to which the owner last moved the volumes. From there, they do not return to their live folders. */
+  chosenHolder: z.string().optional(),
   /** The snapshot from which this epoch starts. */
   base: snapshotId.nullable(),
   /** The nodes that keep a copy. Only the holder adds to this list, and only these nodes may take over. */

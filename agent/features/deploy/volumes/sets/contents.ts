@@ -5,6 +5,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import type { VolumePlan } from '../public/interfaces.ts';
 import { refused, unavailable } from '../public/errors.ts';
 import { localFolderOf, type LocalSet } from './local-set.ts';
+import { whileFoldersClosed } from './parts.ts';
 import { type VolumeKind, volumesOfKind } from '../public/records.ts';
 
 export function pathOf(set: LocalSet, name: string, kind: VolumeKind): string {
@@ -148,14 +149,17 @@ export async function prepare(set: LocalSet, wanted: VolumePlan['volumes']): Pro
     if (before !== undefined && !(await disk.hasVolume(source))) throw missing(service, `its volume ${name}`);
     if (before !== undefined) keepFolderOf(set, before);
     if (before === kind) continue;
-    if (before !== undefined) await disk.setAside(path, asidePathOf(set, path));
-    const isCopied = await disk.createVolume(path, source);
-    await set.edit((record) => ({
-      ...record,
-      volumes: { ...record.volumes, [name]: kind },
-      isPinned: record.isPinned || kind === 'local',
-    }));
-    if (isCopied) await disk.deleteFolder(source);
+    const create = async (): Promise<void> => {
+      if (before !== undefined) await disk.setAside(path, asidePathOf(set, path));
+      const isCopied = await disk.createVolume(path, source);
+      await set.edit((record) => ({
+        ...record,
+        volumes: { ...record.volumes, [name]: kind },
+        isPinned: record.isPinned || kind === 'local',
+      }));
+      if (isCopied) await disk.deleteFolder(source);
+    };
+    await (before === undefined ? create() : whileFoldersClosed(set, false, create, [name]));
   }
   return paths;
 }

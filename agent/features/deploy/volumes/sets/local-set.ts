@@ -15,7 +15,7 @@ import { refused } from '../public/errors.ts';
 import { withValidList } from '../lease/completeness.ts';
 import { Lease, termsOf, type Versioned } from '../lease/lease.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
-import { memberOf, nameOf, type Parts } from './parts.ts';
+import { memberOf, nameOf, type Parts, whileFoldersClosed } from './parts.ts';
 import { swapRecord } from './record-writes.ts';
 import {
   folderNameOf,
@@ -321,11 +321,11 @@ export class LocalSet {
     this.#isFenceAdopted = true;
   }
 
-  /** Ends the fence, which kills the service. */
+  /** Ends the fence, which kills the service, and closes the live folders. */
   async revoke(): Promise<void> {
     // During a shutdown, `applyLease` would otherwise keep extending the deadline.
     this.#isRevoking = true;
-    await this.fence.revoke().finally(() => {
+    await whileFoldersClosed(this, true, () => this.fence.revoke()).finally(() => {
       this.#isRevoking = false;
     });
     // Only now, because the syncs that wait would otherwise return.

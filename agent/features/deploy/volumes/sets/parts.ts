@@ -17,6 +17,22 @@ import type { PromiseServer } from '../lease/promise-server.ts';
 
 export type CopyAge = Extract<Spare, { kind: 'copy' }>;
 
+/** What the work on a volume set needs from its live folders. `id` is that of the set. */
+export interface FolderControl {
+  /**
+   * Runs `work` while nobody can open the folders of these volumes, by default of all. Throws if a program writes
+   * there, unless `mayInterrupt` is true.
+   */
+  whileClosed<Result>(
+    id: string,
+    mayInterrupt: boolean,
+    work: () => Promise<Result>,
+    volumes?: readonly string[],
+  ): Promise<Result>;
+  /** Begins to watch the folders for writes. Call this before the snapshot of a trial. */
+  watch(id: string): Promise<void>;
+}
+
 export interface Parts {
   readonly platform: Platform;
   readonly sets: FeatureStore<VolumeSet>;
@@ -33,6 +49,18 @@ export interface Parts {
   plans: ReadonlyMap<string, VolumePlan>;
   /** Set together with the first plans. */
   checkTie?: TieCheck;
+  /** Undefined on a node that cannot have live folders. */
+  folders?: FolderControl | undefined;
+}
+
+/** See `FolderControl.whileClosed`. */
+export function whileFoldersClosed<Result>(
+  { parts, id }: { readonly parts: Parts; readonly id: string },
+  mayInterrupt: boolean,
+  work: () => Promise<Result>,
+  volumes?: readonly string[],
+): Promise<Result> {
+  return parts.folders?.whileClosed(id, mayInterrupt, work, volumes) ?? work();
 }
 
 /** Returns the plan for these volumes, or undefined unless a service uses them. */

@@ -18,7 +18,7 @@ test.each([
 test('a volume that is bound to devices names them as the reason, although it has a standby', () => {
   const record = { holder: 'a', standbys: ['b'], volumes: { data: 'replicated' }, devices: ['zigbee', 'zwave'] };
   expect(whyPinned({}, 'db', { ...record, isPinned: true })).toBe('it moves only with zigbee and zwave');
-  expect(whyPinned({}, 'db', { ...record, isPinned: false })).toBeNull();
+  expect(whyPinned({ plans: new Map() }, 'db', { ...record, isPinned: false })).toBeNull();
 });
 
 test.each([true, false])('the holder is asked to look for files beside a mounted file, and finds %s', async (found) => {

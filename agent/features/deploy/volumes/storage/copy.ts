@@ -176,9 +176,10 @@ export class Copy {
   }
 
   /** Turns nested subvolumes into folders, so that the next snapshot has them. Nothing may write to the subvolume. */
-  async flatten(epoch: number): Promise<void> {
+  async flatten(epoch: number, whileReplacing = (work: () => Promise<void>) => work()): Promise<void> {
     const nested = await this.findNested(epoch);
-    if (nested.length > 0) await this.#change(this.#disk.flatten(this.#path, liveName(epoch), nested, liveName(epoch)));
+    const live = liveName(epoch);
+    if (nested.length > 0) await whileReplacing(() => this.#change(this.#disk.flatten(this.#path, live, nested, live)));
     this.nested = [];
   }
 

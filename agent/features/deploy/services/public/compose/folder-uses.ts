@@ -3,6 +3,8 @@ import { existsSync } from 'node:fs';
 import { relative } from 'node:path/posix';
 import { type AgentClient, SOCKET_PATH } from '#agent/api/client.ts';
 import { selectClient } from '#agent/cli/connection.ts';
+import type { LiveFolder } from '#agent/features/deploy/volumes/public/live-folders.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { meetsNeeds, memberNamed } from '#agent/platform/peers/selection.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
@@ -13,7 +15,8 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import type { FolderUse } from '../source.ts';
 import type { ServiceSpec } from '../spec.ts';
 import { errors } from './errors.ts';
-import { exceedsSource, sizeOf, whyReal } from './folder-facts.ts';
+import { exceedsSource, physicalPath, sizeOf, whyReal } from './folder-facts.ts';
+import type { WantedFolder, WantedFolders } from '../live-folders.ts';
 import type { LocalFiles } from './local-files.ts';
 import { isWithin } from './source-tree.ts';
 import type { App } from './translation/app.ts';
@@ -32,12 +35,16 @@ export interface LocalProject {
   readonly existing: readonly string[];
   /** The nodes that the command names. */
   readonly on: readonly string[];
+  /** False if the command cannot make further folders show their volumes. */
+  readonly mayClaim: boolean;
 }
 
 export interface FolderPlan {
   readonly uses: ReadonlyMap<string, FolderUse>;
   /** This computer's identity, if it is a node that can run the app. */
   readonly node?: string | undefined;
+  /** Undefined unless this computer can show volumes in folders. */
+  readonly live?: WantedFolders | undefined;
 }
 
 interface Folder extends MountedFolder {
@@ -56,7 +63,8 @@ export async function planFolderUses(
   const { app, existing } = project;
   const uses = new Map<string, FolderUse>();
   // A folder of one computer means nothing to an app on several nodes.
-  if (app.mountedFolders.size === 0 || app.spec.mode === 'global' || app.spec.replicas > 1) return { uses };
+  const hasFolders = app.mountedFolders.size > 0 || existing.some((volume) => volume.startsWith('dir.'));
+  if (!hasFolders || app.spec.mode === 'global' || app.spec.replicas > 1) return { uses };
   const folders = [...app.mountedFolders].map(([path, each]): Folder => {
     const isVolume = app.folders.has(each.volume);
     return { ...each, path, isVolume, exists: isVolume && existing.includes(each.volume) };
@@ -64,12 +72,83 @@ export async function planFolderUses(
   const { nodes } = await client.call('status', {}, { signal: context.signal });
   const own = await ownNodeOf(nodes, context);
   const node = own !== undefined && canRun(own.node, nodes, project) ? own.node : undefined;
+  const asksNode = own !== undefined && (existing.length > 0 || folders.some(({ isVolume }) => isVolume));
+  const { challenge = null, folders: known = [] } = asksNode
+    ? await own.client.call('volumes.folders', { service: app.name }, { signal: context.signal })
+    : {};
+  const startedAt = systemClock.wall();
+  const wanted: WantedFolder[] = [];
   for (const folder of folders) {
-    const use =
-      node === undefined ? await useElsewhere(client, nodes, project, folder) : useOnNode(node, project, folder);
-    if (use !== undefined) uses.set(folder.path, use);
+    const { path, volume, exists } = folder;
+    const physical = own === undefined ? path : physicalPath(project.directory, path);
+    const live = known.find((each) => each.volume === volume && each.path === physical && each.state !== 'pending');
+    if (live !== undefined) requireReadable(live, folder);
+    const isReturned = live?.state === 'returned';
+    let use: FolderUse | undefined = { kind: 'shown' };
+    if (live === undefined || (isReturned && (node === undefined || !project.mayClaim)))
+      use = node === undefined ? await useElsewhere(client, nodes, project, folder) : useOnNode(node, project, folder);
+    if (use === undefined && node !== undefined && challenge !== null && mayShow(project, folder, folders))
+      use = { kind: 'live' };
+    if (use !== undefined) uses.set(path, use);
+    if (use?.kind !== 'live' && use?.kind !== 'shown') continue;
+    const isShown = live !== undefined && !isReturned;
+    // An empty folder gives its volume only its owner and its mode.
+    const needsImport = !isShown && existsSync(path) && (isReturned || (!exists && !app.seeds.has(volume)));
+    const since = use.kind === 'live' && exists ? await firstDeploymentOf(client, app.name, startedAt) : startedAt;
+    wanted.push({ volume, path: physical, since, isShown, needsImport });
   }
-  return { uses, node: node?.aid };
+  const others = known.filter(
+    ({ volume, state }) => state !== 'returned' && !wanted.some((each) => each.volume === volume),
+  );
+  requireNoHostPathIn(others, app);
+  if (own === undefined || challenge === null) return { uses, node: node?.aid };
+  const live = { client: own.client, node: own.node.aid, folders: wanted, hasOthers: others.length > 0 };
+  return { uses, node: node?.aid, live };
+}
+
+/** Whether the folder can show its volume. A mount inside another would be missing from the outer volume's copies. */
+function mayShow({ mayClaim }: LocalProject, folder: Folder, all: readonly Folder[]): boolean {
+  const { path, isVolume, startsEmpty } = folder;
+  const isNested = all.some((other) => other !== folder && (isWithin(other.path, path) || isWithin(path, other.path)));
+  return mayClaim && isVolume && !startsEmpty && !isNested;
+}
+
+/** Throws if the project cannot be translated, because the folder's files are not at hand. */
+function requireReadable({ service, path, state }: LiveFolder, { hasInnerMounts }: Folder): void {
+  if (state === 'returning')
+    throw new Fault(errors.invalidComposeFile, printable(`${path} is still getting the files of ${service} back`), {
+      next: 'Try again when the folder can be opened.',
+    });
+  if (state === 'closed' && hasInnerMounts)
+    throw new Fault(
+      errors.invalidComposeFile,
+      printable(`${path} cannot be read while ${service} is on another node`),
+      {
+        next: `Bring it to this node with \`robonet app move ${service} NODE\`, and try again.`,
+      },
+    );
+}
+
+/** Throws if the app would mount a live folder by its absolute path, and so write to a volume that it no longer has. */
+function requireNoHostPathIn(dropped: readonly LiveFolder[], { name, spec }: App): void {
+  const mounts = Object.values(spec.containers).flatMap((container) => container.mounts ?? []);
+  const found = dropped.find(({ path }) =>
+    mounts.some((mount) => mount.type === 'host' && isWithin(path, mount.source)),
+  );
+  if (found !== undefined)
+    throw new Fault(
+      errors.invalidComposeFile,
+      printable(`${found.path} shows a volume of ${name}, so it cannot be its host path`),
+      {
+        next: `Run \`robonet app down ${name}\` first, which makes it a plain folder with the app's files.`,
+      },
+    );
+}
+
+/** Returns the time of the oldest deployment that the mesh remembers, or `latest` if that is earlier. */
+async function firstDeploymentOf(client: AgentClient, name: string, latest: number): Promise<number> {
+  const history = (await client.call('services.history', { name }).catch(ignoreFault)) ?? [];
+  return Math.min(latest, ...history.flatMap(({ at }) => at ?? []));
 }
 
 /** Returns this computer and a client of its agent, if it is one of these nodes. */
@@ -97,7 +176,8 @@ function canRun(node: NodeView, nodes: readonly NodeView[], { app, deployed, on 
 
 function useOnNode(node: NodeView, { directory }: LocalProject, folder: Folder): FolderUse | undefined {
   const { path, isVolume, exists, hasSettings } = folder;
-  if (!isVolume && isWithin(directory, path)) return exceedsSource(path) ? { kind: 'host', reason: 'large' } : undefined;
+  if (!isVolume && isWithin(directory, path))
+    return exceedsSource(path) ? { kind: 'host', reason: 'large' } : undefined;
   const reason = whyReal(directory, path);
   if (reason !== undefined) return { kind: exists || hasSettings ? 'volume' : 'host', reason };
   const fits = exists || hasSettings || sizeOf(path) < (node.capabilities?.storage.freeBytes ?? 0) * SPACE_SHARE_MAX;

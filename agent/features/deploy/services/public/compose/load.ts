@@ -12,7 +12,7 @@ import { printable } from '#core/terminal/table.ts';
 import { portablePath } from '#core/node/portable-path.ts';
 import { APP_LIMITS as LIMITS } from '#agent/lib/compose/limits.ts';
 import { buildImages, hasSource } from './build-images.ts';
-import { type FolderPlan, planFolderUses } from './folder-uses.ts';
+import { type FolderPlan, type LocalProject, planFolderUses } from './folder-uses.ts';
 import { child, textOf } from '#agent/lib/compose/field.ts';
 import { FILE_NAMES, TEMPLATE_NAME } from '#agent/lib/compose/file-names.ts';
 import type { ProjectOptions } from '#agent/lib/compose/project.ts';
@@ -21,7 +21,7 @@ import { type ProjectReading, readProject } from './read-project.ts';
 import { locate, type Reading, refusal, sizeProblems } from './read-source.ts';
 import { refuseStaleData } from './renamed-project.ts';
 import { syncBuildsOf, type WatchSession } from './synced-files.ts';
-import { appOf } from './translation/app.ts';
+import { type App, appOf } from './translation/app.ts';
 import { appName } from './translation/app-name.ts';
 
 export interface LocalReading extends Reading, ProjectReading {
@@ -84,6 +84,13 @@ export function collectSource(
   const directory = local.kindOf(first) === 'file' ? dirname(first) : first;
   const inProject = (path: string): string => relative(directory, absolute(path)) || '.';
   for (const { path } of app.seeds.values()) local.addOwnerFiles(path, LIMITS.ownerBytesMax / app.seeds.size);
+  // The agent must know which mounts inside a folder are files, also if it gets none of the folder's files.
+  for (const mount of Object.values(app.spec.containers).flatMap(({ mounts = [] }) => mounts)) {
+    const folder = mount.type === 'volume' && mount.isFile === true ? app.folders.get(mount.source) : undefined;
+    const path = folder === undefined || mount.type !== 'volume' ? undefined : join(folder, mount.subpath ?? '');
+    if (path !== undefined && !local.files.has(path) && local.folderUses.get(folder ?? '')?.kind === 'shown')
+      local.files.set(path, { content: '', isPartial: true });
+  }
   for (const upload of app.uploads) findings.attempt(() => local.addCopy(upload));
   if (findings.errors.length > 0) throw refusal(findings.errors, here);
 
@@ -136,17 +143,20 @@ interface MeshReading extends LocalReading {
   readonly isDeployed: boolean;
 }
 
+const mountsHostPath = ({ containers }: App['spec']): boolean =>
+  Object.values(containers).some(({ mounts = [] }) => mounts.some(({ type }) => type === 'host'));
+
 /** Translates a project again, with the volumes that its app has and with the use of each folder. */
 export async function readForMesh(
   client: AgentClient,
   first: LocalReading,
-  on: readonly string[],
+  choices: Pick<LocalProject, 'on' | 'mayClaim'>,
   context: VerbContext,
 ): Promise<MeshReading> {
   const { signal } = context;
   if (first.app === undefined) return { ...first, volumes: [], isDeployed: false };
   const { name, spec, mountedFolders } = first.app;
-  const needsDefinition = mountedFolders.size > 0 || !first.findings.warnings.every(isRepeated);
+  const needsDefinition = mountedFolders.size > 0 || mountsHostPath(spec) || !first.findings.warnings.every(isRepeated);
   const services = needsDefinition ? await client.call('services.list', {}, { signal }) : [];
   const deployed = services.find((each) => each.name === name)?.spec;
   const hasVolumes = (spec.volumes ?? deployed?.volumes) !== undefined;
@@ -157,7 +167,7 @@ export async function readForMesh(
   const { app, project, local } = second;
   if (app === undefined || project === undefined) return { ...second, ...known };
   const { directory } = project;
-  const folders = await planFolderUses(client, { app, directory, local, deployed, existing, on }, context);
+  const folders = await planFolderUses(client, { app, directory, local, deployed, existing, ...choices }, context);
   return { ...(folders.uses.size === 0 ? second : readApp(first.options, existing, folders)), folders, ...known };
 }
 
@@ -165,6 +175,8 @@ interface Choices {
   readonly on?: readonly string[];
   readonly pull?: boolean;
   readonly build: boolean | 'dry-run';
+  /** True if `runDeployment` gets the request, and can make folders show their volumes. */
+  readonly mayClaim?: boolean;
   /** Set under `--watch`. */
   readonly session?: WatchSession | undefined;
 }
@@ -177,9 +189,10 @@ export async function composeRequest(
   client: AgentClient,
   options: ProjectOptions,
   context: VerbContext,
-  { on, pull, build, session }: Choices,
+  { on, pull, build, session, mayClaim = false }: Choices,
 ): Promise<CommandRequest> {
-  const reading = await readForMesh(client, await readWithDeployed(client, options, context), on ?? [], context);
+  const first = await readWithDeployed(client, options, context);
+  const reading = await readForMesh(client, first, { on: on ?? [], mayClaim }, context);
   const { project, app, volumes, isDeployed } = reading;
   const { name, source } = collectSource(reading, context, isDeployed);
   if (app !== undefined)
@@ -203,6 +216,7 @@ export async function composeRequest(
   return {
     name,
     folder: source.directory,
+    live: reading.folders?.live,
     target: { kind: 'compose', source: { ...source, on }, pull, unbuilt, ...replaced, ...starts },
   };
 }

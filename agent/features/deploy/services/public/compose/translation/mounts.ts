@@ -6,7 +6,7 @@ import { FILE_VOLUME_PREFIX } from '#agent/features/deploy/volumes/public/suppor
 import type { Position } from '#core/node/user-files/problem.ts';
 import { child, entriesOf, type Field, FieldError, itemsOf, textOf } from '#agent/lib/compose/field.ts';
 import { bytesOf, cleanPath } from '#agent/lib/compose/short-forms.ts';
-import { type FOLDER_KINDS, readText } from '#agent/lib/compose/sources.ts';
+import { type FolderKind, readText } from '#agent/lib/compose/sources.ts';
 import type { Draft } from './draft.ts';
 import { numberOf, type Settings } from './settings.ts';
 import { shareOf } from './shares.ts';
@@ -258,10 +258,7 @@ export class Mounts {
         item.at,
         `${shown} becomes a volume, so the app does not see files that you put into the folder, nor write to it, unless you run \`robonet app up\` on a node`,
       );
-    if (
-      isMissing &&
-      (!this.#written.has(path) || /[^/.]\.(?:conf|cfg|ini|json|toml|xml|ya?ml|sh|sql)$/.test(path))
-    )
+    if (isMissing && (!this.#written.has(path) || /[^/.]\.(?:conf|cfg|ini|json|toml|xml|ya?ml|sh|sql)$/.test(path)))
       findings.warn(
         'missingPath',
         item.at,
@@ -273,7 +270,7 @@ export class Mounts {
     return { type: 'volume', source: volume, subpath, ...access, ...(isLive && { noCopy: true }) };
   }
 
-  #kindOf(root: string): (typeof FOLDER_KINDS)[number] | undefined {
+  #kindOf(root: string): FolderKind | undefined {
     return this.#draft.host.folderUses?.get(root)?.kind;
   }
 
@@ -294,7 +291,8 @@ export class Mounts {
     const volume = this.#folderVolume(root);
     this.volumes.add(volume);
     this.folders.set(volume, root);
-    if (this.#draft.host.kindOf(root) !== 'folder' || this.#settings.volumes.get(volume)?.isEmpty === true) return volume;
+    if (this.#draft.host.kindOf(root) !== 'folder' || this.#settings.volumes.get(volume)?.isEmpty === true)
+      return volume;
     const seed = this.#seed(root, item);
     if (this.#kindOf(root) !== 'shown') this.seeds.set(volume, seed);
     return volume;

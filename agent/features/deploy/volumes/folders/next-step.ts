@@ -1,0 +1,31 @@
+/** Chooses what happens to a live folder. Pure. */
+import type { FolderRecord } from './port.ts';
+
+export interface FolderFacts extends Pick<FolderRecord, 'state' | 'isUnwanted'> {
+  /** True if an approved removal has deleted the volume. */
+  readonly isDeleted: boolean;
+  /** Whether an app uses the volume. Undefined until this agent has read the record with a quorum, and has a plan. */
+  readonly isUsed: boolean | undefined;
+  /** True if the volume has begun another epoch since its files were returned. */
+  readonly hasNewEpoch: boolean;
+  /**
+   * This node's right to the volume. `none`: it lacks the present data, or the data is being replaced. `unknown`: the
+   * agent has only just started.
+   */
+  readonly lease: 'none' | 'unknown' | 'ended' | 'valid';
+}
+
+export type FolderStep = 'none' | 'forget' | 'close' | 'protect' | 'adopt' | 'show' | 'give-back';
+
+export function nextFolderStep({ state, isUnwanted, isDeleted, isUsed, hasNewEpoch, lease }: FolderFacts): FolderStep {
+  if (isDeleted) return 'forget';
+  // A returned folder has the app's newest files only until the volume can change again.
+  if (state === 'returned') return isUsed === true || hasNewEpoch ? 'forget' : 'none';
+  const mustReturn = isUsed === false || isUnwanted || state === 'returning';
+  if (state === 'claimed' && mustReturn) return 'forget';
+  if (state === 'claimed') return lease === 'valid' ? 'adopt' : 'none';
+  if (lease === 'unknown') return 'none';
+  if (lease !== 'valid') return lease === 'none' ? 'close' : 'protect';
+  if (state === 'adopting') return 'adopt';
+  return mustReturn ? 'give-back' : 'show';
+}

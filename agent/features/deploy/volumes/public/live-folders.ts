@@ -1,0 +1,46 @@
+/** The project folders on a node that show a volume. */
+import * as z from 'zod';
+import { serviceName, volumeName } from './records.ts';
+
+/** The file beside a folder that proves who asks for it; see `folderClaim.proof`. */
+export const PROOF_FILE = '.robonet-claim';
+
+export const liveFolder = z.object({
+  service: serviceName,
+  volume: volumeName,
+  path: z.string(),
+  state: z
+    .enum(['pending', 'open', 'closed', 'returning', 'returned'])
+    .describe('`pending`: it waits for its volume; `returned`: it is a plain folder with the files of the removed app'),
+  original: z.string().optional().describe("where the folder's earlier contents were put"),
+  conflict: z
+    .string()
+    .optional()
+    .describe('a changed file there that differed from the volume, so that none was added'),
+  failure: z.string().optional(),
+});
+export type LiveFolder = z.infer<typeof liveFolder>;
+
+export const folderClaim = z.strictObject({
+  service: serviceName,
+  folders: z
+    .array(
+      z.strictObject({
+        volume: volumeName,
+        path: z
+          .string()
+          .max(4_096)
+          .regex(/^(?:\/(?!\.{1,2}(?:\/|$))[^/\p{Cc}]+)+$/u, { error: 'expected an absolute path without ".."' })
+          .describe('without symbolic links'),
+        since: z.number().min(0).describe('files that have arrived after this time are added to the volume'),
+      }),
+    )
+    .max(32)
+    .readonly(),
+  proof: z
+    .string()
+    .regex(/^[\da-f]{64}$/)
+    .describe(`the challenge and 32 random digits, as the caller has written them to ${PROOF_FILE} beside each folder`),
+  isComplete: z.boolean().default(false).describe("the app's other folders get their files back"),
+});
+export type FolderClaim = z.infer<typeof folderClaim>;

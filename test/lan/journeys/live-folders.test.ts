@@ -1,0 +1,85 @@
+/** The guards of the script that takes over a project's folder, with real mounts. */
+import { expect, test } from 'vitest';
+import { LIVE_FOLDERS_SCRIPT } from '#agent/features/deploy/volumes/folders/shell/scripts.ts';
+import { useLan } from '../stage/lan.ts';
+
+const lan = useLan(() => [{ name: 'a', kind: 'booted' }]);
+
+/** A project of the user 1000 with the folder `data`, and a volume in `$volume`. */
+const SET_UP = `exec 2>&1
+top=$(mktemp -d /srv/case.XXXXXX); chmod 755 $top; volume=$top/live-1/dir.data
+mkdir -p $top/project/data $volume; cd $top/project
+echo original >data/both; echo app >$volume/both; echo proof >.robonet-claim; chown -R 1000 .
+folder() { action=$1; shift; sh -euc "$SCRIPT" sh $action $top/records id.dir.data "$@"; }
+sh -euc "$SCRIPT" sh install_unit $top/records "$SCRIPT"
+claim() { folder claim $top/project/data proof "$(date +%s.%N)" && sleep 0.05; }
+adopt() { folder set_aside; folder adopted "$(folder add_new_files $volume)"; folder show $volume; }
+`;
+
+test.each([
+  ['refuses a claim without the proof', 'echo guess >.robonet-claim; claim || true', /nothing proves/],
+  ['refuses a folder of another user', 'chown 1001 data; claim || true', /belongs to another user/],
+  ['refuses a link in place of the folder', 'mv data real; ln -s /etc data; claim || true', /not a plain folder/],
+  [
+    'does not follow a link that replaces the project',
+    'claim; cd ..; mv project moved; ln -s moved project; folder set_aside || cat moved/data/both',
+    /is gone\noriginal$/,
+  ],
+  [
+    'keeps the original, and adds its new files to the volume',
+    'echo stale >data/old; claim; echo scan >data/new; adopt; ls data; cat data/both data.before-robonet/both',
+    /^both\nnew\napp\noriginal$/,
+  ],
+  [
+    'adds nothing to the volume if a changed file differs',
+    'claim; echo edit >data/both; echo log >data/new; adopt; ls data; cat data/both',
+    /^both\napp$/,
+  ],
+  [
+    'adds no file that the user may not read',
+    'claim; echo secret >data/private; chmod 600 data/private; adopt 2>/dev/null; ls data',
+    /^both$/,
+  ],
+  ['lets not even root open a closed folder', 'claim; adopt; folder close false; ls data || true', /cannot open/],
+  [
+    'blocks the folder at boot',
+    'claim; adopt; umount data; sh -eu ../records/live-folders.sh close_all $top/records; ls data || true',
+    /cannot open/,
+  ],
+  ['makes the folder read-only', 'claim; adopt; folder protect; touch data/x || cat data/both', /Read-only.*\napp$/],
+  [
+    'does not close a folder while a program writes there',
+    'claim; adopt; exec 5>data/upload; SCRIPT="sleep() { :; }\n$SCRIPT"; folder close false || true',
+    /open for writing/,
+  ],
+  ['notices a write through the folder', 'claim; adopt; folder watch; echo >data/x; folder end_watch', /dir.data$/],
+  [
+    'notices a write from a sandboxed service',
+    `claim; adopt; mkfifo ../go; unshare -m sh -c 'read _ <../go; echo >data/x; sleep 9' >/dev/null 2>&1 &
+     sleep 0.3; folder watch; echo >../go; sleep 0.3; folder end_watch`,
+    /dir.data$/,
+  ],
+  ["ignores the app's own writes", 'claim; adopt; folder watch; echo >$volume/x; folder end_watch', /^$/],
+  ['ignores a reader if no file has changed', 'claim; adopt; folder watch; cat data/both; folder end_watch', /^app$/],
+  [
+    'returns plain files without their privileges',
+    `claim; adopt; install -m 4755 /bin/true $volume/tool; mknod $volume/disk b 8 0; folder give_back $volume 1
+     mountpoint data || true; ls data; stat -c %a data/tool`,
+    /not a mountpoint\nboth\ntool\n755$/,
+  ],
+  [
+    'follows a project that is renamed',
+    'claim; adopt; mv ../project "../new name"; folder give_back $volume 1; cd "../new name"; mountpoint data || cat data/both',
+    /not a mountpoint\napp$/,
+  ],
+  [
+    'returns the files at an uninstall',
+    'claim; adopt; sh -eu ../records/live-folders.sh uninstall $top/records; mountpoint data || cat data/both',
+    /not a mountpoint\napp$/,
+  ],
+])('%s', async (_, script, expected) => {
+  const { stdout: printed } = await lan
+    .host('a')
+    .run(['env', `SCRIPT=${LIVE_FOLDERS_SCRIPT}`, 'sh', '-ec', SET_UP + script]);
+  expect(printed.trim()).toMatch(expected);
+});
