@@ -188,7 +188,9 @@ const SERVICE_LAYOUT: Layout = {
     output.note(...remarksOf(plan));
     const what = `${change === 'created' ? 'create' : 'update'} ${name}${needsApproval ? ' after approval' : ''}`;
     const details = lines.map((line) => printable(line).trim()).join('; ');
-    return { steps: [change === 'unchanged' ? `leave ${name} unchanged` : `${what} (${details})`] };
+    return {
+      steps: [change === 'unchanged' && lines.length === 0 ? `leave ${name} unchanged` : `${what} (${details})`],
+    };
   },
 };
 

@@ -79,6 +79,39 @@ export const scenarios: Record<string, Scenario> = {
     }
   },
 
+  async 'a rollback after a failed update is previewed as a start, and asks for no choice once it runs'(world) {
+    const inbox = await deployed(world, 3);
+    await inbox.deploy('hangs');
+    await sleep(5_000);
+    const [{ version }] = await world.machines[0].api('services.list', { name: 'inbox' });
+    for (const command of ['app rollback inbox', `app rollback inbox ${version}`, 'service rollback inbox']) {
+      const { out, err } = await world.robonet(`${command} --dry-run`);
+      assert.match(out + err, /start: on the data that the failed version left/);
+      assert.doesNotMatch(out + err, /unchanged/);
+    }
+    const { out, err, code } = await world.robonet('app rollback inbox');
+    assert.equal(code, 0, err);
+    assert.doesNotMatch(out + err, /up to date|until you choose/);
+    assert.equal(inbox.state, '1 spoilt');
+    assert.match(await world.must('app rollback inbox --dry-run'), /would leave inbox unchanged/);
+  },
+
+  async 'the data that a rollback has set aside returns without the version that failed'(world) {
+    const inbox = await deployed(world, 1);
+    await inbox.deploy('hangs');
+    inbox.isFetching = false;
+    inbox.mayRewind = true;
+    const { out, err } = await world.robonet('app rollback inbox --with-data --yes');
+    assert.doesNotMatch(out + err, /until you choose/);
+    assert.equal(inbox.state, '1');
+    const [, advised] = /To get it back, run `robonet ([^`]+)`/.exec(out + err);
+    await sleep(5_000);
+    const [snapshot] = /\S+-unreplicated/.exec(await world.must('volume list'));
+    await world.must(`${advised} --snapshot ${snapshot} --yes`);
+    await reaches(world, inbox, '1 spoilt');
+    assert.equal(Number(inbox.program.context.volumes.get('/data').read('messages')), inbox.confirmed);
+  },
+
   async 'the page ends a trial, and offers both choices'(world) {
     const inbox = await deployed(world, 1);
     const slow = inbox.deploy('hangs', { healthcheck: { test: 'true', start_period: '1h' } });

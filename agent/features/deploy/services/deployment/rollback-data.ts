@@ -1,5 +1,6 @@
 /** Plans what a rollback does with the volumes. */
 import { startApp, appHistory } from '../public/remedies.ts';
+import type { Target } from '../public/deployment.ts';
 import { refused } from '../public/errors.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { versionOf, isGlobal } from '../public/versions.ts';
@@ -47,6 +48,24 @@ export async function planKeptData(
   effects.push({ kind: 'data-stays', level: 'notice', subject: name, text, statement });
 }
 
+/** Whether the definition runs on the data of a failed update, unless the deployment restores other data. */
+export function startsOnFailedData({ parts: { volumes }, name }: Draft, { replicas }: ServiceSpec): boolean {
+  return replicas > 0 && volumes.setsOf(name).some((set) => volumes.keptUpdateOf(set)?.hasFailed === true);
+}
+
+/**
+ * Adds the change of a deployment that makes the choice which a failed update has left to the owner. The app then
+ * starts, even if its definition stays as it is.
+ */
+export function planChoiceOfData(draft: Draft, target: Target, wanted: ServiceSpec): void {
+  const restores = draft.restore !== undefined || (target.kind === 'rollback' && target.withData === true);
+  // A start has its own question, and an update without newer images makes no choice.
+  if (restores || ['start', 'stop', 'update'].includes(target.kind) || !startsOnFailedData(draft, wanted)) return;
+  const text = 'start: on the data that the failed version left';
+  const statement = 'It starts on the data that the failed version left.';
+  draft.effects.push({ kind: 'data-stays', level: 'change', subject: draft.name, text, statement });
+}
+
 /** Adds the question for a start that would make the choice that a failed update has left to the owner. */
 export function planStartAfterFailure({ parts, name, effects }: Draft): void {
   const kept = parts.volumes.keptUpdateOf(name);
@@ -92,10 +111,14 @@ export async function planRestoredData(draft: Draft, earlier: string, wanted: Se
       text: `volumes: return to the snapshot ${snapshot.id}`,
     });
   } else draft.restore = snapshot.id;
-  const undo = isSameVersion
-    ? `restore it from \`robonet volume snapshots ${name}\``
-    : `run \`robonet app rollback ${name} ${running.slice(0, 7)} --with-data\``;
   const kept = isSameVersion ? undefined : parts.volumes.keptUpdateOf(name);
+  // A rollback to a version that has not passed its trial would take the app down again.
+  const isUnproven =
+    onTrial !== undefined || kept !== undefined || parts.records.placementOf(name).failed.includes(running);
+  const undo =
+    isSameVersion || isUnproven
+      ? `run \`robonet volume restore ${name}\` with the --snapshot that \`robonet volume list\` then names`
+      : `run \`robonet app rollback ${name} ${running.slice(0, 7)} --with-data\``;
   const group = kept && groupToRestore(kept, snapshot.id);
   const where = group === undefined ? '' : ` to ${listOf(group.volumes, Infinity)}`;
   const text = `Everything that ${name} has written${where} since ${formatTimestamp(snapshot.at)} will be set aside as a snapshot. To get it back, ${undo}.`;

@@ -41,17 +41,22 @@ export function describeStatus(status: RolloutStatus, deployment: Deployment, vi
   const { undo } = deployment;
   return {
     phase,
-    progress: [...(undo === undefined ? [] : [`The update has failed: ${undo.reason}`]), ...progressOf(view)],
+    progress: [
+      ...(undo === undefined ? [] : [`The update has failed: ${undo.reason}`]),
+      ...progressOf(view, deployment),
+    ],
     error: null,
     ...(reason === 'postponed' && { isPostponed: true }),
     ...(reason === 'unplaced' && view.unplaced !== null && { unplaced: view.unplaced }),
   };
 }
 
-function progressOf(view: ServiceView): string[] {
+function progressOf(view: ServiceView, { id }: Deployment): string[] {
   const { name, spec, replicas, pendingOn = [] } = view;
   const progressing = updatedReplicas(view)
     .filter(({ wait }) => wait?.reason !== 'hold')
+    // This deployment is the choice that such a replica awaits, but its node has not seen it yet.
+    .filter(({ awaitsChoiceAfter = id }) => awaitsChoiceAfter === id)
     // A replica stays healthy until its node has seen the stop, which is no progress.
     .filter(({ state }) => spec.replicas > 0 || state === 'stopping');
   return [

@@ -29,10 +29,18 @@ import { lastAppliedOf, withKeptSettings } from './kept-settings.ts';
 import { requireReadableSource, noteKeptVariables, withKeptValues } from './kept-values.ts';
 import { withConversions, withImageVolumes } from './image-volumes.ts';
 import { movedTag, planImages } from './images.ts';
-import { planKeptData, planRestoredData, planStartAfterFailure, versionWithoutItsData } from './rollback-data.ts';
+import {
+  planChoiceOfData,
+  planKeptData,
+  planRestoredData,
+  planStartAfterFailure,
+  startsOnFailedData,
+  versionWithoutItsData,
+} from './rollback-data.ts';
 
 export async function wantedSpec(draft: Draft, target: Target): Promise<ServiceSpec> {
   const spec = await specOf(draft, target);
+  planChoiceOfData(draft, target, spec);
   // A rollback must return to the very version that the snapshots name.
   return target.kind === 'rollback' ? spec : withRestartForFailover(draft, spec);
 }
@@ -234,11 +242,9 @@ async function rollback(
   if (isUndoneAlready) {
     const advice = advise`To go further back, name a version from ${appHistory(name)}.`;
     if (withData) throw refused(`the last update of ${name} has been undone already`, advice);
-    const isStopped = draft.parts.volumes.keptUpdateOf(name) !== undefined;
-    const statement = isStopped
-      ? 'The earlier version starts on the data that the failed version left.'
-      : 'The last update has been undone already, and the data stays as it is.';
-    const text = isStopped ? statement : `${statement} ${advice.next}`;
+    if (startsOnFailedData(draft, wanted)) return wanted;
+    const statement = 'The last update has been undone already, and the data stays as it is.';
+    const text = `${statement} ${advice.next}`;
     draft.effects.push({ kind: 'data-stays', level: 'notice', subject: name, text, statement });
     return wanted;
   }

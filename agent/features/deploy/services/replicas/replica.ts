@@ -137,7 +137,7 @@ export class Replica {
       ...(this.#failsInUnchanged && { failures: 0, earlyFailures: 0 }),
       ...(this.#mayBeMigrating && { failures: 0, earlyFailures: 0, isLeftRunning: true }),
       ...this.#health.waitAt(systemClock.mono()),
-      ...this.#host.update.statusOf(version),
+      ...this.#host.update.statusOf(version, this.#health.status.detail),
       ...(this.#isServing && { isServing: true }),
       ...(this.#isReachable && !isHealthy && { isReachable: true }),
       ...(this.#host.update.keepsServing(spec, this.#running) && { isReachable: true }),

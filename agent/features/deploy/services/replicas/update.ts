@@ -126,9 +126,9 @@ export class Update {
 
   /**
    * Returns the fields that override the replica's own status during an update. A rejection also sets `failures`,
-   * so that the replica counts as crash-looping.
+   * so that the replica counts as crash-looping. `ownDetail` is the detail of the replica's own status.
    */
-  statusOf(version: string): Partial<ReplicaStatus> {
+  statusOf(version: string, ownDetail: string | null): Partial<ReplicaStatus> {
     const { rejection, trial, detail = null } = this.#attempt?.assignment.version === version ? this.#attempt : {};
     if (rejection !== undefined)
       return {
@@ -147,7 +147,10 @@ export class Update {
     const { kept } = this.#versions();
     if (kept?.hasFailed === true && this.data.awaitsChoice(version) && !this.data.isUnattended)
       return { state: 'failing', detail: AWAITING_CHOICE.detail, awaitsChoiceAfter: kept.deployment };
-    return this.#hold.isActive(this.#name) || this.#isSettling ? { isUpdating: true } : {};
+    // The replica keeps the detail of its last wait until it starts, which may take a while after the choice.
+    const hasChosen = ownDetail === AWAITING_CHOICE.detail && !this.data.awaitsChoice(version);
+    const isUpdating = this.#hold.isActive(this.#name) || this.#isSettling;
+    return { ...(hasChosen && { detail: 'its data is being prepared' }), ...(isUpdating && { isUpdating }) };
   }
 
   /** Whether clients are held, but none of those that use the service's name. */
