@@ -225,9 +225,9 @@ describe('a sentence', () => {
   it('that would destroy something asks which nodes, unless it says so (TASK-07)', () => {
     const message = (sentence: string): unknown => ({ ...readSentence(sentence, corpusLexicon) }).message;
     for (const nodes of ['the old ones', 'all old nodes', 'the nodes', 'them', ''])
-      expect(message(`please wipe ${nodes}`)).toMatch(/irreversible.*Which nodes do you mean/);
+      expect(message(`please wipe ${nodes}`)).toMatch(/no sentence does that. Which nodes do you mean/);
     for (const nodes of ['attic', 'all nodes', 'the disk on the hottest node'])
-      expect(message(`wipe ${nodes}`)).toMatch(/irreversible\), and no sentence does that$/);
+      expect(message(`wipe ${nodes}`)).toMatch(/changes something, and no sentence does that$/);
   });
 
   it.each(['reboot !attic', 'reboot $(attic)', 'reboot attic > shed', 'reboot `attic`', 'reboot attic | shed'])(

@@ -249,7 +249,7 @@ describe('robonet do', () => {
   });
 
   it.each([
-    ['wipe the old ones', 77, '"wipe" changes something (class: irreversible), and no sentence does that'],
+    ['wipe the old ones', 77, '"wipe" changes something, and no sentence does that'],
     ['wipe the old ones', 77, 'Which nodes do you mean? None was chosen, and nothing was done'],
     ['rebot attic', 65, 'Did you mean: 1. "reboot attic"'],
     ['can I reboot attic?', 77, 'is not an order'],

@@ -98,7 +98,19 @@ export function explained(rejection: Rejection, sentence: string, lexicon: Lexic
     .join('')
     .replace(/^(?:the|my) /, '');
   if (asleep !== undefined && lexicon.isName(asleep))
-    return { kind: 'refused', message: 'the mesh cannot power a node on. Reconnect its power supply', choices: [] };
+    return {
+      kind: 'refused',
+      message: 'the mesh cannot power a node on',
+      next: 'Reconnect its power supply.',
+      choices: [],
+    };
+  if (/^(?:fix|repair)\b/.test(text) && rejection.kind === 'refused' && rejection.choices.length === 0)
+    return {
+      kind: 'refused',
+      message: 'a sentence must say which change to make',
+      next: 'Ask "what is wrong?" or run `robonet status`, which gives the remedy of each problem.',
+      choices: [],
+    };
   const app = /^install ([a-z][\w-]+)$/.exec(text)?.[1];
   if (app !== undefined && rejection.choices.length === 0 && rejection.lacksNames !== true)
     return { ...rejection, message: `no catalogue of the mesh has an app called "${app}"`, command: 'app search' };

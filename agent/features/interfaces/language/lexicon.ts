@@ -85,6 +85,8 @@ export class Lexicon {
   readonly verbs: Verbs;
   readonly names: readonly string[];
   readonly skills: readonly string[];
+  /** For each node whose name is a word of the grammar, such as "a" or "all", the word that always means that node. */
+  readonly aliases = new Map<string, string>();
   readonly #base: ReadonlyMap<string, Tag>;
   readonly #mesh = new Map<string, Tag>();
 
@@ -111,6 +113,7 @@ export class Lexicon {
     for (const [form, owners] of Map.groupBy(forms, (one) => one.form))
       this.#add({ kind: owners.length === 1 ? 'name' : 'ambiguous', names: owners.map(({ name }) => name) }, [form]);
     for (const name of this.names) this.#add({ kind: 'name', names: [name] }, [name.toLowerCase()], true);
+    for (const name of this.names) if (!this.isName(name.toLowerCase())) this.#addAlias(name);
   }
 
   /** Returns the tag of a phrase, or undefined if it is unknown. A plural is also found by its singular. */
@@ -249,6 +252,13 @@ export class Lexicon {
           `raspberry pi in the ${place}`,
         ]);
     }
+  }
+
+  #addAlias(name: string): void {
+    let alias = `node-${name.toLowerCase()}`;
+    while (this.#mesh.has(alias)) alias = `node-${alias}`;
+    this.#mesh.set(alias, { kind: 'name', names: [name] });
+    this.aliases.set(name.toLowerCase(), alias);
   }
 
   #addSkill(skill: string): void {

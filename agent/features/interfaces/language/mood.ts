@@ -13,10 +13,7 @@ const IMPERATIVE =
 
 export function rejectImperative(words: readonly Word[]): void {
   if (IMPERATIVE.test(textOf(words)))
-    throw new ParseError(
-      'refused',
-      `"${words[0]?.text ?? ''}" changes something (class: policy), and no sentence does that`,
-    );
+    throw new ParseError('refused', `"${words[0]?.text ?? ''}" changes something, and no sentence does that`);
   if (/\brelease (it|them)$/.test(textOf(words))) rejectQuestion('release');
 }
 
@@ -42,7 +39,7 @@ export function rejectChange(
       : '';
   throw new ParseError(
     'refused',
-    `"${change.word}" changes something (class: ${change.risk}), and no sentence does that${words[0]?.start === change.start ? '' : ' in this form'}${which}`,
+    `"${change.word}" changes something, and no sentence does that${words[0]?.start === change.start ? '' : ' in this form'}${which}`,
   );
 }
 

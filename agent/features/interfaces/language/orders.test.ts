@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { features } from '#agent/features.ts';
 import { namedLexicon, namesApi, NOW, readOnNamedMesh } from '#test/kit/sentence-mesh.ts';
-import { interpret } from './planner.ts';
+import { Lexicon } from './lexicon.ts';
+import { faultOf, interpret } from './planner.ts';
 import { changesSomething } from './reading.ts';
 
 test.each([
@@ -118,13 +119,56 @@ test.each([
     conditions: [],
   }));
   const status = { nodes, self: nodes[0], mesh: { quorum: 2 } };
-  expect((await interpret(sentence, { lexicon: namedLexicon, now: NOW, status }, features, namesApi)).kind).toBe(kind);
+  const reading = await interpret(sentence, { lexicon: namedLexicon, now: NOW, status }, features, namesApi);
+  expect(reading.kind).toBe(kind);
+  const advice = kind === 'refused' ? faultOf(reading).next : undefined;
+  expect(advice ?? '').toMatch(kind === 'refused' ? /^(Bring pi-attic back first|Select fewer nodes)/ : /^$/);
 });
 
-async function answerTo(sentence, output, results) {
+test('a request to fix something is pointed to the remedies', async () => {
+  expect(faultOf(await readOnNamedMesh('fix the wiki'))).toMatchObject({
+    message: 'a sentence must say which change to make',
+    next: expect.stringContaining('robonet status'),
+  });
+});
+
+const readWithNodes = (names, sentence) =>
+  interpret(sentence, { lexicon: new Lexicon({ names, skills: [] }), now: NOW }, features, namesApi);
+
+test.each([
+  'get everything off #, I need to swap its power supply',
+  'shut down #',
+  'reboot # and b',
+  'reboot node #',
+  'take a snapshot of wiki, then reboot #',
+  'what happens if # fails?',
+  'does wiki have a copy on #?',
+])('a node called "a" is read like any other node: %s', async (sentence) => {
+  const { graph } = await readWithNodes(['attic', 'b'], sentence.replace('#', 'attic'));
+  const expected = JSON.parse(JSON.stringify(graph).replaceAll('attic', 'a'));
+  expect((await readWithNodes(['a', 'b'], sentence.replace('#', 'a'))).graph).toEqual(expected);
+});
+
+test('the alias of a node never means another node that has that name', async () => {
+  expect((await readWithNodes(['a', 'node-a'], 'reboot a')).graph[0].on).toEqual(['a']);
+});
+
+test('the alias of a node never becomes part of a value', async () => {
+  const sentence = 'set the key greeting to plan a';
+  expect(JSON.stringify(await readWithNodes(['a', 'b'], sentence))).not.toContain('node-a');
+});
+
+test('an order for a node whose name is a word of questions is offered, and not answered', async () => {
+  const reading = await readWithNodes(['memory', 'b'], 'get everything off memory');
+  expect(reading).toMatchObject({ kind: 'unclear', choices: [expect.stringContaining('node-memory')] });
+});
+
+const answerTo = async (...asked) => (await wholeAnswerTo(...asked)).text;
+
+async function wholeAnswerTo(sentence, output, results) {
   const { intent } = await readOnNamedMesh(sentence);
   const call = async (method) => ({ 'status.checked': { problems: [] }, ...results })[method];
-  return (await intent.answer(output, { api: { call }, now: NOW, members: [], self: 'laptop' })).text;
+  return intent.answer(output, { api: { call }, now: NOW, members: [], self: 'laptop' });
 }
 
 const COPY = { node: 'pi-attic', isOnline: true, snapshotAt: NOW, ageMs: 0 };
@@ -165,10 +209,33 @@ test('an app that moves in a restart is said to stop in a failure, if status say
     },
     'status.availability': [{ service: 'wiki', survives: ['pi-attic'], text: 'survives others', reason: 'it is busy' }],
   };
-  expect(await answerTo('what happens if nas fails?', apps, results)).toBe(
-    'Stops: wiki stops if nas fails: it is busy.',
+  expect(await wholeAnswerTo('what happens if nas fails?', apps, results)).toMatchObject({
+    text: 'wiki stops, and no other node takes it over.',
+    rows: [{ consequence: 'Stops: wiki stops if nas fails: it is busy.' }],
+  });
+  expect(await wholeAnswerTo('what happens if I reboot nas?', apps, results)).toMatchObject({
+    text: 'wiki continues on another node.',
+    rows: [{ consequence: 'Moves: wiki moves from nas to pi-attic.' }],
+  });
+});
+
+test('the answer about a failure names each app once, and leaves out the errors of other apps', async () => {
+  const names = ['mail', 'wiki'];
+  const apps = [...names.map((name) => ({ name, replicas: [{ node: 'nas' }] })), { name: 'web', replicas: [] }];
+  const consequences = [
+    { kind: 'backup', name: 'usb', impact: 'stops', text: 'the backup cannot run' },
+    { kind: 'failover', name: 'mail and wiki', impact: 'degrades', text: 'failover is suspended for mail and wiki' },
+    ...names.map((name) => ({ kind: 'app', name, impact: 'moves', text: `${name} moves` })),
+  ];
+  const problem = { code: 'SERVICE_FAILING', severity: 'critical', text: 'service web is failing', nodes: [] };
+  const { text, rows } = await wholeAnswerTo('what happens if nas fails?', apps, {
+    status: { nodes: [{ name: 'nas', aid: 'nas', fingerprint: 'nas', liveness: 'up' }] },
+    'status.checked': { problems: [problem] },
+    'status.difference': { consequences, dependants: [] },
+    'status.availability': [],
+  });
+  expect(text).toBe(
+    'mail and wiki continue on other nodes. Stops: the backup cannot run. Without nas, more is at risk. nas does not run web.',
   );
-  expect(await answerTo('what happens if I reboot nas?', apps, results)).toBe(
-    'Moves: wiki moves from nas to pi-attic.',
-  );
+  expect(rows).toHaveLength(3);
 });

@@ -52,12 +52,11 @@ export function selectedBy(stage: Graph, status: StatusAnswer): readonly NodeVie
  * Returns why the plan's first step would be refused now, if that step reboots or shuts down known nodes. A later or
  * conditional step is checked when its turn comes.
  */
-export function powerRefusalOf(graph: Graph, status: StatusAnswer): string | undefined {
+export function powerRefusalOf(graph: Graph, status: StatusAnswer): ReturnType<typeof powerRefusal> {
   const [query, act] = graph;
   if (query?.kind !== 'query' || act?.kind !== 'act') return undefined;
   if (act.action !== 'reboot' && act.action !== 'shutdown') return undefined;
-  const refusal = powerRefusal(act.action, status, selectedBy([query, act], status));
-  return refusal && `${refusal.cause}. ${refusal.next}`;
+  return powerRefusal(act.action, status, selectedBy([query, act], status));
 }
 
 /** Returns a plan's targets, cost and risk. `targets` holds the node names that each stage selects. */

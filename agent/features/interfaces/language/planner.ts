@@ -20,6 +20,7 @@ import { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { loadNames, type Unavailable } from './live-names.ts';
 import { commandsOf, nearestCommand } from './nearest.ts';
+import { possibleAliases, quotesAlias, withAliases } from './node-aliases.ts';
 import { withNodeNames } from './node-set.ts';
 import { powerRefusalOf } from './outlook.ts';
 import { paraphrase, withoutIdiom } from './paraphrase.ts';
@@ -78,14 +79,48 @@ export async function interpret(
   api: ApiCaller,
   previous?: string,
 ): Promise<Reading> {
-  let reading = await readWhole(sentence, mesh, features, api, previous);
+  const read = (text: string): Promise<Reading> => readOrderOrQuestion(text, mesh, features, api, previous);
+  let reading = await readWithAliases(sentence, mesh.lexicon, read);
   if (reading.kind === 'graph' && !changesSomething(reading))
-    reading =
-      (await readOrderIn(sentence, mesh, features, api)) ??
-      (await askAboutWish(sentence, mesh, features, api)) ??
-      reading;
+    reading = (await askAboutNode(sentence, mesh.lexicon, read)) ?? reading;
   const refusal = reading.kind === 'graph' && mesh.status ? powerRefusalOf(reading.graph, mesh.status) : undefined;
-  return refusal === undefined ? reading : { kind: 'refused', message: refusal, choices: [] };
+  return refusal === undefined ? reading : { kind: 'refused', message: refusal.cause, next: refusal.next, choices: [] };
+}
+
+type Read = (sentence: string) => Promise<Reading>;
+
+/** Reads an article that can only be a node's name as that node, since the grammar would skip the word. */
+async function readWithAliases(sentence: string, lexicon: Lexicon, read: Read): Promise<Reading> {
+  const aliased = withAliases(sentence, lexicon);
+  if (aliased === sentence) return read(sentence);
+  const reading = await read(aliased);
+  if (reading.kind !== 'graph') return reading;
+  return quotesAlias(reading, lexicon) ? read(sentence) : { ...reading, sentence: reading.sentence ?? aliased };
+}
+
+/** Returns a question back if a sentence that reads as a question is an order once one of its words is read as a node. */
+async function askAboutNode(sentence: string, lexicon: Lexicon, read: Read): Promise<Rejection | undefined> {
+  for (const text of possibleAliases(sentence, lexicon)) {
+    const order = await read(text);
+    if (order.kind !== 'graph' || !changesSomething(order) || quotesAlias(order, lexicon)) continue;
+    const message = "this may be an order, because one of its words is also a node's name. Nothing was done.";
+    return { kind: 'unclear', message, choices: [order.sentence ?? text] };
+  }
+  return undefined;
+}
+
+async function readOrderOrQuestion(
+  sentence: string,
+  mesh: KnownMesh,
+  features: readonly Feature[],
+  api: ApiCaller,
+  previous: string | undefined,
+): Promise<Reading> {
+  const reading = await readWhole(sentence, mesh, features, api, previous);
+  if (reading.kind !== 'graph' || changesSomething(reading)) return reading;
+  return (
+    (await readOrderIn(sentence, mesh, features, api)) ?? (await askAboutWish(sentence, mesh, features, api)) ?? reading
+  );
 }
 
 /**
@@ -238,7 +273,7 @@ async function readRestated(
     if (texts.length > 1) return { kind: 'unclear', message: 'this can mean several things.', choices };
     edits.set(span.start, { ...span, text: [edits.get(span.start)?.text, text].filter(Boolean).join(', then ') });
   }
-  const sentence = applyEdits(said, [...edits.values()]);
+  const sentence = withAliases(applyEdits(said, [...edits.values()]), mesh.lexicon);
   const restated = await readWithNames(sentence, mesh, features, api, undefined);
   if (restated.kind !== 'graph') return restated;
   const again = partsOfPlan(restated).find(({ intent }) => intent?.restatement !== undefined)?.intent?.restatement;
@@ -394,8 +429,9 @@ async function readWithNames(
   if (reading.nodeSet !== undefined) {
     const named = await withNodeNames(sentence, reading.nodeSet, lexicon, api);
     if (typeof named !== 'string') return named;
-    const plan = await readWithNames(named, mesh, features, api, undefined);
-    return plan.kind === 'graph' ? { ...plan, sentence: plan.sentence ?? named } : plan;
+    const aliased = withAliases(named, lexicon);
+    const plan = await readWithNames(aliased, mesh, features, api, undefined);
+    return plan.kind === 'graph' ? { ...plan, sentence: plan.sentence ?? aliased } : plan;
   }
   const said = utterance && saidOf(sentence, { start: 0, end: sentence.length }, utterance, lexicon, now);
   return { ...reading, command: said && nearestCommand(said, frames, names, commandsOf(features)) };
@@ -446,18 +482,21 @@ export async function warningsOf(reading: PlanReading, api: ApiCaller): Promise<
   return warnings.filter((warning) => warning !== undefined);
 }
 
-/** Returns a rejection's message, followed by the nearest command unless the rejection offers choices. */
-export function messageOf({ message, choices, command }: Rejection): string {
+/** Returns a rejection's message, followed by its next step, or by the nearest command unless it offers choices. */
+export function messageOf({ message, next, choices, command }: Rejection): string {
+  if (next !== undefined) return `${message}. ${next}`;
   return command === undefined || choices.length > 0
     ? message
     : `${message}${/[.?]$/.test(message) ? '' : '.'} The nearest command is \`robonet ${command}\``;
 }
 
 export function faultOf(rejection: Rejection): Fault {
-  const { kind, choices } = rejection;
+  const { kind, choices, next } = rejection;
+  const code = kind === 'refused' ? ERROR_CODE.sentenceRefused : ERROR_CODE.sentenceNotUnderstood;
+  if (next !== undefined) return new Fault(code, rejection.message, { next });
   const message = messageOf(rejection);
   const offered = choices.map((choice, at) => `${String(at + 1)}. "${choice}"`).join('  ');
   const text =
     choices.length === 0 ? message : `${message}${/[.?]$/.test(message) ? '' : '.'} Did you mean: ${offered}`;
-  return new Fault(kind === 'refused' ? ERROR_CODE.sentenceRefused : ERROR_CODE.sentenceNotUnderstood, text);
+  return new Fault(code, text);
 }

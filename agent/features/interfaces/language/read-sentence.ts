@@ -79,7 +79,7 @@ export function hasUnknownWord(sentence: string, lexicon: Lexicon, declared: Dec
  * service's name, is not why the sentence failed.
  */
 function blaming(rejection: Rejection, [word]: readonly Word[], { frames }: Declared): Rejection {
-  const verb = /^"([^"]+)" changes something .*no sentence does that/.exec(rejection.message)?.[1];
+  const verb = /^"([^"]+)" changes something, and no sentence does that/.exec(rejection.message)?.[1];
   const examples = new Set(
     frames.filter(({ verbs }) => verbs.has(verb ?? '')).map(({ frame }) => labelOf(frame.examples[0])),
   );

@@ -123,6 +123,8 @@ export interface Rejection {
    */
   readonly kind: 'unknown' | 'unclear' | 'refused';
   readonly message: string;
+  /** What to do instead, as whole sentences. It replaces the general advice to rephrase or to use a command. */
+  readonly next?: string;
   /** Whole sentences that the user may have meant. */
   readonly choices: readonly string[];
   /** Whether the sentence is a prohibition, or a question about a change. */

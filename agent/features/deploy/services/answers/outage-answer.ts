@@ -42,11 +42,31 @@ function inFailure(
   return { kind, name, impact: 'moves', text: `${service} goes on, on another node` };
 }
 
+/** Says first what becomes of the apps, and what else stops or is lost. The rows have the causes and the risks. */
 function answerOf(apps: readonly ServiceView[], node: string, consequences: readonly Consequence[]): Answer {
+  const appsThat = (impact: Consequence['impact']): string[] =>
+    consequences.filter((each) => each.kind === 'app' && each.impact === impact).map(({ name }) => name);
+  const isGrave = ({ kind, impact }: Consequence): boolean =>
+    impact === 'loses' || impact === 'unknown' || (impact === 'stops' && kind !== 'app');
   const elsewhere = apps.filter(
     ({ name, replicas }) =>
       !replicas.some((replica) => replica.node === node) && !consequences.some((each) => each.name === name),
   );
-  const rest = elsewhere.length === 0 ? [] : [`${node} does not run ${listOf(elsewhere.map(({ name }) => name))}.`];
-  return { text: [...warningsOf({ steps: [], consequences }), ...rest].join(' ') || `Nothing depends on ${node}.` };
+  const about = (names: readonly string[], ofOne: string, ofSeveral: string): string[] =>
+    names.length === 0 ? [] : [`${listOf(names, Infinity)} ${names.length === 1 ? ofOne : ofSeveral}.`];
+  const sentences = [
+    ...about(appsThat('stops'), 'stops, and no other node takes it over', 'stop, and no other node takes them over'),
+    ...about(appsThat('moves'), 'continues on another node', 'continue on other nodes'),
+    ...warningsOf({ steps: [], consequences: consequences.filter(isGrave) }),
+    ...(consequences.some(({ impact }) => impact === 'degrades') ? [`Without ${node}, more is at risk.`] : []),
+    ...(elsewhere.length === 0 ? [] : [`${node} does not run ${listOf(elsewhere.map(({ name }) => name))}.`]),
+  ];
+  const details = warningsOf({ steps: [], consequences: consequences.filter((each) => !isGrave(each)) });
+  if (sentences.length === 0) return { text: details.join(' ') || `Nothing depends on ${node}.` };
+  return {
+    text: sentences.join(' '),
+    rows: details.map((consequence) => ({ consequence })),
+    // Why an app fails now does not bear on the question.
+    covers: ['SERVICE_FAILING', 'SERVICE_UPDATE_FAILED'],
+  };
 }

@@ -14,7 +14,9 @@ export function failoverItems(
   const changed = changesAmong(apps, now);
   const off = outages.map(({ node }) => node.name);
   const meanwhile = `while ${listOf(off)} ${off.length > 1 ? 'are' : 'is'} off, `;
-  const items = itemsOf(changed, isLasting ? '' : meanwhile, isLasting ? 'ends' : 'is suspended');
+  const items = isLasting
+    ? itemsOf(changed, '', 'ends')
+    : itemsOf(changed, meanwhile, 'is suspended', ' if another node fails too');
   if (recovery === undefined || recovered === undefined) return items;
   const others = apps.filter(({ name }) => !changed.some((each) => each.name === name));
   return [...items, ...itemsOf(changesAmong(others, recovered), onceBack(recovery), 'does not resume')];
@@ -36,7 +38,7 @@ function changesAmong(apps: readonly App[], forecasts: Forecasts): readonly Chan
 }
 
 /** Returns one item for the apps that lose their failover for the same reason, and one for those that gain it. */
-function itemsOf(changed: readonly Changed[], when: string, ending: string): readonly Item[] {
+function itemsOf(changed: readonly Changed[], when: string, ending: string, condition = ''): readonly Item[] {
   return Array.from(
     Map.groupBy(changed, ({ obstacle }) => obstacle),
     ([obstacle, alike]): Item => {
@@ -44,7 +46,7 @@ function itemsOf(changed: readonly Changed[], when: string, ending: string): rea
       const name = listOf(names, Infinity);
       if (obstacle === undefined)
         return { kind: 'failover', name, impact: 'starts', text: `${when}automatic failover begins for ${name}` };
-      const text = `${when}automatic failover ${ending} for ${name}: ${obstacle}`;
+      const text = `${when}automatic failover ${ending} for ${name}${condition}: ${obstacle}`;
       return { kind: 'failover', name, impact: 'degrades', text };
     },
   );
