@@ -158,9 +158,9 @@ test('the alias of a node never becomes part of a value', async () => {
   expect(JSON.stringify(await readWithNodes(['a', 'b'], sentence))).not.toContain('node-a');
 });
 
-test('an order for a node whose name is a word of questions is offered, and not answered', async () => {
-  const reading = await readWithNodes(['memory', 'b'], 'get everything off memory');
-  expect(reading).toMatchObject({ kind: 'unclear', choices: [expect.stringContaining('node-memory')] });
+test('a possible order with a word that may be a node is offered, and not answered', async () => {
+  const reading = await readWithNodes(['a', 'b'], 'get everything off a quickly');
+  expect(reading).toMatchObject({ kind: 'unclear', choices: [expect.stringContaining('node-a')] });
 });
 
 const answerTo = async (...asked) => (await wholeAnswerTo(...asked)).text;

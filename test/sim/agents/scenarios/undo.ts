@@ -84,7 +84,7 @@ export const scenarios: Record<string, Scenario> = {
     await inbox.deploy('hangs');
     await sleep(5_000);
     const [{ version }] = await world.machines[0].api('services.list', { name: 'inbox' });
-    for (const command of ['app rollback inbox', `app rollback inbox ${version}`, 'service rollback inbox']) {
+    for (const command of ['app rollback inbox', `app rollback inbox ${version}`, 'service update inbox --rollback']) {
       const { out, err } = await world.robonet(`${command} --dry-run`);
       assert.match(out + err, /start: on the data that the failed version left/);
       assert.doesNotMatch(out + err, /unchanged/);
