@@ -49,9 +49,15 @@ test.each([
 test("a rollback with data needs that version's snapshot, and the owner's confirmation", async () => {
   const snapshots = ['one', 'one', 'two'].map((from, at) => ({ id: `1-${at}-0`, at, updates: [{ from }] }));
   const spec = specOf('db:1', 'old');
+  const failed = [];
   const parts = {
     platform: { api: { call: async () => snapshots } },
-    records: { find: () => ({ value: { spec } }), historyOf: () => [], isGlobal: () => false },
+    records: {
+      find: () => ({ value: { spec } }),
+      historyOf: () => [],
+      isGlobal: () => false,
+      placementOf: () => ({ failed }),
+    },
     volumes: { keptUpdateOf: () => undefined },
   };
   const acting = { use: () => ({ versionsOf: () => ({ committed: 'three' }) }) };
@@ -62,4 +68,7 @@ test("a rollback with data needs that version's snapshot, and the owner's confir
     restore: '1-1-0',
     effects: [{ level: 'confirm', text: expect.stringContaining('rollback shop three --with-data') }],
   });
+  failed.push('three');
+  await planRestoredData(draft, 'one', spec);
+  expect(draft.effects[1].text).toContain('To get it back, run `robonet volume restore shop`');
 });
