@@ -93,7 +93,7 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(code, 0, err);
     assert.doesNotMatch(out + err, /up to date|until you choose/);
     assert.equal(inbox.state, '1 spoilt');
-    assert.match(await world.must('app rollback inbox --dry-run'), /would leave inbox unchanged/);
+    assert.match(await world.must(`app rollback inbox ${version} --dry-run`), /would leave inbox unchanged/);
   },
 
   async 'the data that a rollback has set aside returns without the version that failed'(world) {
