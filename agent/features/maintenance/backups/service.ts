@@ -336,6 +336,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
             `the backup to ${input.path} cannot run, because ${offline.name} is offline`,
             {
               effect: 'Nothing was written.',
+              changedNothing: true,
               next: `Bring ${offline.name} back online, or set up a backup on another node.`,
             },
           );
