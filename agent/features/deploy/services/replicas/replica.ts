@@ -578,10 +578,13 @@ export class Replica {
       containers.length > 1 && (isImpaired || servesEarly) && !failsAsWhole && frontendsWork(spec, running, http);
     const programRuns = pid !== 0 && health.status.state === 'failing';
     const runs = containers.length === 0 ? programRuns : frontendsRun(spec, running, update.pages.isResponding, http);
-    this.#isReachable = runs && !restartsWhenUnhealthy(spec);
+    const isReachable = runs && !restartsWhenUnhealthy(spec);
     this.#hasListened ||= failure === null && containers.length > 0 && frontendsWork(spec, running, http);
-    if ((this.#isServing || this.#isReachable) && hasUnhealthy) await update.admitClients('failing');
-    else if (failure === null || health.status.state !== 'starting') await update.admitClients(health.status.state);
+    const mayAdmit = isReachable || failure === null || health.status.state !== 'starting';
+    if ((this.#isServing || isReachable) && hasUnhealthy) await update.admitClients('failing');
+    else if (mayAdmit) await update.admitClients(health.status.state);
+    // Only now, because a proxy gives up on a connection that is still held.
+    this.#isReachable = isReachable && health === this.#health;
     if (!mustStop) return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
     await supervisor.stopFailing(name, this.#isServing);
     return health.backoffMs;

@@ -153,6 +153,20 @@ test.each([
   expect(await settle()).toEqual([...STARTED, 'undo', 'start old', 'release']);
 });
 
+test('a restored version is not reported as reachable before its clients are released', async () => {
+  const { replica, hold, settle } = update({ web: 'failed' });
+  await settle();
+  const released = Promise.withResolvers();
+  const release = vi.spyOn(hold, 'release').mockReturnValue(released.promise);
+  replica.assign(OLD);
+  await settle();
+  expect(release).toHaveBeenCalled();
+  expect(replica.status.isReachable).toBeUndefined();
+  released.resolve();
+  await settle();
+  expect(replica.status.isReachable === true || replica.status.state === 'healthy').toBe(true);
+});
+
 test('the snapshot of an update has the data that moves from the node into its volumes', async () => {
   const { node, settle } = update({});
   await settle();
