@@ -102,7 +102,8 @@ async function tryExample(example: Example, scene: Scene, reader: Reader): Promi
   const command = await filledIn(example.text, scene, reader);
   const isPromptAHost = example.prompt !== 'laptop' && reader.lab.hosts.some(({ name }) => name === example.prompt);
   const typing = isPromptAHost ? { on: example.prompt, ...treatment } : treatment;
-  const failure = faultOf(await reader.type(command, typing), treatment);
+  const exit = (reader.seat === 'node' ? treatment.exitWithoutKey : undefined) ?? treatment.exit;
+  const failure = faultOf(await reader.type(command, typing), { ...treatment, exit });
   if (failure === undefined) await treatment.after?.(reader);
   return failure;
 }

@@ -7,9 +7,9 @@ import { laptopPrograms, provisionProgram, robonetProgram } from '../../stage/pr
 import { blankMachine, HOME, USER } from '../default-mesh.ts';
 import {
   addOperator,
-  completeFirstBackup,
   copyExample,
   cutPower,
+  FIRST_BACKUP,
   onEachNode,
   pushFeedsImages,
   replaceCard,
@@ -63,7 +63,7 @@ export const joining: Scenes = {
         },
         prints: /feeds: 1 of 1 replicas healthy on \S+\n +http:\/\/feeds\.local/,
       },
-      'backup run': { after: completeFirstBackup },
+      'backup run': FIRST_BACKUP,
       'backup drill': { prints: /feeds: ok/ },
       'ui pair': { until: /Scan the QR code/ },
     },
