@@ -118,6 +118,7 @@ const ROUTES = {
     ['volumes.import', { volume }, 'refused'],
     ['volumes.import-all', { service: name, volumes: [{ name: 'data' }] }, 'refused'],
     ['volumes.fingerprint', { volume }, 'refused'],
+    ['volumes.claim-folders', { service: name, folders: [], proof: '0'.repeat(64), isComplete: true }, 'refused'],
     ['volumes.restore', { volume, at: 0 }, 'refused'],
     ['volumes.take-snapshot', { volume }, 'refused'],
     ['volumes.move', { volume, to: 'b' }, 'refused'],
