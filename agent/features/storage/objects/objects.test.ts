@@ -258,7 +258,7 @@ test('a node that has lost the key takes the recovery key', async () => {
 });
 
 test('status, sentences, the panel and the metrics show the store', async () => {
-  expect((await a.robonet(['status'])).out).toMatch(/store: \d+ objects/);
+  expect((await a.robonet(['status', '--verbose'])).out).toMatch(/store: \d+ objects/);
   expect((await a.robonet(['do', 'is my data safe'])).out).toMatch(/The store has \d+ objects/);
   expect((await a.robonet(['do', 'where is tree/run stored'])).out).toContain('tree/run is on a, b and c: 3 copies');
   const load = (id, item?) =>
