@@ -130,7 +130,8 @@ export class Trial {
     if (caller.standing === 'admin' && result.error === undefined)
       for (const name of scene.data.keys()) if (accepts?.test(name)) scene.data.delete(name);
     this.#checkLosses(caller);
-    if (result.error === undefined || changes.length > 0) this.#call = undefined;
+    // A permit covers only the call that was refused, so a change in the background must not replace that call.
+    if (result.error === undefined || (changes.length > 0 && !isRefused)) this.#call = undefined;
     if (changes.length > 0 && after !== undefined) {
       await after(scene, this.#example.app!);
       await this.#awaitQuiet();
