@@ -203,7 +203,9 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       platform.loop('recording the results of backups', { every: CHECK_MS / 2 }, () =>
         registry.results.recordWaiting().catch(ignoreLostQuorum),
       );
-      platform.loop('checking the folders of backups', { every: MINUTE, startNow: true }, () => folders.check(registry.list()));
+      platform.loop('checking the folders of backups', { every: MINUTE, startNow: true }, () =>
+        folders.check(registry.list()),
+      );
       platform.loop(activity, { every: CHECK_MS }, () => scheduler.check());
       const check = (): void => {
         void health.loop(activity).run(() => scheduler.check());

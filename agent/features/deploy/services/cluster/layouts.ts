@@ -162,6 +162,7 @@ export class Layouts {
         ...want,
         moveWarnings: want.use === 'running' ? this.#moveWarningsOf(name, states.get(name)) : [],
         epoch: states.get(name)?.epoch,
+        homeNode: this.#records.deploymentsOf(name).homeNode,
         layout: layouts.get(appNameOf(name, want))?.volumes,
       });
     return { cluster, layouts, plans };

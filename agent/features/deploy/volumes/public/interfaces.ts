@@ -57,6 +57,8 @@ export interface VolumePlan {
   readonly acceptsLoss?: boolean | undefined;
   /** True if a container can write a single file of a volume, whose folder is then not in that volume. */
   readonly mountsFile?: boolean | undefined;
+  /** The node whose project folders show these volumes, if any. */
+  readonly homeNode?: string | undefined;
   /** The identities of the only nodes that may run the service. Empty if all nodes may. */
   readonly on: readonly string[];
   /**

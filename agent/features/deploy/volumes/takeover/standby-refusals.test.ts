@@ -183,6 +183,21 @@ test.each([true, undefined])(
   },
 );
 
+test.each([
+  ['a', undefined],
+  ['c', true],
+])('a loss counts as unsynced only if the live folders are not on the holder: %s', async (homeNode, isUnsynced) => {
+  const { standby, set, swap } = standbyOf({ standbys: ['b'], completeStandbys: ['b'] });
+  Object.assign(set.parts.platform.members, { online: () => [{ aid: 'b' }] });
+  Object.assign(set.parts.platform, { signal: {}, rpc: { call: async () => standby.receiver.report() } });
+  const plan = { use: 'running', homeNode, layout: { successors: ['b'] } };
+  Object.assign(set.parts, { leases: {}, plans: new Map([['db', plan]]) });
+  Object.assign(set.lease, { isCurrent: true, silenceMs: () => 12_000 });
+  standby.renew('a', { epoch: 2, revision: 7, newest: '2-1-10', ageMs: 12_000, isBroken: false, holdsAllSyncs: true });
+  await standby.step();
+  expect(swap.mock.calls[0][1].loss.isUnsynced).toBe(isUnsynced);
+});
+
 test.each([true, undefined])(
   'a takeover records whether files beside a mounted file may be lost: %s',
   async (mountsFile) => {

@@ -212,9 +212,12 @@ export class Standby {
     guard.confirm();
     // No client has reached the service since the snapshot of an update that is on trial.
     const isLossless = value.trial?.snapshot === newest.id;
-    const isUnsynced = isAutomatic && this.#holdsAllSyncs && completeStandbysOf(value).includes(self);
+    const plan = parts.plans.get(service);
+    const hasAllSyncs = isAutomatic && this.#holdsAllSyncs && completeStandbysOf(value).includes(self);
+    // What the holder's own programs sync in a live folder passes no gate.
+    const isUnsynced = hasAllSyncs && plan?.homeNode !== value.holder;
     // A service with files beside a mounted file has no complete standby. Otherwise only the holder knows of them.
-    const mayLackFilesBeside = !isUnsynced && parts.plans.get(service)?.mountsFile === true;
+    const mayLackFilesBeside = !hasAllSyncs && plan?.mountsFile === true;
     const loss = {
       node: value.holder,
       since,
