@@ -193,7 +193,8 @@ export class Update {
    * the earlier version stops.
    */
   async begin(assignment: Assignment, running: ProcessState | undefined): Promise<void> {
-    this.#attempt = this.#attemptOf(assignment, await this.#scopeOf(assignment));
+    // If nothing runs here, as after a move, every container starts with this version, and must pass its trial.
+    this.#attempt = this.#attemptOf(assignment, running === undefined ? {} : await this.#scopeOf(assignment));
     if (running !== undefined) await this.#attempt?.baseline.measure(running, running.version === this.#lastHealthy());
     this.#heldGroup = this.#attempt?.scope.group;
     if (!this.#hold.isActive(this.#name)) await this.holdClients('new');
