@@ -23,6 +23,9 @@ export const problemsOf = async (world: World, reader = world.terminal()) =>
 export async function pressButton(world: World, remedy, machine = world.terminal()): Promise<string> {
   const [button] = actionsFor({}, remedy);
   assert(button !== undefined, `${remedy.command} has no button`);
+  // The page signs an answer with the admin's key, as this command does.
+  if (button.run === undefined && button.method === 'answer')
+    return world.must(`deny ${button.input.request}`, machine);
   if (button.run === undefined) {
     const { method, input, isStream } = button;
     await machine.inAgent(({ host }) => {
